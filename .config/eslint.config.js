@@ -95,6 +95,11 @@ const onNode = [
     adapters: ['packages/storage-fs/src/file-system/node-*.ts'],
   },
   {
+    name: 'replica',
+    files: ['packages/replica/src/**/*.ts'],
+    adapters: ['packages/replica/src/tls/**'],
+  },
+  {
     name: 'kv-server',
     files: [
       'packages/kv-server/src/{machine,service,admission,api/{shared,http,native,lines}}/**/*.ts',
@@ -223,7 +228,7 @@ export default tseslint.config(
           patterns: [
             {
               regex:
-                '^(?!\\.\\.?/|@seaworthy/(core|client/wire)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|members|admission)/',
+                '^(?!\\.\\.?/|@seaworthy/(core|client/wire)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|admission)/',
               message: `${PURE}; the state machine imports only itself and what its entries look like`,
             },
           ],

@@ -1,9 +1,10 @@
 // Released names that have a successor. They keep working.
+import type { StartRefusal } from '@seaworthy/replica/internal';
+
 import type { ClientApis } from './api/listener/client-listener.ts';
 import { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
 import type { NativeApiOptions, ProtocolViolation } from './api/native/native-api.ts';
 import type { NodeProbe, NodeReport } from './health/node-report.ts';
-import type { StartRefusal } from './members/errors.ts';
 import type { ReplyCallback } from './util/reply-callback.ts';
 
 /** @deprecated Use {@link ClientApis}. */

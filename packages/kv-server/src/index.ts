@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export type { Address } from './util/address.ts';
+export type { Address } from '@seaworthy/replica/internal';
 export { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
 export { HttpError, type HttpErrorCode } from './api/http/http-error.ts';
 export type { Operations } from './api/http/operations-routes.ts';
@@ -22,12 +22,12 @@ export { LiveSockets } from './api/live/live-sockets.ts';
 export { livePage, type PageParts } from './api/live/live-page.ts';
 export type { NodeProbe, NodeReport } from './health/node-report.ts';
 export type { SeenEvent } from './health/event-ring.ts';
-export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
+export { MembershipError, type ChangeRefusal, type StartRefusal } from '@seaworthy/replica/internal';
 export { recoverBest } from './commands/recover/recover-best.ts';
 export { writeSuccessor } from './commands/restore/write-successor.ts';
 export { KvServer, startServer } from './server/kv-server.ts';
 export type { KvServerOptions, OpenStorage } from './server/server-options.ts';
-export type { Warning } from './util/warning.ts';
+export type { Warning } from '@seaworthy/replica/internal';
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';
 export type { Caller } from './service/auth/caller.ts';

@@ -1,10 +1,10 @@
 import type { Fault, Plan } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-const CHANGES = 'kv-server/src/members/member-changes.ts';
-const RECONCILER = 'kv-server/src/members/member-reconciler.ts';
-const MEMBERSHIP = 'kv-server/src/members/membership.ts';
-const BOOTSTRAP = 'kv-server/src/members/bootstrap.ts';
+const CHANGES = 'replica/src/members/member-changes.ts';
+const RECONCILER = 'replica/src/members/member-reconciler.ts';
+const MEMBERSHIP = 'replica/src/members/membership.ts';
+const BOOTSTRAP = 'replica/src/members/bootstrap.ts';
 
 /** Repeats the faults of `chosen` every 6 s. */
 function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): readonly Fault[] {
@@ -146,7 +146,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'a virtual machine put back to an earlier state',
     edits: [
       {
-        file: 'kv-server/src/members/incarnation-history.ts',
+        file: 'replica/src/members/incarnation-history.ts',
         find: '  return recent[index] === seen.start;',
         replace: '  return recent[index] !== null;',
       },
@@ -156,7 +156,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: 'if (',
       },
       {
-        file: 'kv-server/src/members/stale-data-check.ts',
+        file: 'replica/src/members/stale-data-check.ts',
         find: 'if (isBehind || ',
         replace: 'if (',
       },

@@ -13,13 +13,13 @@ export interface MutatedPackage {
 export const PACKAGES: readonly MutatedPackage[] = [
   { name: 'core', parts: ['src/raft', 'src/node'], usedBy: ['storage-fs', 'transport-ws', 'kv-server'] },
   { name: 'storage-fs', parts: ['src'], usedBy: ['kv-server'] },
+  { name: 'replica', parts: ['src'], usedBy: ['kv-server'] },
   {
     name: 'kv-server',
     parts: [
       'src/machine',
       'src/service',
       'src/admission',
-      'src/members',
       'src/health',
       'src/server',
       'src/api/listener',

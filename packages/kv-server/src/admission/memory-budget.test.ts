@@ -2,7 +2,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS, parseSettings, type Settings } from '../machine/entries/settings.ts';
-import { fitToMembers, type MemoryView } from '../members/member-memory.ts';
+import { fitToMembers, type MemoryView } from '../server/member-memory.ts';
 import { buffersFor, settingsWithin, stateMemoryOf, whyNotFitting } from './memory-budget.ts';
 
 const MIB = 1_048_576;

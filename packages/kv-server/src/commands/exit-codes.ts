@@ -1,9 +1,9 @@
 import { RaftError } from '@seaworthy/core';
+import { MembershipError } from '@seaworthy/replica/internal';
 import { StorageError, type StorageErrorCode } from '@seaworthy/storage-fs';
 import { TransportError } from '@seaworthy/transport-ws';
 
 import { UnreadableEntryError } from '../machine/entries/level.ts';
-import { MembershipError } from '../members/errors.ts';
 import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
 
 /** Why the daemon ended, in the numbers of sysexits(3) as far as they fit. */

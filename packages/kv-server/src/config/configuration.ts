@@ -1,16 +1,24 @@
 import type { NodeId } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
+import {
+  type Address,
+  type CertificateFiles,
+  type ClientTls,
+  type EngineOptions,
+  formatAddress,
+  given,
+  isLoopback,
+  isWildcard,
+  type PeerTls,
+  readCertificates,
+} from '@seaworthy/replica/internal';
 
 import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
-import { given, type EngineOptions } from '../server/engine-options.ts';
 import type { BrowserOptions } from '../server/server-options.ts';
-import type { ClientTls, PeerTls } from '../tls/certificates.ts';
-import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-import { formatAddress, isLoopback, isWildcard, type Address } from '../util/address.ts';
 import { engineOptions } from './engine-flags.ts';
 import {
   check,

@@ -1,4 +1,5 @@
-import { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from '../server/engine-options.ts';
+import { type EngineOptions, given, LOG_OPTIONS, RAFT_OPTIONS } from '@seaworthy/replica/internal';
+
 import type { Options } from './schema.ts';
 
 /** The options for Raft and the storage, under their names there: `keepEntries` for `keep-entries`. */

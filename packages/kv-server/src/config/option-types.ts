@@ -1,8 +1,8 @@
 import { isNodeId, type NodeId } from '@seaworthy/core';
+import { type Address, formatAddress, parseAddress } from '@seaworthy/replica/internal';
 import { z } from 'zod';
 
 import { CIPHER_SUITES } from '../tls/cipher-suites.ts';
-import { formatAddress, parseAddress, type Address } from '../util/address.ts';
 import { parseOrigin } from '../util/origin.ts';
 
 /*

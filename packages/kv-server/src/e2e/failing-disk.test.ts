@@ -1,5 +1,6 @@
 import { MemoryLogStore, MemorySnapshotStore, VirtualClock } from '@seaworthy/core/testing';
 import type { LogWrite } from '@seaworthy/core';
+import { type Note, within } from '@seaworthy/replica/internal';
 import { StorageError } from '@seaworthy/storage-fs';
 import { freePorts, until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -8,9 +9,7 @@ import { EXIT, exitCodeOf } from '../commands/exit-codes.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Note } from '../members/member-record-store.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
-import { within } from '../util/deadline.ts';
 
 /** A disk that syncs until a test says otherwise. */
 class Disk extends MemoryLogStore {

@@ -1,6 +1,6 @@
+import { nameOf } from '@seaworthy/replica/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { nameOf } from '../members/member-id.ts';
 import { Writer } from '../testing/background-writer.ts';
 import {
   change,

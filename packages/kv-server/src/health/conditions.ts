@@ -1,14 +1,11 @@
 import { getHeapStatistics } from 'node:v8';
 
 import type { Cancel, Clock } from '@seaworthy/core';
+import { type Certificates, type Disk, every, type Warning } from '@seaworthy/replica/internal';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Certificates } from '../tls/certificates.ts';
-import { every } from '../util/every.ts';
-import type { Warning } from '../util/warning.ts';
-import type { Disk } from './disk-monitor.ts';
 
 /** A warning condition that an operator should fix before it becomes a failure. */
 export interface Condition {

@@ -1,15 +1,14 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
 import type { NodeStatus } from '@seaworthy/core';
+import type { Certificates, Scrubber } from '@seaworthy/replica/internal';
 import { type Metric, Registry, type RegistryContentType } from 'prom-client';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';
 import { ETCD_VERSION } from '../version.ts';
 import type { NodeMonitor } from './node-monitor.ts';
-import type { Scrubber } from './scrubber.ts';
 
 /** The sources that the metrics are read from at each scrape. */
 export interface MetricSources {

@@ -1,17 +1,15 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
+import type { Disk, Membership, Scrubber } from '@seaworthy/replica/internal';
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
-import type { Disk } from './disk-monitor.ts';
 import { EventRing } from './event-ring.ts';
 import { MessageRing } from './message-ring.ts';
 import type { MonitoredLogStore } from './monitored-log-store.ts';
-import type { Scrubber } from './scrubber.ts';
 import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */

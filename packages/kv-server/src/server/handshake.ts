@@ -1,6 +1,7 @@
+import type { Membership } from '@seaworthy/replica/internal';
+
 import type { NativeApiOptions } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import type { CompleteOptions } from './server-options.ts';

@@ -7,35 +7,45 @@ import {
   startNode,
   type Transport,
 } from '@seaworthy/core';
+import {
+  type Address,
+  type Certificates,
+  type Change,
+  commonLevel,
+  type Disk,
+  DiskMonitor,
+  diskOf,
+  formatAddress,
+  isPeerNetwork,
+  isWildcard,
+  type MemberIdentity,
+  MemberRecordStore,
+  Membership,
+  MembershipError,
+  type PeerNetwork,
+  readStoredState,
+  UNKNOWN_DISK,
+  withDiskReport,
+  within,
+} from '@seaworthy/replica/internal';
 
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
-import { DiskMonitor, diskOf, UNKNOWN_DISK, withDiskReport, type Disk } from '../health/disk-monitor.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
 import type { ServerStatus } from '../health/status.ts';
+import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
-import { commonLevel } from '../members/common-level.ts';
-import { MembershipError } from '../members/errors.ts';
-import { factsOfOthers, fitToMembers, withMemoryFact } from '../members/member-memory.ts';
-import { MemberRecordStore } from '../members/member-record-store.ts';
-import type { MemberIdentity } from '../members/member-record.ts';
-import { Membership } from '../members/membership.ts';
-import type { Change } from '../members/peer-requests.ts';
-import { isPeerNetwork, type PeerNetwork } from '../members/peers.ts';
-import { readStoredState } from '../members/stored-state.ts';
 import { Accounts } from '../service/auth/accounts.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
-import type { Certificates } from '../tls/certificates.ts';
 import { Tracer } from '../tracing/tracer.ts';
-import { formatAddress, isWildcard, type Address } from '../util/address.ts';
-import { within } from '../util/deadline.ts';
 import { handshakeOf } from './handshake.ts';
+import { factsOfOthers, fitToMembers, withMemoryFact } from './member-memory.ts';
 import { isAlone, membershipOptions, membersIn } from './membership-options.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
@@ -118,7 +128,7 @@ export class KvServer {
       isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.memberIdentity?.since ?? 0),
       findUrl,
       forwardWrites: options.forwardProposals,
-      memberLevel: () => commonLevel(this.#node, this.#transport),
+      memberLevel: () => commonLevel(this.#node, this.#transport, NEWEST_LEVEL),
       ...(authorise === undefined ? {} : { authorise }),
     });
     this.#backups = new Backups(this.#service, stateMachine, clock, random);

@@ -1,8 +1,14 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
+import {
+  type Address,
+  type BootstrapMode,
+  formatAddress,
+  isWildcard,
+  type MembershipOptions,
+} from '@seaworthy/replica/internal';
 
-import type { BootstrapMode } from '../members/bootstrap.ts';
-import type { MembershipOptions } from '../members/membership.ts';
-import { formatAddress, isWildcard, type Address } from '../util/address.ts';
+import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { VERSION } from '../version.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** The members that the options name; without any, this node alone. */
@@ -31,6 +37,8 @@ export function membershipOptions(
   const isAsListed = advertisePeers === undefined || formatAddress(advertisePeers) === listed.get(id);
   return {
     name: id,
+    newestLevel: NEWEST_LEVEL,
+    release: VERSION,
     clusterId,
     address: () => advertised(advertisePeers, listening),
     listening: isAsListed ? listening : null,

@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 
+import type { Address, Certificates } from '@seaworthy/replica/internal';
+
 import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
 import { WatchLimiter } from '../admission/watch-limiter.ts';
@@ -23,8 +25,6 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { Certificates } from '../tls/certificates.ts';
-import type { Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** The parts of the server that the APIs use. */

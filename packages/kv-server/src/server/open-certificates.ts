@@ -1,6 +1,11 @@
-import { Certificates, type CertificatesOptions } from '../tls/certificates.ts';
-import { tryForClients, tryForPeers } from '../tls/test-handshake.ts';
-import { isWildcard } from '../util/address.ts';
+import {
+  Certificates,
+  type CertificatesOptions,
+  isWildcard,
+  tryForClients,
+  tryForPeers,
+} from '@seaworthy/replica/internal';
+
 import type { CompleteOptions } from './server-options.ts';
 
 /** The certificates for clients; null without TLS. Warns of options that do not go with them. */

@@ -1,7 +1,6 @@
+import { decodeRecord, given, LOG_OPTIONS } from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 
-import { decodeRecord } from '../members/member-record.ts';
-import { given, LOG_OPTIONS } from './engine-options.ts';
 import type { CompleteOptions, OpenStorage } from './server-options.ts';
 
 /**

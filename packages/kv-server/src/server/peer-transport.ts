@@ -1,9 +1,11 @@
+import {
+  type Certificates,
+  type Membership,
+  type PeerHooks,
+  transportTls,
+} from '@seaworthy/replica/internal';
 import { createWebSocketTransport, type WebSocketTransport } from '@seaworthy/transport-ws';
 
-import type { Membership } from '../members/membership.ts';
-import type { PeerHooks } from '../members/peers.ts';
-import type { Certificates } from '../tls/certificates.ts';
-import { transportTls } from '../tls/credentials.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */

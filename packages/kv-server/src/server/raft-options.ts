@@ -1,6 +1,6 @@
 import type { NodeOptions } from '@seaworthy/core';
+import { given, RAFT_OPTIONS } from '@seaworthy/replica/internal';
 
-import { given, RAFT_OPTIONS } from './engine-options.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */

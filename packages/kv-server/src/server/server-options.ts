@@ -11,6 +11,15 @@ import {
   systemRandom,
   type Transport,
 } from '@seaworthy/core';
+import type {
+  Address,
+  ClientTls,
+  EngineOptions,
+  Note,
+  PeerHooks,
+  PeerTls,
+  Warning,
+} from '@seaworthy/replica/internal';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
@@ -22,15 +31,9 @@ import type { ClientApis } from '../api/listener/client-listener.ts';
 import type { NativeApi } from '../api/native/native-api.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
-import type { Note } from '../members/member-record-store.ts';
-import type { PeerHooks } from '../members/peers.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
-import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-import type { Address } from '../util/address.ts';
-import type { Warning } from '../util/warning.ts';
-import type { EngineOptions } from './engine-options.ts';
 
 /** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */
 export interface OpenStorage {

@@ -1,6 +1,6 @@
 import type { RaftNode } from '@seaworthy/core';
+import { Scrubber } from '@seaworthy/replica/internal';
 
-import { Scrubber } from '../health/scrubber.ts';
 import type { CompleteOptions, OpenStorage } from './server-options.ts';
 
 /** Starts periodic scrubbing. A new snapshot replaces a damaged log or snapshot. */

@@ -1,9 +1,9 @@
 import { encodeCommand } from '@seaworthy/client/wire';
 import type { Cancel, Clock, Random } from '@seaworthy/core';
+import { every } from '@seaworthy/replica/internal';
 
 import { Headroom } from '../admission/headroom.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { every } from '../util/every.ts';
 import type { Caller } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
 import { TRUSTED } from './request-context.ts';

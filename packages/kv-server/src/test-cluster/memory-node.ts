@@ -1,9 +1,9 @@
 import { nodeId } from '@seaworthy/core';
+import { type Address, formatAddress } from '@seaworthy/replica/internal';
 import type { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
-import { formatAddress, type Address } from '../util/address.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
 /** Short, so that a test does not wait long for a new leader. */

@@ -2,11 +2,11 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { MemberList, MemberStatus } from '@seaworthy/replica/internal';
 import { freePorts, until } from '@seaworthy/test-support';
 
-import { writeServerBundle } from './server-bundle.ts';
 import type { ServerStatus } from '../health/status.ts';
-import type { MemberList, MemberStatus } from '../members/member-list.ts';
+import { writeServerBundle } from './server-bundle.ts';
 import { ServerProcess } from './server-process.ts';
 
 /** Short timeouts that a busy machine can still meet. */

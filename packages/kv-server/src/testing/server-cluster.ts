@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { NodeEvent } from '@seaworthy/core';
+import type { Address } from '@seaworthy/replica/internal';
 import { freePort, until } from '@seaworthy/test-support';
 
-import type { Address } from '../util/address.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
 

@@ -6,15 +6,19 @@ import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 
 import { VirtualClock } from '@seaworthy/core/testing';
+import {
+  type CertificateFiles,
+  Certificates,
+  readCertificates,
+  transportTls,
+  tryForClients,
+  tryForPeers,
+} from '@seaworthy/replica/internal';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
 import { AUTHORITY, CLIENT, hasOpenssl, issue, NODE, revoke } from '../testing/openssl.ts';
-import { Certificates } from './certificates.ts';
 import { followCertificates, serverTls } from './client-port.ts';
-import { transportTls } from './credentials.ts';
-import { readCertificates, type CertificateFiles } from './files.ts';
-import { tryForClients, tryForPeers } from './test-handshake.ts';
 
 const DAY_MS = 86_400_000;
 const pem = (...chain: readonly Issued[]): string => chain.map(({ certificate }) => certificate).join('');

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Server, TlsOptions, TLSSocket } from 'node:tls';
 
-import type { Certificates, ClientTls } from './certificates.ts';
+import type { Certificates, ClientTls } from '@seaworthy/replica/internal';
 
 export const HANDSHAKE_TIMEOUT_MS = 5_000;
 

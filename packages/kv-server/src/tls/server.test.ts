@@ -8,16 +8,15 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 
+import type { Address, CertificateFiles } from '@seaworthy/replica/internal';
 import { freePort, freePorts } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Address } from '../util/address.ts';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
 import type { KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
 import { AUTHORITY, CLIENT, hasOpenssl, issue, revoke } from '../testing/openssl.ts';
 import { ServerCluster } from '../testing/server-cluster.ts';
-import type { CertificateFiles } from './files.ts';
 
 const CLI = fileURLToPath(new URL('../../../client/bin/seaworthy.js', import.meta.url));
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 import type { Cancel, Clock, Random } from '@seaworthy/core';
 import { peekOperation, type Reply, type TraceContext } from '@seaworthy/client/wire';
+import { every } from '@seaworthy/replica/internal';
 
-import { every } from '../util/every.ts';
 import { otlpOf, type SpanRecord } from './otlp.ts';
 
 export interface TracingOptions {

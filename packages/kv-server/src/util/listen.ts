@@ -1,6 +1,6 @@
 import type { Server } from 'node:net';
 
-import type { Address } from './address.ts';
+import type { Address } from '@seaworthy/replica/internal';
 
 /** Resolves when the server listens. Fails as `net.Server` does, such as with `EADDRINUSE`. */
 export async function listenAt(server: Server, { host, port }: Address): Promise<void> {

@@ -1,8 +1,12 @@
+import {
+  type Change,
+  type ChangeRefusal,
+  type MemberList,
+  MembershipError,
+  type MemberStatus,
+} from '@seaworthy/replica/internal';
 import { isAddress } from '@seaworthy/transport-ws';
 
-import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
-import type { MemberList, MemberStatus } from '../../members/member-list.ts';
-import type { Change } from '../../members/peer-requests.ts';
 import { isRefusal } from '../../service/refusals.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';

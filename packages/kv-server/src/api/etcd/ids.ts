@@ -1,4 +1,4 @@
-import { uniquePart } from '../../members/member-id.ts';
+import { uniquePart } from '@seaworthy/replica/internal';
 
 const known = new Map<string, bigint>();
 const MAX_KNOWN = 1_000;

@@ -6,8 +6,9 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 
+import { isLoopback } from '@seaworthy/replica/internal';
+
 import { isOfAllowedOrigin } from '../../service/auth/caller.ts';
-import { isLoopback } from '../../util/address.ts';
 import { HttpError } from './http-error.ts';
 
 const FORM_CONTENT_TYPES = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;

@@ -1,9 +1,8 @@
 import type { RouteConfig } from '@hono/zod-openapi';
+import { type Change, type ChangeRefusal, MembershipError } from '@seaworthy/replica/internal';
 import type { Context } from 'hono';
 
 import type { RequestMemory } from '../../admission/request-memory.ts';
-import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
-import type { Change } from '../../members/peer-requests.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { checked, parseJson } from '../shared/input.ts';
 import { callerIn, requireRoot } from './dispatch.ts';

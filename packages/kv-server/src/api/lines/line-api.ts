@@ -2,6 +2,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
+import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
@@ -14,7 +15,6 @@ import {
   serverTls,
   type ListenerTls,
 } from '../../tls/client-port.ts';
-import type { Address } from '../../util/address.ts';
 import { listenAt } from '../../util/listen.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { LineConnection } from './line-connection.ts';

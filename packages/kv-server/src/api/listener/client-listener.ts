@@ -12,6 +12,7 @@ import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { type Clock, systemClock } from '@seaworthy/core';
+import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { Scheduler } from '../../admission/bulk-throttle.ts';
@@ -27,7 +28,6 @@ import {
   serverTls,
   type ListenerTls,
 } from '../../tls/client-port.ts';
-import type { Address } from '../../util/address.ts';
 import { listenAt } from '../../util/listen.ts';
 import type { GrpcApi } from '../grpc/grpc-api.ts';
 import type { AllowedOrigins } from '../http/allowed-origins.ts';

@@ -1,9 +1,9 @@
 import type { NodeId, RaftNode } from '@seaworthy/core';
+import { membersOf } from '@seaworthy/replica/internal';
 
 import type { NodeMonitor } from '../../health/node-monitor.ts';
 import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { membersOf } from '../../members/member-reconciler.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from '../shared/api-error.ts';
 

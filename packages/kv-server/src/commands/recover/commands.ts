@@ -1,4 +1,5 @@
-import { nameOf } from '../../members/member-id.ts';
+import { nameOf } from '@seaworthy/replica/internal';
+
 import type { Survivor } from './survivor.ts';
 
 const DEFAULT_CLUSTER = 'seaworthy';

@@ -12,11 +12,10 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 import { stampChecked } from '@seaworthy/client/wire';
+import { encodeRecord, laterId, newRecord, randomId } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../../machine/access/changes.ts';
 import { encodeSuccession, floorAbove, successionIn } from '../../machine/entries/succession.ts';
-import { randomId, laterId } from '../../members/member-id.ts';
-import { encodeRecord, newRecord } from '../../members/member-record.ts';
 
 /** The node whose data starts the new cluster. */
 export interface Founder {

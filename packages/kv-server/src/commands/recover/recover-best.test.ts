@@ -9,12 +9,12 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import { decodeRecord, encodeRecord, type MemberIdentity, newRecord } from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
 import { encodeSuccession } from '../../machine/entries/succession.ts';
 
-import { decodeRecord, encodeRecord, newRecord, type MemberIdentity } from '../../members/member-record.ts';
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
 
 const IDENTITY = 'a'.repeat(32);

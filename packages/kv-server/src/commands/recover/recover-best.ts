@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 
 import type { Clock, Random, SnapshotStore } from '@seaworthy/core';
+import { nameOf } from '@seaworthy/replica/internal';
 import {
   LockHeldError,
   openStorage,
@@ -12,7 +13,6 @@ import {
 import { floorAt } from '../../machine/entries/succession.ts';
 import { readRevision } from '../../machine/snapshot/read-snapshot.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
-import { nameOf } from '../../members/member-id.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
 import { forceNewCluster, type Founder, type NewCluster } from './force-new-cluster.ts';
 import { reportOn, type Report } from './report.ts';

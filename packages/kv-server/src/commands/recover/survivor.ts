@@ -1,7 +1,7 @@
 import { configuration, nodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
+import { decodeRecord, isHalfRecovered, type MemberIdentity } from '@seaworthy/replica/internal';
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
-import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../../members/member-record.ts';
 import { EXIT } from '../exit-codes.ts';
 import { RecoveryError } from './recovery-error.ts';
 

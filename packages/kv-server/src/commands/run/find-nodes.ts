@@ -1,6 +1,6 @@
 import { lookup, resolveSrv } from 'node:dns/promises';
 
-import { formatAddress, type Address } from '../../util/address.ts';
+import { type Address, formatAddress } from '@seaworthy/replica/internal';
 
 /**
  * DNS discovery. A service name such as `_peers._tcp.seaworthy.example` resolves to the hosts and ports of

@@ -2,8 +2,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
+import { every } from '@seaworthy/replica/internal';
 
-import { every } from '../../util/every.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
 
 /**

@@ -2,13 +2,11 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
 import { systemClock } from '@seaworthy/core';
+import { formatAddress, MembershipError, type Warning } from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
-import { MembershipError } from '../../members/errors.ts';
 import { startServer, type KvServer } from '../../server/kv-server.ts';
-import { formatAddress } from '../../util/address.ts';
-import type { Warning } from '../../util/warning.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { AuditFile } from './audit-file.ts';

@@ -1,5 +1,6 @@
+import { nameOf } from '@seaworthy/replica/internal';
+
 import type { ServerStatus } from '../../health/status.ts';
-import { nameOf } from '../../members/member-id.ts';
 import type { NodeState } from './child-node.ts';
 
 /** The last polled state of a node. */

@@ -1,0 +1,240 @@
+import { z } from 'zod';
+import { SUCCESSION_LEVEL } from '../entries/level.js';
+import { Refused } from '../refused.js';
+import { isSameRange, MAX_PERMISSIONS, MAX_ROLES, permission, permissionOf, } from './changes.js';
+import { Rights } from './rights.js';
+/** The built-in role that allows everything. Its permissions cannot be changed. */
+export const ROOT = 'root';
+const named = (value) => z.array(z.tuple([z.string(), value]));
+const state = z.strictObject({
+    isOn: z.boolean(),
+    revision: z.int(),
+    users: named(z.strictObject({ password: z.string().nullable(), roles: z.array(z.string()) })),
+    roles: named(z.array(permission)),
+    tokens: named(z.strictObject({
+        user: z.string(),
+        hash: z.string(),
+        endsAt: z.number().nullable(),
+        note: z.string(),
+        isLogin: z.literal(true).optional(),
+    })),
+});
+/**
+ * The limit for each of users, roles and tokens, which every replica keeps in memory and in each snapshot's
+ * header.
+ */
+const MAX_NAMES = 10_000;
+/** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */
+export class Access {
+    #isOn = false;
+    /** The number of changes so far. */
+    #revision = 0;
+    #users = new Map();
+    #roles = new Map();
+    #tokens = new Map();
+    /** A cache of each user's effective rights, cleared when a user or role changes. */
+    #rights = new Map();
+    /** Throws if `captured` is not a result of {@link capture}. */
+    static restore(captured) {
+        const access = new Access();
+        const { isOn, revision, users, roles, tokens } = state.parse(captured);
+        access.#isOn = isOn;
+        access.#revision = revision;
+        for (const [name, user] of users)
+            access.#users.set(name, user);
+        for (const [name, permissions] of roles)
+            access.#roles.set(name, permissions);
+        for (const [id, token] of tokens)
+            access.#tokens.set(id, token);
+        return access;
+    }
+    /** The whole state, sorted by name. */
+    capture() {
+        const sorted = (map) => [...map].sort(([a], [b]) => (a < b ? -1 : 1));
+        return {
+            isOn: this.#isOn,
+            revision: this.#revision,
+            users: sorted(this.#users),
+            roles: sorted(this.#roles),
+            tokens: sorted(this.#tokens),
+        };
+    }
+    get isOn() {
+        return this.#isOn;
+    }
+    get revision() {
+        return this.#revision;
+    }
+    get users() {
+        return this.#users;
+    }
+    get roles() {
+        return this.#roles;
+    }
+    get tokens() {
+        return this.#tokens;
+    }
+    /** What a user may do; null where there is no such user. */
+    rightsOf(name) {
+        const known = this.#rights.get(name);
+        if (known !== undefined)
+            return known;
+        const user = this.#users.get(name);
+        if (user === undefined)
+            return null;
+        const permissions = user.roles.flatMap((role) => this.#roles.get(role) ?? []);
+        const rights = new Rights(user.roles.includes(ROOT), permissions.map(permissionOf));
+        this.#rights.set(name, rights);
+        return rights;
+    }
+    /** Makes a change at a log time, or throws {@link Refused}. */
+    apply(change, now, level) {
+        if (level >= 4 && change.do === 'add-token')
+            this.#evictTokens(now, level);
+        if (change.do !== 'add-token' && change.do !== 'delete-token')
+            this.#rights.clear();
+        this.#make(change, now);
+        this.#dropExpired(now, level);
+        this.#revision++;
+    }
+    /**
+     * From level 5 on, an expired login stays until its slot is needed: etcd's clients keep renewing leases
+     * with it.
+     */
+    #dropExpired(now, level) {
+        this.#dropTokens(({ endsAt, isLogin }) => endsAt !== null && endsAt <= now && !(level >= SUCCESSION_LEVEL && isLogin === true));
+    }
+    #dropTokens(isOver) {
+        for (const [id, token] of this.#tokens)
+            if (isOver(token))
+                this.#tokens.delete(id);
+    }
+    /**
+     * Evicts the oldest login at the limit, so that a client that logs in for every call cannot lock out all
+     * users.
+     */
+    #evictTokens(now, level) {
+        if (this.#tokens.size >= MAX_NAMES)
+            this.#dropExpired(now, level);
+        if (this.#tokens.size < MAX_NAMES)
+            return;
+        let oldest = null;
+        for (const [id, { isLogin, endsAt }] of this.#tokens) {
+            if (isLogin !== true || endsAt === null)
+                continue;
+            // Ties are broken by id, as the map's order differs between replicas.
+            if (oldest === null || endsAt < oldest.endsAt || (endsAt === oldest.endsAt && id < oldest.id))
+                oldest = { id, endsAt };
+        }
+        if (oldest === null)
+            return;
+        this.#tokens.delete(oldest.id);
+        this.#revision++;
+    }
+    #make(change, now) {
+        switch (change.do) {
+            case 'enable':
+                this.#keepRoot(this.#users);
+                this.#isOn = true;
+                return;
+            case 'disable':
+                this.#isOn = false;
+                return;
+            case 'set-user':
+                return this.#setUser(change);
+            case 'delete-user': {
+                const { name } = change;
+                if (!this.#users.has(name))
+                    throw new Refused('user_not_found', `there is no user ${name}`);
+                const left = new Map(this.#users);
+                left.delete(name);
+                if (this.#isOn)
+                    this.#keepRoot(left);
+                this.#users.delete(name);
+                this.#dropTokens(({ user }) => user === name);
+                return;
+            }
+            case 'set-user-role': {
+                const { name, role, has } = change;
+                const roles = (this.#users.get(name)?.roles ?? []).filter((each) => each !== role);
+                if (has && roles.push(role) > MAX_ROLES)
+                    throw new Refused('invalid_request', `a user has at most ${MAX_ROLES} roles`);
+                return this.#setUser({ do: 'set-user', name, when: 'there', roles });
+            }
+            case 'set-permission':
+                return this.#setPermission(change.name, change.permission);
+            case 'set-role':
+                return this.#setRole(change);
+            case 'delete-role': {
+                // etcd's clients create the role root explicitly. Deleting it would revoke it from every user.
+                if (change.name === ROOT && this.#isOn)
+                    this.#keepRoot(new Map());
+                if (!this.#roles.delete(change.name))
+                    throw new Refused('role_not_found', `there is no role ${change.name} that could be deleted`);
+                for (const [name, user] of this.#users)
+                    this.#users.set(name, { ...user, roles: user.roles.filter((role) => role !== change.name) });
+                return;
+            }
+            case 'add-token':
+                return this.#addToken(change, now);
+            case 'delete-token':
+                if (!this.#tokens.delete(change.id))
+                    throw new Refused('token_not_found', `there is no token ${change.id}`);
+        }
+    }
+    #setUser({ name, when, password, roles }) {
+        const before = this.#users.get(name);
+        if (when === 'new' && before !== undefined)
+            throw new Refused('already_exists', `the user ${name} exists already`);
+        if (when === 'there' && before === undefined)
+            throw new Refused('user_not_found', `there is no user ${name}`);
+        const unknown = roles?.find((role) => role !== ROOT && !this.#roles.has(role));
+        if (unknown !== undefined)
+            throw new Refused('role_not_found', `there is no role ${unknown}`);
+        checkCapacity(this.#users, name);
+        const user = {
+            password: password === undefined ? (before?.password ?? null) : password,
+            roles: [...new Set(roles ?? before?.roles ?? [])].sort(),
+        };
+        if (this.#isOn)
+            this.#keepRoot(new Map(this.#users).set(name, user));
+        this.#users.set(name, user);
+        if (password !== undefined)
+            this.#dropTokens((token) => token.user === name && token.isLogin === true);
+    }
+    #addToken({ id, user, hash, ttlMs, note, password }, now) {
+        if (!this.#users.has(user))
+            throw new Refused('user_not_found', `there is no user ${user}`);
+        if (password !== undefined && password !== this.#users.get(user)?.password)
+            throw new Refused('unauthenticated', 'the password was changed a moment ago');
+        checkCapacity(this.#tokens, id);
+        const token = { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note };
+        this.#tokens.set(id, password === undefined ? token : { ...token, isLogin: true });
+    }
+    #setPermission(name, wanted) {
+        const permissions = (this.#roles.get(name) ?? []).filter((each) => !isSameRange(each, wanted));
+        if ((wanted.read || wanted.write) && permissions.push(wanted) > MAX_PERMISSIONS)
+            throw new Refused('invalid_request', `a role has at most ${MAX_PERMISSIONS} permissions`);
+        this.#setRole({ do: 'set-role', name, when: name === ROOT ? undefined : 'there', permissions });
+    }
+    #setRole({ name, when, permissions }) {
+        if (when === 'new' && this.#roles.has(name))
+            throw new Refused('already_exists', `the role ${name} exists already`);
+        if (when === 'there' && !this.#roles.has(name))
+            throw new Refused('role_not_found', `there is no role ${name}`);
+        checkCapacity(this.#roles, name);
+        this.#roles.set(name, permissions);
+    }
+    /** Requires a user with the role root; without one, access could never be changed again. */
+    #keepRoot(users) {
+        for (const { roles } of users.values())
+            if (roles.includes(ROOT))
+                return;
+        throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);
+    }
+}
+function checkCapacity(names, name) {
+    if (names.size >= MAX_NAMES && !names.has(name))
+        throw new Refused('quota_exceeded', `there are ${MAX_NAMES} already, which is the maximum`);
+}
+//# sourceMappingURL=access.js.map

@@ -1,0 +1,123 @@
+import { COMMAND_HEADER_BYTES } from '@seaworthy/client/wire';
+import { z } from 'zod';
+/** The most roles that one user can have. */
+export const MAX_ROLES = 1_000;
+/** The most permissions that one role can have. */
+export const MAX_PERMISSIONS = 10_000;
+const name = z.string().min(1).max(128);
+const base64 = z.base64();
+/** Keys in JSON are base64. `end` as in `KeyRange`: null for a single key, empty for all from `key` on. */
+export const permission = z.strictObject({
+    key: base64,
+    end: base64.nullable(),
+    read: z.boolean(),
+    write: z.boolean(),
+});
+/** A precondition: the name must not exist (`new`) or must exist (`there`). Absent: create or update. */
+const when = z.enum(['new', 'there']).optional();
+/** A change of users, roles or tokens, as stored in the log. It holds only the hash of a password. */
+const change = z.discriminatedUnion('do', [
+    z.strictObject({ do: z.literal('enable') }),
+    z.strictObject({ do: z.literal('disable') }),
+    /** Absent fields stay unchanged; a null `password` disables password login. */
+    z.strictObject({
+        do: z.literal('set-user'),
+        name,
+        when,
+        password: z.string().nullable().optional(),
+        roles: z.array(name).max(MAX_ROLES).optional(),
+    }),
+    z.strictObject({ do: z.literal('delete-user'), name }),
+    z.strictObject({
+        do: z.literal('set-role'),
+        name,
+        when,
+        permissions: z.array(permission).max(MAX_PERMISSIONS),
+    }),
+    z.strictObject({ do: z.literal('delete-role'), name }),
+    /** From level 4 on. These two change one item of a list, so that changes at the same time do not undo each other. */
+    z.strictObject({ do: z.literal('set-user-role'), name, role: name, has: z.boolean() }),
+    /** Replaces the permission for the same range; a permission that allows nothing removes it. */
+    z.strictObject({ do: z.literal('set-permission'), name, permission }),
+    /** `hash`: SHA-256 of its secret. `ttlMs`: in log time; null: it does not end. */
+    z.strictObject({
+        do: z.literal('add-token'),
+        id: name,
+        user: name,
+        hash: z.string(),
+        ttlMs: z.number().positive().nullable(),
+        note: z.string().max(1_000),
+        /** From level 4 on, for a login: the stored hash of the password that the user presented. */
+        password: z.string().optional(),
+    }),
+    z.strictObject({ do: z.literal('delete-token'), id: name }),
+    /** Opens a session that belongs to a user, so that other users cannot read its remembered answers. */
+    z.strictObject({ do: z.literal('open-session'), user: name }),
+]);
+/** The first byte of an access command. Servers alone propose it: as a request it is an unknown operation. */
+const ACCESS_OPERATION = 0xf3;
+/** The leader writes the time where other commands have it, too. */
+const TIME_OFFSET = 8;
+const FLAGS_OFFSET = 1;
+/** Set by `stampChecked`. */
+const FLAG_CHECKED = 128;
+/** The server takes no client certificates, so root needs a password or a token. It counts from level 5 on. */
+const FLAG_NO_CERTIFICATES = 1;
+/** The header of a command, and JSON. */
+export function encodeAccess(wanted, takesCertificates = true) {
+    const head = Buffer.alloc(COMMAND_HEADER_BYTES);
+    head[0] = ACCESS_OPERATION;
+    if (!takesCertificates)
+        head[FLAGS_OFFSET] = FLAG_NO_CERTIFICATES;
+    return Buffer.concat([head, Buffer.from(JSON.stringify(wanted))]);
+}
+export function isAccessCommand(entry, start = 0) {
+    return entry[start] === ACCESS_OPERATION;
+}
+/** Why a change must not enter the log, where it would stop every replica; null if it is valid. */
+export function whyInvalid(wanted) {
+    const { error } = change.safeParse(wanted);
+    return error === undefined ? null : inWords(error);
+}
+function inWords({ issues }) {
+    return issues
+        .slice(0, 3)
+        .map(({ path, message }) => `${path.join('.')}: ${message}`)
+        .join('; ');
+}
+/**
+ * Null if this release cannot parse the change. A change that only exceeds a limit is `refused`, as existing
+ * logs may contain such changes; all releases must therefore apply the same limits.
+ */
+export function decodeAccess(command) {
+    const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
+    if (bytes.length < COMMAND_HEADER_BYTES)
+        return null;
+    try {
+        const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
+        const flags = bytes[FLAGS_OFFSET];
+        if (parsed.success)
+            return {
+                change: parsed.data,
+                time: bytes.readDoubleLE(TIME_OFFSET),
+                isChecked: (flags & FLAG_CHECKED) !== 0,
+                takesCertificates: (flags & FLAG_NO_CERTIFICATES) === 0,
+            };
+        const isBeyondLimits = parsed.error.issues.every(({ code }) => code === 'too_small' || code === 'too_big');
+        return isBeyondLimits ? { refused: inWords(parsed.error) } : null;
+    }
+    catch {
+        return null;
+    }
+}
+export function isSameRange(a, b) {
+    return a.key === b.key && a.end === b.end;
+}
+export function permissionOf({ key, end, read, write }) {
+    const range = {
+        key: Buffer.from(key, 'base64'),
+        end: end === null ? null : Buffer.from(end, 'base64'),
+    };
+    return { range, read, write };
+}
+//# sourceMappingURL=changes.js.map

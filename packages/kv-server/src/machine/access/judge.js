@@ -1,0 +1,80 @@
+import { ROOT } from './access.js';
+import { missingFor } from './needs.js';
+export const WRONG_PASSWORD = denial('unauthenticated', 'the user name or the password is wrong');
+export const WRONG_TOKEN = denial('unauthenticated', 'the token is unknown, or has expired');
+/** Why a sender may not have a command carried out; null if it may. */
+export function whyDenied(state, sender, command) {
+    const rights = rightsOf(state, sender);
+    if ('code' in rights)
+        return rights;
+    const { session } = command;
+    const owner = session === 0 ? undefined : state.ownerOf(session);
+    // The sender could use up the owner's sequence numbers, or read the owner's answers.
+    if (owner !== undefined && owner !== sender.user)
+        return noSession(session, sender);
+    const missing = missingFor(rights, command, state.leasedKeys);
+    return missing === null
+        ? null
+        : denial('permission_denied', `${sender.user} may not ${described(missing)}`);
+}
+/** Why a sender may not make a change of access; null if it may. */
+export function whyChangeDenied(state, sender, change) {
+    const rights = rightsOf(state, sender);
+    if ('code' in rights)
+        return rights;
+    const { user, by, credential } = sender;
+    if (rights.isRoot || (change.do === 'open-session' && change.user === user))
+        return null;
+    if (change.do === 'add-token' && change.user === user && by === 'password') {
+        // Below level 4 a login cannot be told from another token.
+        if (change.password !== undefined || state.level < 4)
+            return null;
+    }
+    if (change.do === 'set-user' && isOwnPassword(user, change)) {
+        // The holder of a token or certificate could use the password after the revocation. A login was given for the password.
+        if (by === 'password' || (by === 'token' && state.access.tokens.get(credential)?.isLogin === true))
+            return null;
+        return denial('permission_denied', `${user} must log in with the old password to change it, or ask ${ROOT}`);
+    }
+    return lacksRoot(user);
+}
+/** Whether a change sets a new password for `user`, and does nothing else. */
+export function isOwnPassword(user, change) {
+    const { name, password, roles, when } = change;
+    return name === user && typeof password === 'string' && roles === undefined && when !== 'new';
+}
+export function lacksRoot(user) {
+    return denial('permission_denied', `${user} lacks the role ${ROOT}`);
+}
+export function noSession(session, { user }) {
+    return denial('session_expired', `${user} has no session ${session}`);
+}
+/** The rights of a sender whose credential still holds. */
+function rightsOf({ access, logTime }, { user, by, credential }) {
+    if (by === 'password' && access.users.get(user)?.password !== credential)
+        return WRONG_PASSWORD;
+    if (by === 'token') {
+        const token = access.tokens.get(credential);
+        if (token?.user !== user)
+            return WRONG_TOKEN;
+        // Only the server that takes a request judges the age of a login: lease renewals of etcd's clients outlive it.
+        if (token.isLogin !== true && token.endsAt !== null && token.endsAt <= logTime)
+            return WRONG_TOKEN;
+    }
+    return access.rightsOf(user) ?? denial('unauthenticated', `there is no user ${user}`);
+}
+/** Describes a missing right without revealing keys that the sender did not name. */
+function described(need) {
+    if ('lease' in need)
+        return `${need.right} all keys of lease ${need.lease}`;
+    const { right, range } = need;
+    const text = (bytes) => JSON.stringify(Buffer.from(bytes).toString('utf8'));
+    if (range.end === null)
+        return `${right} the key ${text(range.key)}`;
+    const end = range.end.length === 0 ? ' on' : ` up to ${text(range.end)}`;
+    return `${right} the keys from ${text(range.key)}${end}`;
+}
+function denial(code, message) {
+    return { code, message, leader: null, leaderUrl: null };
+}
+//# sourceMappingURL=judge.js.map

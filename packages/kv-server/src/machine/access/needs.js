@@ -1,0 +1,97 @@
+import { decodeLoggedTransaction, decodeWatch, } from '@seaworthy/client/wire';
+/** The first right that is missing for a command; null if it may be carried out. */
+export function missingFor(rights, command, leases) {
+    if (rights.isRoot)
+        return null;
+    // The most frequent command does without the generators.
+    if (command.op === 'put' && rights.hasKey('write', command.key))
+        return null;
+    // A lease's keys are checked once, however often a transaction names the lease.
+    const seen = new Set();
+    for (const need of needsOf(command)) {
+        if ('range' in need) {
+            if (!rights.has(need.right, need.range))
+                return need;
+        }
+        else if (!seen.has(`${need.right} ${need.lease}`)) {
+            seen.add(`${need.right} ${need.lease}`);
+            for (const key of leases.get(need.lease)?.keys ?? [])
+                if (!rights.hasKey(need.right, key))
+                    return need;
+        }
+    }
+    return null;
+}
+/**
+ * The rights that a command needs, in all its branches. Yields nothing if any authenticated user may run it.
+ */
+function* needsOf(command) {
+    const { op } = command;
+    switch (op) {
+        case 'open-session':
+        case 'close-session':
+            return;
+        case 'get':
+            return yield* needs(single(command.key), 'read');
+        case 'put':
+        case 'append':
+        case 'delete':
+            return yield* needs(single(command.key), 'write');
+        case 'cas':
+            // A failed compare-and-set returns the current value.
+            return yield* needs(single(command.key), 'read', 'write');
+        case 'watch':
+            return yield* needs(decodeWatch(command.body).range, 'read');
+        case 'txn':
+        case 'query':
+            return yield* needsOfAll(decodeLoggedTransaction(command.body));
+    }
+}
+function* needsOfAll(transaction) {
+    for (const { range } of transaction.if)
+        yield* needs(range, 'read');
+    for (const action of [...transaction.then, ...transaction.else])
+        yield* needsOfAction(action);
+}
+function* needsOfAction(action) {
+    switch (action.do) {
+        case 'choose':
+            return yield* needsOfAll(action);
+        case 'get':
+            return yield* needs(action.range, 'read');
+        case 'put':
+            yield* writing(single(action.key), action.previous);
+            // A lease's keys expire together, so attaching a key requires write access to all of them.
+            if (action.lease !== 0)
+                yield { right: 'write', lease: action.lease };
+            return;
+        case 'append':
+            return yield* writing(single(action.key), action.previous);
+        case 'add':
+            return yield* writing(single(action.key), true);
+        case 'delete':
+            return yield* writing(action.range, action.previous);
+        case 'revoke':
+            return yield { right: 'write', lease: action.lease };
+        case 'lease':
+            if (action.keys)
+                yield { right: 'read', lease: action.lease };
+            return;
+        case 'grant':
+        case 'renew':
+        case 'leases':
+        case 'compact':
+            return;
+    }
+}
+function* needs(range, ...rights) {
+    for (const right of rights)
+        yield { right, range };
+}
+function writing(range, revealsValue) {
+    return revealsValue ? needs(range, 'read', 'write') : needs(range, 'write');
+}
+function single(key) {
+    return { key, end: null };
+}
+//# sourceMappingURL=needs.js.map

@@ -1,0 +1,31 @@
+/**
+ * The newest feature level, comparable to etcd's cluster version. A cluster runs at the highest level that
+ * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
+ * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
+ * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
+ * that still renew leases, overhead in the quota, a limit for answers.
+ */
+export const NEWEST_LEVEL = 5;
+/** The level that knows a succession. Its entry raises the level to this, as the cluster has a single member then. */
+export const SUCCESSION_LEVEL = 5;
+/** The level from which `apply` enforces the limits of `transactions/limits.ts`. */
+export const WORK_LIMITS_LEVEL = 5;
+/** The first byte of an entry that raises the level; the second is the new one. Servers alone write it. */
+const LEVEL_OPERATION = 0xf2;
+export function encodeLevel(level) {
+    return Uint8Array.of(LEVEL_OPERATION, level);
+}
+/** The level in an entry; null if it is another kind of entry. */
+export function levelIn(entry) {
+    return entry[0] === LEVEL_OPERATION && entry.length === 2 ? entry[1] : null;
+}
+/** An entry that this release does not understand. Skipping it would make this replica diverge. */
+export class UnreadableEntryError extends Error {
+    name = 'UnreadableEntryError';
+    code = 'unreadable_entry';
+    retryable = false;
+    constructor(index, why) {
+        super(`entry ${index} of the log cannot be read: ${why}. Start this node with the release that the others have`);
+    }
+}
+//# sourceMappingURL=level.js.map

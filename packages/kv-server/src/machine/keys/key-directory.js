@@ -1,0 +1,106 @@
+import { KeyIndex } from './key-index.js';
+import { KeyOrder } from './key-order.js';
+const LISTED_AT_ONCE = 16_384;
+/** Locates each key's newest record: by hash for single keys, and through a lazily built order for ranges. */
+export class KeyDirectory {
+    #records;
+    #index;
+    #order = null;
+    /** Keys added while the order is being built; null at any other time. */
+    #late = null;
+    /** The incremental sort in progress, if any. */
+    #work = null;
+    constructor(secret, records) {
+        this.#records = records;
+        this.#index = new KeyIndex(secret, (location, key, length) => records.isKeyAt(location, key, length));
+    }
+    /** The number of keys, with the deleted ones that are still known. */
+    get size() {
+        return this.#index.size;
+    }
+    get heldBytes() {
+        return this.#index.heldBytes + (this.#order?.heldBytes ?? 0);
+    }
+    hashOf(key, length = key.length) {
+        return this.#index.hashOf(key, length);
+    }
+    /** The number of a key, which is stable until the key is removed. */
+    find(hash, key, length = key.length) {
+        return this.#index.find(hash, key, length);
+    }
+    /** The numbers of all keys, in no particular order. */
+    numbers() {
+        return this.#index.all();
+    }
+    locationOf(number) {
+        return this.#index.locationOf(number);
+    }
+    /** `togglesExistence`: whether one of the two records says that the key was deleted. */
+    move(number, to, togglesExistence = false) {
+        this.#index.move(number, to);
+        if (togglesExistence)
+            this.#order?.refresh(number);
+    }
+    add(hash, location) {
+        const number = this.#index.add(hash, location);
+        if (this.#late !== null)
+            this.#late.push(number);
+        else
+            this.#order?.add(number);
+        return number;
+    }
+    /** Whether the order is being built. Until it is done, only the most recently added key may be removed. */
+    get isOrdering() {
+        return this.#late !== null;
+    }
+    remove(hash, number) {
+        if (this.#late === null)
+            this.#order?.remove(number);
+        else if (this.#late.pop() !== number)
+            throw new Error('a key went while all were put in order');
+        this.#index.remove(hash, number);
+    }
+    get isInOrder() {
+        return this.#order !== null;
+    }
+    /** All keys in their order. Where that was not prepared, this takes time in proportion to their number. */
+    get order() {
+        while (this.#order === null)
+            this.prepareOrder();
+        return this.#order;
+    }
+    /** Does a piece of the work of putting all keys in order for the first time. Returns whether it is done. */
+    prepareOrder() {
+        if (this.#order !== null)
+            return true;
+        this.#work ??= this.#ordering();
+        const step = this.#work.next();
+        if (step.done !== true)
+            return false;
+        this.#order = step.value;
+        this.#work = this.#late = null;
+        return true;
+    }
+    /** Discards the order, so that it is built again. */
+    dropOrder() {
+        this.#order = null;
+    }
+    *#ordering() {
+        const late = [];
+        this.#late = late;
+        const [index, records] = [this.#index, this.#records];
+        const numbers = new Float64Array(index.size);
+        let count = 0;
+        for (const number of index.all()) {
+            numbers[count++] = number;
+            if (count % LISTED_AT_ONCE === 0)
+                yield;
+        }
+        return yield* KeyOrder.of(numbers, late, {
+            compare: (a, b) => records.compareKeys(index.locationOf(a), index.locationOf(b)),
+            compareTo: (number, key) => records.compareKey(index.locationOf(number), key),
+            deletedAt: (number) => records.deletedAt(index.locationOf(number)),
+        });
+    }
+}
+//# sourceMappingURL=key-directory.js.map

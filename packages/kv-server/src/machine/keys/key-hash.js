@@ -1,0 +1,50 @@
+/** There is one round for each word, and these at the end. */
+const FINAL_ROUNDS = 3;
+const BITS_PER_BYTE = 8;
+/**
+ * HalfSipHash-1-3 of the first `length` bytes, in 32 bits (Aumasson and Bernstein, "SipHash: a fast
+ * short-input PRF", 2012, and its reference implementation). Prevents hash flooding: without `secret`, a
+ * client cannot choose keys that collide.
+ */
+export function keyHash(bytes, length, secret) {
+    const { 0: low, 1: high } = secret;
+    const words = length >>> 2;
+    let v0 = low | 0;
+    let v1 = high | 0;
+    let v2 = low ^ 0x6c796765;
+    let v3 = high ^ 0x74656462;
+    for (let round = 0; round <= words + FINAL_ROUNDS; round++) {
+        const word = round < words ? wordAt(bytes, round << 2) : round === words ? lastWord(bytes, length) : 0;
+        if (round === words + 1)
+            v2 ^= 0xff;
+        v3 ^= word;
+        v0 = (v0 + v1) | 0;
+        v1 = (v1 << 5) | (v1 >>> 27);
+        v1 ^= v0;
+        v0 = (v0 << 16) | (v0 >>> 16);
+        v2 = (v2 + v3) | 0;
+        v3 = (v3 << 8) | (v3 >>> 24);
+        v3 ^= v2;
+        v0 = (v0 + v3) | 0;
+        v3 = (v3 << 7) | (v3 >>> 25);
+        v3 ^= v0;
+        v2 = (v2 + v1) | 0;
+        v1 = (v1 << 13) | (v1 >>> 19);
+        v1 ^= v2;
+        v2 = (v2 << 16) | (v2 >>> 16);
+        v0 ^= word;
+    }
+    return (v1 ^ v3) >>> 0;
+}
+function wordAt(bytes, at) {
+    const low = bytes[at] | (bytes[at + 1] << 8);
+    return low | (bytes[at + 2] << 16) | (bytes[at + 3] << 24);
+}
+/** The bytes that fill no word, and the length in the highest byte. */
+function lastWord(bytes, length) {
+    let word = length << 24;
+    for (let at = length & ~3, shift = 0; at < length; at++, shift += BITS_PER_BYTE)
+        word |= bytes[at] << shift;
+    return word;
+}
+//# sourceMappingURL=key-hash.js.map

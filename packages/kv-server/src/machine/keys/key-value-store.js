@@ -1,0 +1,482 @@
+import { detached, lengthOf, sameBytes } from '../bytes.js';
+import { Journal } from './journal.js';
+import { KeyDirectory } from './key-directory.js';
+import { NO_LEASES } from './leased-keys.js';
+import { KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.js';
+import { changesToForget, compactSome, releaseOldest } from './reclaim.js';
+import { bornAt, deletedAt, keyOf, MAX_VERSION, recordBytes, } from './record-page.js';
+import { offsetOf, RecordPages } from './record-pages.js';
+const NOTHING = new Uint8Array(0);
+/**
+ * A multi-version (MVCC) store with etcd's data model. Every change, or transaction of many, raises the
+ * store's revision by one. A key has the revision of its creation, that of its last change, and a version
+ * that counts its changes. Old versions can be read until they are compacted. A returned value is a view of
+ * memory that is never modified.
+ */
+export class KeyValueStore {
+    #revision;
+    /** Keys are kept as they were at this revision, with all changes after it. */
+    #since;
+    /** Reads before this revision are refused, though the changes of the revision itself are kept: see {@link compact}. */
+    #compacted = 0;
+    /** The records that only older revisions need are given back up to this one. */
+    #forgotten;
+    #keepsHistory = false;
+    #size = 0;
+    #liveBytes = 0;
+    /** Bytes of the keys and values that the revision under way has written. */
+    #writtenBytes = 0;
+    /** The undo log of the open transaction; null outside one. */
+    #undo = null;
+    #records;
+    /** The keys that exist, and those that were deleted as long as that is remembered. */
+    keys;
+    #journal = new Journal();
+    #leases;
+    /** The limit for the bytes of keys and values; 0 means no limit. */
+    quotaBytes = 0;
+    /** Whether the quota also counts the overhead of keys and leases. */
+    quotaCountsOverhead = false;
+    /**
+     * Keeps history from this revision on in memory for a reader on this replica, even after it is compacted.
+     */
+    heldFrom = Infinity;
+    /** Called, between transactions, while the changes up to a revision can be read for the last time. */
+    onForget = () => undefined;
+    /**
+     * The bytes that the last growing change needed, if the quota refused it; else 0. For status only, not
+     * replicated state.
+     */
+    #lackingBytes = 0;
+    /** `secret` is local to the process; no observable result depends on it. */
+    constructor(secret, revision = 0, records = new RecordPages(), leases = NO_LEASES) {
+        this.#revision = revision;
+        this.#since = revision;
+        this.#forgotten = revision;
+        this.#records = records;
+        this.#leases = leases;
+        this.keys = new KeyDirectory(secret, records);
+    }
+    /** The number of changes so far. */
+    get revision() {
+        return this.#revision;
+    }
+    /** The oldest revision that can still be read. */
+    get since() {
+        return Math.max(this.changesAfter, this.#compacted);
+    }
+    /** The changes of all revisions after this one can still be watched. */
+    get changesAfter() {
+        return this.#keepsHistory ? this.#since : this.#revision;
+    }
+    /** Whether keys are still in memory as they were at a revision. Replicas differ in this. */
+    holds(revision) {
+        return revision >= this.#forgotten;
+    }
+    /** The number of keys. */
+    get size() {
+        return this.#size;
+    }
+    /** Bytes of all keys and their values. */
+    get liveBytes() {
+        return this.#liveBytes;
+    }
+    setQuota(bytes = 0, countsOverhead = false) {
+        this.quotaBytes = bytes;
+        this.quotaCountsOverhead = countsOverhead;
+    }
+    /** The bytes that count against the quota. */
+    get quotaUsedBytes() {
+        if (!this.quotaCountsOverhead)
+            return this.#liveBytes;
+        return this.#liveBytes + this.#size * KEY_OVERHEAD_BYTES + this.#leases.overheadBytes;
+    }
+    /** Whether the quota refuses a change that adds `bytes` of keys and values and `overhead` besides. */
+    exceedsQuota(bytes, overhead) {
+        const more = this.quotaCountsOverhead ? bytes + overhead : bytes;
+        if (more <= 0 || this.quotaBytes === 0)
+            return false;
+        const exceeds = this.quotaUsedBytes + more > this.quotaBytes;
+        this.#lackingBytes = exceeds ? more : 0;
+        return exceeds;
+    }
+    /** Whether changes are refused for the quota. */
+    get isFull() {
+        return this.quotaBytes > 0 && this.quotaUsedBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
+    }
+    /** The size of the history in bytes. All replicas count alike. */
+    get historyBytes() {
+        return this.#journal.cost;
+    }
+    get keepsHistory() {
+        return this.#keepsHistory;
+    }
+    /** Bytes of memory that all of it takes. */
+    get heldBytes() {
+        return this.#records.heldBytes + this.keys.heldBytes + this.#journal.heldBytes;
+    }
+    /** The lease of a key that exists; 0 for none. */
+    leaseOf(key) {
+        const location = this.keys.locationOf(this.keys.find(this.keys.hashOf(key), key));
+        return this.#records.pageAt(location).leaseAt(offsetOf(location));
+    }
+    get(key) {
+        const number = this.keys.find(this.keys.hashOf(key), key);
+        if (number === undefined)
+            return null;
+        const location = this.keys.locationOf(number);
+        const page = this.#records.pageAt(location);
+        const offset = offsetOf(location);
+        const version = page.versionAt(offset);
+        if (version === 0)
+            return null;
+        return {
+            value: page.valueAt(offset),
+            createRevision: page.createRevisionAt(offset),
+            modRevision: page.modRevisionAt(offset),
+            version,
+        };
+    }
+    /** Starts keeping history, from revision `since` on. */
+    keepHistory(since = this.#revision) {
+        this.#keepsHistory = true;
+        this.#since = since;
+        this.#forgotten = since;
+    }
+    /** The records as they are now, and the changes from which history is made, whatever happens before they are read. */
+    capture() {
+        return this.#records.capture(this.changesAfter, this.#journal.capture());
+    }
+    /** Adds a key as it was captured, and says whether it was not there yet. */
+    restore(record) {
+        const key = keyOf(record);
+        const hash = this.keys.hashOf(key);
+        if (this.keys.find(hash, key) !== undefined)
+            return false;
+        this.#add(hash, record.keyLength, [record.keyAndValue], record);
+        return true;
+    }
+    /** Replays a captured change, in order. Returns false if it cannot follow from the previous state. */
+    replay(record) {
+        const key = keyOf(record);
+        const hash = this.keys.hashOf(key);
+        const number = this.keys.find(hash, key);
+        const before = number === undefined ? null : this.#records.historyAt(this.keys.locationOf(number));
+        const versionBefore = before?.version ?? 0;
+        const fits = record.version === 0 ? versionBefore > 0 : record.version === versionBefore + 1;
+        if (!fits || record.modRevision <= Math.max(this.#since, before?.modRevision ?? 0))
+            return false;
+        if (number === undefined)
+            this.#add(hash, record.keyLength, [record.keyAndValue], record);
+        else
+            this.#replace(hash, number, record.keyLength, [record.keyAndValue], record);
+        return true;
+    }
+    /** Gives a key that exists other revisions; see `renumber`. */
+    rewrite(item) {
+        const { key, value } = item;
+        const hash = this.keys.hashOf(key);
+        this.#replace(hash, this.keys.find(hash, key), key.length, [key, value], item);
+    }
+    /** Puts a value, which stands right behind its key. */
+    put(keyAndValue, keyLength) {
+        return this.#set(keyAndValue, keyLength, [keyAndValue], 0);
+    }
+    /** Adds `value` to the end of what is there; an absent key counts as empty. Refused beyond `maxBytes`. */
+    append(key, value, maxBytes) {
+        const before = this.get(key)?.value;
+        if (before === undefined)
+            return this.#set(key, key.length, [key, value], 0);
+        const bytes = before.length + value.length;
+        if (bytes > maxBytes)
+            return { changed: false, reason: 'too_large', bytes };
+        return this.#set(key, key.length, [key, before, value], null);
+    }
+    /** Sets a key, and the lease that it ends with: 0 for none, null for the one that it has. */
+    write(key, value, lease) {
+        return this.#set(key, key.length, [key, value], lease);
+    }
+    delete(key) {
+        const hash = this.keys.hashOf(key);
+        const number = this.keys.find(hash, key);
+        if (number === undefined)
+            return { changed: false, reason: 'absent' };
+        const { version, modRevision } = this.#records.historyAt(this.keys.locationOf(number));
+        const revision = this.#revision + 1;
+        if (modRevision === revision)
+            return { changed: false, reason: 'twice' };
+        if (version === 0)
+            return { changed: false, reason: 'absent' };
+        if (this.#keepsHistory)
+            this.#replace(hash, number, key.length, [key], deletedAt(revision));
+        else
+            this.#drop(hash, number, revision);
+        this.#changed();
+        return { changed: true, revision };
+    }
+    /** Puts `value` if the key has the value `expected`, or, with null, if there is no such key. */
+    compareAndSet(key, expected, value) {
+        const current = this.get(key);
+        const matches = current === null || expected === null ? current === expected : sameBytes(current.value, expected);
+        if (matches)
+            return this.#set(key, key.length, [key, value], 0);
+        // A session may remember the answer for long.
+        const kept = current === null ? null : { ...current, value: detached(current.value) };
+        return { changed: false, reason: 'mismatch', current: kept };
+    }
+    /** Begins a transaction. Its changes share one revision and take effect at {@link commit}. */
+    begin() {
+        this.#undo = [];
+        this.#writtenBytes = 0;
+    }
+    /** Registers the undo of a change that the transaction made outside the store. */
+    onUndo(undo) {
+        this.#undo?.push(undo);
+    }
+    commit() {
+        const { end } = this.#journal;
+        const changes = this.#undo?.length;
+        this.#undo = null;
+        if (end > this.#journal.start && this.#journal.revisionAt(end - 1) > this.#revision)
+            this.#changed(changes);
+    }
+    rollback() {
+        const undo = this.#undo ?? [];
+        this.#undo = null;
+        for (const each of undo.reverse())
+            each();
+    }
+    /** Makes the revisions before `revision` unreadable. */
+    forgetBefore(revision) {
+        this.onForget(revision);
+        const journal = this.#journal;
+        while (journal.horizon < journal.end && journal.revisionAt(journal.horizon) <= revision)
+            journal.pass();
+        this.#since = Math.max(this.#since, revision);
+    }
+    /**
+     * Makes `revision` the oldest that can be read, and keeps its own changes: as in etcd, a watch may begin at every revision that a
+     * read can return.
+     */
+    compact(revision) {
+        this.forgetBefore(revision - 1);
+        this.#compacted = Math.max(this.#compacted, revision);
+    }
+    /** Goes on at a later revision, before which nothing is remembered. */
+    skipTo(revision) {
+        if (revision < this.#revision)
+            throw new RangeError(`revision ${revision} is over`);
+        this.forgetBefore(revision);
+        this.#revision = revision;
+    }
+    /** Goes on to the next revision without changing a key. */
+    passRevision() {
+        this.#revision++;
+    }
+    /** Forgets the oldest revisions until what is kept of the past has no more than `bytes`. */
+    limitHistory(bytes) {
+        const journal = this.#journal;
+        while (journal.cost > bytes && journal.horizon < journal.end)
+            this.forgetBefore(journal.revisionAt(journal.horizon));
+    }
+    /** The location of a key as it was at `revision`; null if it did not exist then. `budget` is charged for each later version. */
+    locationAt(number, revision, budget) {
+        let location = this.keys.locationOf(number);
+        for (;;) {
+            const page = this.#records.pageAt(location);
+            const offset = offsetOf(location);
+            if (page.modRevisionAt(offset) <= revision)
+                return page.versionAt(offset) === 0 ? null : location;
+            if (budget !== undefined)
+                budget.versions--;
+            const previous = page.previousAt(offset);
+            if (previous === 0)
+                return null;
+            location = previous - 1;
+        }
+    }
+    /** A key as it is at `location`; byte fields are views. */
+    itemAt(location, withValue = true) {
+        const page = this.#records.pageAt(location);
+        const offset = offsetOf(location);
+        const value = withValue ? page.valueAt(offset) : NOTHING;
+        const { createRevision, modRevision, version, lease } = page.historyAt(offset);
+        return { key: page.keyAt(offset), value, createRevision, modRevision, version, lease };
+    }
+    /** Like {@link itemAt}, but appends the item to an encoded list. */
+    addTo(items, location, withValue) {
+        this.#records.pageAt(location).addTo(items, offsetOf(location), withValue);
+    }
+    /** Compares one field of the key at `location` with the operand; negative if the field is less. */
+    compareAt(location, { aspect, operand }) {
+        const page = this.#records.pageAt(location);
+        const offset = offsetOf(location);
+        if (aspect === 'value')
+            return page.compareValue(offset, operand);
+        return page.historyAt(offset)[aspect] - operand;
+    }
+    contentBytesAt(location) {
+        return this.#records.pageAt(location).contentBytesAt(offsetOf(location));
+    }
+    keyAt(location) {
+        return this.#records.keyAt(location);
+    }
+    /** Whether the key at `location` is one of a range. */
+    isIn(location, { key, end }) {
+        const records = this.#records;
+        if (end === null)
+            return records.isKeyAt(location, key, key.length);
+        return (records.compareKey(location, key) >= 0 && (end.length === 0 || records.compareKey(location, end) < 0));
+    }
+    /** The changes that are remembered, oldest first. */
+    get journal() {
+        return this.#journal;
+    }
+    /**
+     * The first `keyLength` bytes of `key` are the key; `pieces` are the key and the value, cut anywhere. `lease` null: the one that it
+     * has.
+     */
+    #set(key, keyLength, pieces, lease) {
+        const hash = this.keys.hashOf(key, keyLength);
+        const number = this.keys.find(hash, key, keyLength);
+        const revision = this.#revision + 1;
+        if (number === undefined) {
+            if (this.exceedsQuota(lengthOf(pieces), keyOverhead(keyLength, lease ?? 0)))
+                return { changed: false, reason: 'full' };
+            this.#add(hash, keyLength, pieces, bornAt(revision, lease));
+        }
+        else {
+            const location = this.keys.locationOf(number);
+            const page = this.#records.pageAt(location);
+            const offset = offsetOf(location);
+            if (page.modRevisionAt(offset) === revision)
+                return { changed: false, reason: 'twice' };
+            const version = page.versionAt(offset);
+            if (version >= MAX_VERSION)
+                return { changed: false, reason: 'last_version' };
+            const history = version === 0
+                ? bornAt(revision, lease)
+                : {
+                    createRevision: page.createRevisionAt(offset),
+                    modRevision: revision,
+                    version: version + 1,
+                    lease: lease ?? page.leaseAt(offset),
+                };
+            const bytes = lengthOf(pieces) - (version === 0 ? 0 : page.contentBytesAt(offset));
+            const overheadBefore = version === 0 ? 0 : keyOverhead(keyLength, page.leaseAt(offset));
+            if (this.exceedsQuota(bytes, keyOverhead(keyLength, history.lease) - overheadBefore))
+                return { changed: false, reason: 'full' };
+            this.#replace(hash, number, keyLength, pieces, history);
+        }
+        this.#writtenBytes += lengthOf(pieces);
+        this.#changed();
+        return { changed: true, revision };
+    }
+    #changed(changes = 1) {
+        if (this.#undo !== null)
+            return;
+        this.#revision++;
+        this.#tidy(changes);
+    }
+    /** Adds a key that is not there. */
+    #add(hash, keyLength, pieces, history) {
+        const location = this.#records.add(history, keyLength, pieces);
+        const number = this.keys.add(hash, location);
+        this.#count(location, 1);
+        if (this.#keepsHistory)
+            this.#journal.add(history.modRevision, location, 0, 0, false);
+        if (this.#undo !== null)
+            this.#noteUndo(hash, number, 0);
+    }
+    /** Replaces a key's current record. */
+    #replace(hash, number, keyLength, pieces, history) {
+        const records = this.#records;
+        const { modRevision, version, lease } = history;
+        const before = this.keys.locationOf(number);
+        const page = records.pageAt(before);
+        const offset = offsetOf(before);
+        const wasThere = page.versionAt(offset) > 0;
+        const bytesBefore = wasThere ? page.contentBytesAt(offset) : 0;
+        const leaseBefore = wasThere ? page.leaseAt(offset) : 0;
+        page.end(offset, modRevision);
+        const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
+        this.keys.move(number, location, version === 0 || !wasThere);
+        // Equivalent to calling `#count` for both records, which would slow a put by a few percent.
+        this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
+        this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
+        if (leaseBefore !== 0)
+            this.#leases.detach(leaseBefore, page.keyAt(offset));
+        if (lease !== 0)
+            this.#leases.attach(lease, page.keyAt(offset));
+        if (this.#keepsHistory)
+            this.#journal.add(modRevision, location, before + 1, bytesBefore, version === 0);
+        else
+            records.release(before, recordBytes(bytesBefore, 0));
+        if (this.#undo !== null)
+            this.#noteUndo(hash, number, before + 1);
+    }
+    #noteUndo(hash, number, before) {
+        const records = this.#records;
+        this.#undo?.push(() => {
+            const location = this.keys.locationOf(number);
+            this.#journal.undo();
+            this.#count(location, -1);
+            if (before === 0) {
+                this.keys.remove(hash, number);
+            }
+            else {
+                this.#count(before - 1, 1);
+                this.keys.move(number, before - 1, records.deletedAt(location) !== records.deletedAt(before - 1));
+                records.pageAt(before - 1).end(offsetOf(before - 1), 0);
+            }
+            records.pageAt(location).undo(offsetOf(location));
+            records.release(location);
+        });
+    }
+    /** Adds a record to the totals, or with `times` -1 removes it. A tombstone counts nothing. */
+    #count(location, times) {
+        const page = this.#records.pageAt(location);
+        const offset = offsetOf(location);
+        if (page.versionAt(offset) === 0)
+            return;
+        this.#size += times;
+        this.#liveBytes += times * page.contentBytesAt(offset);
+        const lease = page.leaseAt(offset);
+        if (lease !== 0) {
+            if (times === 1)
+                this.#leases.attach(lease, page.keyAt(offset));
+            else
+                this.#leases.detach(lease, page.keyAt(offset));
+        }
+    }
+    /** Removes a key of which no history is kept. */
+    #drop(hash, number, revision) {
+        const location = this.keys.locationOf(number);
+        this.#count(location, -1);
+        this.keys.remove(hash, number);
+        this.#records.pageAt(location).end(offsetOf(location), revision);
+        this.#records.release(location);
+    }
+    /** Incrementally frees the memory of compacted history. */
+    #tidy(changes) {
+        if (this.#journal.start < this.#journal.horizon)
+            this.#forgetSome(changes);
+        const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;
+        if (this.#records.isWasteful)
+            compactSome(this.#records, this.keys, this.#journal, forgotten, changes, this.#writtenBytes);
+        this.#writtenBytes = 0;
+    }
+    #forgetSome(changes) {
+        const journal = this.#journal;
+        const atMost = changesToForget(changes, Math.max(this.#writtenBytes, journal.bytesAt(journal.end - 1)));
+        // Keys keep their numbers as long as they are put in order.
+        for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering;) {
+            if (journal.revisionAt(journal.start) > this.heldFrom)
+                return;
+            this.#forgotten = journal.revisionAt(journal.start);
+            for (; journal.start < journal.horizon && journal.revisionAt(journal.start) === this.#forgotten; left--)
+                releaseOldest(this.#records, this.keys, journal, this.#forgotten);
+        }
+    }
+}
+//# sourceMappingURL=key-value-store.js.map

@@ -1,0 +1,17 @@
+/*
+ * The memory that keys and leases take besides their own bytes, as the default quota counts it. The figures are estimates, but all
+ * replicas must refuse the same writes, so they never change within a feature level.
+ */
+/** The header of a record, and the key's slots in the index and in the order. */
+export const KEY_OVERHEAD_BYTES = 92;
+/** A lease, its set of keys, its deadline, and the copy that a snapshot makes. */
+export const LEASE_OVERHEAD_BYTES = 768;
+/** A lease keeps a second copy of each of its keys, as a string in a set. */
+export function leasedKeyOverhead(keyLength) {
+    return keyLength + 80;
+}
+/** The overhead of a key that has `lease`; 0 means no lease. */
+export function keyOverhead(keyLength, lease) {
+    return KEY_OVERHEAD_BYTES + (lease === 0 ? 0 : leasedKeyOverhead(keyLength));
+}
+//# sourceMappingURL=overhead.js.map

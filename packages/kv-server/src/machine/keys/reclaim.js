@@ -1,0 +1,56 @@
+import { recordBytes } from './record-page.js';
+import { offsetOf } from './record-pages.js';
+/** Changes that are forgotten with each revision, so that a long history is never forgotten in one go. */
+const FORGOTTEN_EACH = 64;
+/** One more for so many bytes: a large value may take the place of a long history of small ones. */
+const BYTES_FORGOTTEN_EACH = 256;
+/** A page is compacted for so many bytes that are written. A third of such a page is free at least, so compaction keeps up. */
+const BYTES_COMPACTED_EACH = 16_384;
+/** How many old changes to forget after a revision of so many `changes` and `bytes`: more than it added, so that no backlog grows. */
+export function changesToForget(changes, bytes) {
+    return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
+}
+/** Compacts pages in proportion to a revision of so many `changes` and `bytes`. History is released up to `forgotten`. */
+export function compactSome(records, keys, journal, forgotten, changes, bytes) {
+    const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
+    for (let left = pages; left > 0 && records.isWasteful; left--)
+        records.compact(forgotten, (from, to) => followMove(records, keys, journal, from, to));
+}
+/** Removes the oldest change from the journal, and releases the records that only it needed. `forgotten` is its revision. */
+export function releaseOldest(records, keys, journal, forgotten) {
+    const at = journal.start;
+    const location = journal.locationAt(at);
+    const previous = journal.previousAt(at);
+    const bytes = journal.bytesAt(at);
+    // A key that was deleted has no bytes, but a record.
+    if (previous !== 0)
+        records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
+    if (journal.isDeletionAt(at)) {
+        const key = records.keyAt(location);
+        const hash = keys.hashOf(key);
+        const number = keys.find(hash, key);
+        if (number !== undefined && keys.locationOf(number) === location) {
+            keys.remove(hash, number);
+            records.pageAt(location).end(offsetOf(location), forgotten);
+            records.release(location);
+        }
+    }
+    journal.shift();
+}
+/** Updates the references to a record that was copied to another page. */
+function followMove(records, keys, journal, from, to) {
+    const ended = records.pageAt(to).endedAt(offsetOf(to));
+    if (ended === 0) {
+        const key = records.keyAt(to);
+        keys.move(keys.find(keys.hashOf(key), key), to);
+        return;
+    }
+    // The change that ended the record refers to it as its previous version.
+    let at = journal.find(ended);
+    while (journal.previousAt(at) !== from + 1)
+        at++;
+    journal.setPrevious(at, to + 1);
+    const next = journal.locationAt(at);
+    records.pageAt(next).setPrevious(offsetOf(next), to + 1);
+}
+//# sourceMappingURL=reclaim.js.map

@@ -1,0 +1,235 @@
+import { lengthOf } from '../bytes.js';
+import { ALIGNMENT, recordBytes, RecordPage } from './record-page.js';
+const MIN_PAGE_BYTES = 16_384;
+/** Memory in larger pieces comes from the kernel, page by page, whenever one is needed, which would make each put dearer. */
+const MAX_PAGE_BYTES = 65_536;
+/** The bits of a location that hold the offset. */
+const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
+const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
+/** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
+const LARGE_RECORD_SHARE = 1 / 4;
+/** Pages take at most so many times the bytes of what is needed, and so many more. */
+const MAX_HELD_SHARE = 1.5;
+const SPARE_BYTES = 16 * 1024 * 1024;
+/** Pages among which one is chosen to be cleared. */
+const SEARCHED = 2_048;
+/** Pages whose memory waits to be used again. */
+const MAX_IDLE_PAGES = 16;
+/**
+ * A log-structured arena for a store's records. An object for each of a million records would cost more than
+ * its contents, and lengthen garbage collection pauses. Records are only appended. A dead record stays in
+ * place until the live ones of its page are copied away. So a capture is only a list of pages and their fill
+ * levels, and still finds every record that was live.
+ */
+export class RecordPages {
+    /** By their numbers. */
+    #pages = [];
+    #unusedNumbers = [];
+    /**
+     * A pool of free pages. Pages reach the old generation, and V8 marks its whole heap whenever a few dozen
+     * megabytes of them are garbage.
+     */
+    #idle = [];
+    /** The number of the page that is being filled. */
+    #open = null;
+    /** The number of the page that the latest search ended with. */
+    #searched = 0;
+    #held = 0;
+    #needed = 0;
+    #spareBytes;
+    /** `spareBytes` of garbage are tolerated however small the store is. */
+    constructor(spareBytes = SPARE_BYTES) {
+        this.#spareBytes = spareBytes;
+    }
+    /** Bytes of memory that the pages take. */
+    get heldBytes() {
+        return this.#held;
+    }
+    /**
+     * Appends a record. `pieces` are the key and the value, cut anywhere; `previous` is the location, plus one, of what it takes the
+     * place of.
+     */
+    add(history, keyLength, pieces, previous = 0) {
+        const bytes = recordBytes(keyLength, lengthOf(pieces) - keyLength);
+        const number = this.#pageWithSpace(bytes);
+        this.#needed += bytes;
+        return locationOf(number, this.pageOf(number).add(history, keyLength, pieces, previous));
+    }
+    /** Marks a record of `bytes` as garbage. The record must have ended. */
+    release(location, bytes = this.pageAt(location).bytesAt(offsetOf(location))) {
+        const number = numberOf(location);
+        const page = this.pageOf(number);
+        this.#needed -= bytes;
+        page.release(bytes);
+        if (page.needed === 0 && number !== this.#open)
+            this.#drop(number);
+    }
+    /** The page of a record. The record's offset in it is {@link offsetOf} its location. */
+    pageAt(location) {
+        return this.pageOf(numberOf(location));
+    }
+    isKeyAt(location, key, length) {
+        return this.pageAt(location).isKeyAt(offsetOf(location), key, length);
+    }
+    historyAt(location) {
+        return this.pageAt(location).historyAt(offsetOf(location));
+    }
+    /** The revision of a record that says that its key was deleted; Infinity for any other. */
+    deletedAt(location) {
+        const page = this.pageAt(location);
+        return page.versionAt(offsetOf(location)) === 0 ? page.modRevisionAt(offsetOf(location)) : Infinity;
+    }
+    /** A view of a value. It keeps a whole page alive. */
+    valueAt(location) {
+        return this.pageAt(location).valueAt(offsetOf(location));
+    }
+    keyAt(location) {
+        return this.pageAt(location).keyAt(offsetOf(location));
+    }
+    /** The order of a record's key and another one. */
+    compareKey(location, key) {
+        return this.pageAt(location).compareKey(offsetOf(location), key);
+    }
+    /** The order of two records by their keys. */
+    compareKeys(a, b) {
+        return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
+    }
+    /**
+     * The records that were current at `since`, and those of `changes` later on, whatever is appended, ended and moved before they are
+     * read.
+     */
+    capture(since, changes) {
+        const pages = this.#pages.map((page) => page && { page: page.lend(), filled: page.filled });
+        return new CapturedRecords(pages, since, changes);
+    }
+    /** Whether garbage takes enough memory to make compaction worthwhile. */
+    get isWasteful() {
+        return this.#held > this.#needed * MAX_HELD_SHARE + this.#spareBytes;
+    }
+    /**
+     * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
+     * locations stay valid until all are moved. Pages with records newer than `since` are left alone.
+     */
+    compact(since, onMoved) {
+        const number = this.#emptiest(since);
+        if (number === null)
+            return;
+        const page = this.pageOf(number);
+        for (const offset of offsetsAfter(page, since, page.filled))
+            onMoved(locationOf(number, offset), this.#copy(page, offset));
+        this.#needed -= page.needed;
+        this.#drop(number);
+    }
+    #copy(page, offset) {
+        const bytes = page.bytesAt(offset);
+        const number = this.#pageWithSpace(bytes);
+        this.#needed += bytes;
+        return locationOf(number, this.pageOf(number).copy(page, offset));
+    }
+    /** The page of a number that is in use. */
+    pageOf(number) {
+        return this.#pages[number];
+    }
+    #pageWithSpace(bytes) {
+        if (bytes > MAX_PAGE_BYTES * LARGE_RECORD_SHARE)
+            return this.#addPage(bytes);
+        if (this.#open !== null) {
+            const { capacity, filled } = this.pageOf(this.#open);
+            if (filled + bytes <= capacity)
+                return this.#open;
+        }
+        // Small stores take little memory: a page is as large as all others together, within bounds.
+        const capacity = Math.min(MAX_PAGE_BYTES, Math.max(MIN_PAGE_BYTES, this.#held, 4 * bytes));
+        this.#open = this.#addPage(capacity);
+        return this.#open;
+    }
+    #addPage(capacity) {
+        const number = this.#unusedNumbers.pop() ?? this.#pages.length;
+        const idle = capacity === MAX_PAGE_BYTES ? this.#idle.pop() : undefined;
+        this.#pages[number] = new RecordPage(idle ?? Buffer.allocUnsafeSlow(capacity).buffer);
+        this.#held += capacity;
+        return number;
+    }
+    #drop(number) {
+        const page = this.pageOf(number);
+        const memory = page.giveUp();
+        if (memory?.byteLength === MAX_PAGE_BYTES && this.#idle.length < MAX_IDLE_PAGES)
+            this.#idle.push(memory);
+        this.#held -= page.capacity;
+        this.#pages[number] = null;
+        this.#unusedNumbers.push(number);
+    }
+    /**
+     * The page with the smallest live share, except the open page and pages with records newer than `since`.
+     * Searches at most `SEARCHED` pages.
+     */
+    #emptiest(since) {
+        let emptiest = null;
+        let least = 1;
+        for (let left = Math.min(SEARCHED, this.#pages.length); left > 0; left--) {
+            this.#searched = (this.#searched + 1) % this.#pages.length;
+            const page = this.#pages[this.#searched];
+            if (page === null || this.#searched === this.#open || page.needed >= least * page.capacity)
+                continue;
+            if (page.newest > since)
+                continue;
+            emptiest = this.#searched;
+            least = page.needed / page.capacity;
+        }
+        return emptiest;
+    }
+}
+/** The records of a store as they were at one revision, in no particular order, and the changes since then in theirs. */
+export class CapturedRecords {
+    #pages;
+    #since;
+    #changes;
+    constructor(pages, since, changes) {
+        this.#pages = pages;
+        this.#since = since;
+        this.#changes = changes;
+    }
+    /** Where each of them is. */
+    *locations() {
+        for (const [number, captured] of this.#pages.entries()) {
+            // Going through a long history for nothing would hold everything up.
+            if (captured === null || captured.page.oldest > this.#since)
+                continue;
+            const { page, filled } = captured;
+            for (const offset of offsetsAfter(page, this.#since, filled))
+                if (page.modRevisionAt(offset) <= this.#since && page.versionAt(offset) > 0)
+                    yield locationOf(number, offset);
+        }
+    }
+    /** Where each change is. */
+    get changes() {
+        return this.#changes;
+    }
+    /** The order of two of them by their keys. */
+    compare(a, b) {
+        return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
+    }
+    /** The page of a captured record. The record's offset in it is {@link offsetOf} its location. */
+    pageAt(location) {
+        return this.#pages[numberOf(location)].page;
+    }
+}
+/** The offsets of the records below `filled` that are current, or were after `since`. */
+function* offsetsAfter(page, since, filled) {
+    let offset = page.nextAfter(since, 0, filled);
+    while (offset < filled) {
+        yield offset;
+        offset = page.nextAfter(since, offset + page.bytesAt(offset), filled);
+    }
+}
+function locationOf(number, offset) {
+    return number * (OFFSET_MASK + 1) + offset / ALIGNMENT;
+}
+function numberOf(location) {
+    return Math.floor(location / (OFFSET_MASK + 1));
+}
+/** The offset of a record in its page. */
+export function offsetOf(location) {
+    return (location & OFFSET_MASK) * ALIGNMENT;
+}
+//# sourceMappingURL=record-pages.js.map

@@ -1,0 +1,26 @@
+/**
+ * Moves the revisions above `kept`, up to `last`, behind the store's current one, in their order. Keys keep their values, versions
+ * and leases. A client that compares such a key with a revision from the old cluster then fails, instead of matching a change that
+ * it never saw. Takes time in proportion to the number of keys.
+ */
+export function renumber(store, kept, last) {
+    if (last <= kept)
+        return;
+    const offset = store.revision - kept;
+    const moved = (revision) => (revision > kept ? revision + offset : revision);
+    const items = [];
+    for (const number of store.keys.numbers()) {
+        const item = store.itemAt(store.keys.locationOf(number));
+        if (item.version > 0 && item.modRevision > kept)
+            items.push(item);
+    }
+    // The journal takes changes in the order of their revisions.
+    for (const item of items.sort((a, b) => a.modRevision - b.modRevision))
+        store.rewrite({
+            ...item,
+            createRevision: moved(item.createRevision),
+            modRevision: moved(item.modRevision),
+        });
+    store.skipTo(moved(last));
+}
+//# sourceMappingURL=renumber.js.map

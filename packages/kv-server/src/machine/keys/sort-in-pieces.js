@@ -1,0 +1,30 @@
+/** Items sorted between two yields: a millisecond or two of work. */
+const PIECE = 2_048;
+/** An incremental merge sort that yields after each piece, so that it does not block the event loop. */
+export function* sortInPieces(items, compare) {
+    let from = items;
+    let to = new Float64Array(items.length);
+    for (let start = 0; start < items.length; start += PIECE) {
+        from.subarray(start, start + PIECE).sort(compare);
+        yield;
+    }
+    for (let width = PIECE; width < items.length; width *= 2) {
+        for (let start = 0; start < items.length; start += 2 * width)
+            yield* merge(from, to, start, width, compare);
+        [from, to] = [to, from];
+    }
+    return from;
+}
+/** Merges two neighbours of `width` items each, as far as there are any. */
+function* merge(from, to, start, width, compare) {
+    const middle = Math.min(start + width, from.length);
+    const end = Math.min(middle + width, from.length);
+    let [left, right] = [start, middle];
+    for (let at = start; at < end; at++) {
+        const takesLeft = left < middle && (right === end || compare(from[left], from[right]) <= 0);
+        to[at] = from[takesLeft ? left++ : right++];
+        if (at % PIECE === 0)
+            yield;
+    }
+}
+//# sourceMappingURL=sort-in-pieces.js.map

@@ -1,0 +1,131 @@
+const MIN_SLOTS = 4;
+/** The ring grows only while at least about one in this many slots would be used. */
+const SPARSEST = 4;
+/**
+ * A session's answers by sequence number, in the order in which they were given. The numbers are mostly
+ * consecutive, so the answers live in a ring buffer: a `Map` would account for a third of the cost of a put.
+ */
+export class Answers {
+    #floor;
+    /** The ring, for the sequence numbers from the floor on. Its length is a power of two. */
+    #slots = emptySlots(MIN_SLOTS);
+    /** Answers whose sequence numbers lie beyond the ring. */
+    #far = null;
+    /** The numbers in the order of their answers; those below the floor do not count any more. */
+    #order = [];
+    #firstInOrder = 0;
+    #size = 0;
+    #bytes = 0;
+    constructor(floor) {
+        this.#floor = floor;
+    }
+    /** The lowest sequence number that can have an answer. */
+    get floor() {
+        return this.#floor;
+    }
+    get size() {
+        return this.#size;
+    }
+    /** Bytes of values among them. */
+    get bytes() {
+        return this.#bytes;
+    }
+    get(sequence) {
+        if (this.#hasSlot(sequence)) {
+            const found = this.#slots[this.#slotOf(sequence)];
+            if (found !== undefined)
+                return found;
+        }
+        return this.#far?.get(sequence);
+    }
+    /** Adds the answer for a sequence number that has none yet. */
+    add(sequence, answer) {
+        if (sequence < this.#floor || this.get(sequence) !== undefined)
+            throw new RangeError(`sequence number ${sequence} was answered before`);
+        if (!this.#hasSlot(sequence))
+            this.#growFor(sequence);
+        if (this.#hasSlot(sequence))
+            this.#slots[this.#slotOf(sequence)] = answer;
+        else
+            (this.#far ??= new Map()).set(sequence, answer);
+        this.#order.push(sequence);
+        this.#size++;
+        this.#bytes += bytesIn(answer);
+    }
+    /** Forgets those below `floor`, which never goes back. */
+    raiseFloor(floor) {
+        const end = Math.min(floor, this.#floor + this.#slots.length);
+        for (let sequence = this.#floor; sequence < end; sequence++) {
+            const slot = this.#slotOf(sequence);
+            this.#forget(this.#slots[slot]);
+            this.#slots[slot] = undefined;
+        }
+        this.#floor = floor;
+        if (this.#far !== null)
+            this.#forgetFar(this.#far);
+        while ((this.#order[this.#firstInOrder] ?? floor) < floor)
+            this.#firstInOrder++;
+        if (this.#firstInOrder > this.#order.length / 2) {
+            this.#order.splice(0, this.#firstInOrder);
+            this.#firstInOrder = 0;
+        }
+    }
+    /** All of them with their numbers, in the order in which they were given. */
+    *entries() {
+        for (let at = this.#firstInOrder; at < this.#order.length; at++) {
+            const sequence = this.#order[at];
+            if (sequence >= this.#floor)
+                yield [sequence, this.get(sequence)];
+        }
+    }
+    copy() {
+        const copy = new Answers(this.#floor);
+        for (const [sequence, answer] of this.entries())
+            copy.add(sequence, answer);
+        return copy;
+    }
+    #hasSlot(sequence) {
+        return sequence - this.#floor < this.#slots.length;
+    }
+    #slotOf(sequence) {
+        return sequence & (this.#slots.length - 1);
+    }
+    #growFor(sequence) {
+        const needed = sequence - this.#floor + 1;
+        if (needed > SPARSEST * (this.#size + 1))
+            return;
+        const before = this.#slots;
+        this.#slots = emptySlots(2 ** Math.ceil(Math.log2(needed)));
+        for (let slot = 0; slot < before.length; slot++) {
+            const moved = this.#floor + slot;
+            this.#slots[this.#slotOf(moved)] = before[moved & (before.length - 1)];
+        }
+    }
+    #forgetFar(far) {
+        for (const [sequence, answer] of far) {
+            if (sequence >= this.#floor)
+                continue;
+            this.#forget(answer);
+            far.delete(sequence);
+        }
+        if (far.size === 0)
+            this.#far = null;
+    }
+    #forget(answer) {
+        if (answer === undefined)
+            return;
+        this.#size--;
+        this.#bytes -= bytesIn(answer);
+    }
+}
+function emptySlots(count) {
+    return new Array(count).fill(undefined);
+}
+function bytesIn(answer) {
+    if (typeof answer === 'number')
+        return 0;
+    if (!answer.ok)
+        return answer.refusal.message.length;
+    return answer.answer.current?.value.length ?? answer.answer.result?.length ?? 0;
+}
+//# sourceMappingURL=answers.js.map

@@ -1,0 +1,103 @@
+import { Session } from './session.js';
+/** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
+const ANSWER_OVERHEAD_BYTES = 128;
+/** The sessions of all clients, the one that was used least recently first. */
+export class Sessions {
+    #byId;
+    /** The one used most recently, where that is known. Only its answers change. */
+    #newest = null;
+    /** The memory for the answers of all sessions but the newest. */
+    #olderBytes = 0;
+    /** No session was last used before this. */
+    #oldestUse = -Infinity;
+    constructor(sessions = []) {
+        this.#byId = new Map([...sessions].map((session) => [session.id, session]));
+        for (const session of this.#byId.values())
+            this.#olderBytes += memoryOf(session);
+    }
+    get size() {
+        return this.#byId.size;
+    }
+    /** The memory for the answers of all sessions, as all replicas count it. */
+    get answerMemoryBytes() {
+        return this.#olderBytes + memoryOf(this.#newest);
+    }
+    values() {
+        return this.#byId.values();
+    }
+    get(id) {
+        return this.#byId.get(id);
+    }
+    open(id, now, maxSessions, owner = null) {
+        this.#oldestUse = Math.min(this.#oldestUse, now);
+        this.close(id);
+        this.#olderBytes = this.answerMemoryBytes;
+        this.#newest = new Session(id, now, 1, owner);
+        this.#byId.set(id, this.#newest);
+        this.limit(maxSessions);
+    }
+    close(id) {
+        const session = this.#byId.get(id);
+        if (session === undefined)
+            return;
+        if (session === this.#newest)
+            this.#newest = null;
+        else
+            this.#olderBytes -= memoryOf(session);
+        this.#byId.delete(id);
+    }
+    /** Finds a session and marks it as used at log time `now`. */
+    use(id, now) {
+        const session = this.#byId.get(id);
+        if (session === undefined)
+            return undefined;
+        session.lastUsed = now;
+        if (session === this.#newest)
+            return session;
+        // A `Map` iterates in order of insertion, which thereby is the order of use.
+        this.#byId.delete(id);
+        this.#byId.set(id, session);
+        this.#olderBytes = this.answerMemoryBytes - memoryOf(session);
+        this.#newest = session;
+        return session;
+    }
+    /** Ends every session that was not used for `ttlMs` of log time. */
+    expire(now, ttlMs) {
+        if (now - this.#oldestUse <= ttlMs)
+            return;
+        for (const { id, lastUsed } of this.#byId.values()) {
+            this.#oldestUse = lastUsed;
+            if (now - lastUsed <= ttlMs)
+                return;
+            this.close(id);
+        }
+        this.#oldestUse = Infinity;
+    }
+    /** Ends those used least recently until no more than `maxSessions` are left. */
+    limit(maxSessions) {
+        for (const id of this.#byId.keys()) {
+            if (this.#byId.size <= maxSessions)
+                return;
+            this.close(id);
+        }
+    }
+    /**
+     * Ends sessions until the answers of all take no more than `maxBytes`, the one used least recently first. A session that keeps less
+     * than the average stays: its client is not the cause.
+     */
+    limitAnswers(maxBytes) {
+        while (this.answerMemoryBytes > maxBytes) {
+            const average = this.answerMemoryBytes / this.size;
+            for (const session of this.#byId.values()) {
+                if (memoryOf(session) >= average)
+                    this.close(session.id);
+                if (this.answerMemoryBytes <= maxBytes)
+                    return;
+            }
+        }
+    }
+}
+function memoryOf(session) {
+    return session === null ? 0 : session.size * ANSWER_OVERHEAD_BYTES + session.answerBytes;
+}
+//# sourceMappingURL=sessions.js.map

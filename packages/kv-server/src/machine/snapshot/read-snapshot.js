@@ -1,0 +1,267 @@
+import { decodeReply, loggedLeaseId, loggedLeaseTime } from '@seaworthy/client/wire';
+import { KeyValueStore } from '../keys/key-value-store.js';
+import { deletedAt, keyOf } from '../keys/record-page.js';
+import { Access } from '../access/access.js';
+import { Leases } from '../leases/leases.js';
+import { Session } from '../sessions/session.js';
+import { RecordPages } from '../keys/record-pages.js';
+import { NEWEST_LEVEL, SUCCESSION_LEVEL } from '../entries/level.js';
+import { parseSettings } from '../entries/settings.js';
+import { FORMAT, FORMAT_VERSION, NUMBER_BYTES, RECORD, RecordReader, SnapshotError, } from './snapshot-records.js';
+/** Reads what `writeSnapshot` wrote. Throws {@link SnapshotError} if it is anything else. */
+export async function readSnapshot(chunks, secret, spareBytes) {
+    const reader = new RecordReader();
+    let state = null;
+    for await (const chunk of chunks) {
+        for (const { type, body, checksumBefore } of reader.push(chunk)) {
+            if (state === null) {
+                state = readHeader(type, body, new RecordPages(spareBytes), secret);
+                continue;
+            }
+            if (state.complete)
+                throw new SnapshotError('the snapshot goes on after its end');
+            readRecord(state, type, body, checksumBefore);
+        }
+    }
+    reader.end();
+    if (state?.complete !== true)
+        throw new SnapshotError('the snapshot ends before its end record');
+    return state;
+}
+/** The revision of a snapshot, for which only its header is read. Throws {@link SnapshotError} if that is anything else. */
+export async function readRevision(chunks) {
+    const reader = new RecordReader();
+    for await (const chunk of chunks)
+        for (const { type, body } of reader.push(chunk))
+            return readHeader(type, body, new RecordPages(), [0, 0]).store.revision;
+    throw new SnapshotError('the snapshot has no header');
+}
+function readHeader(type, body, records, secret) {
+    if (type !== RECORD.header)
+        throw new SnapshotError(`the snapshot begins with a record of type ${type}`);
+    let fields;
+    let settings;
+    try {
+        fields = JSON.parse(body.toString('utf8'));
+        if (fields['format'] !== FORMAT)
+            throw new SnapshotError(`the format is ${String(fields['format'])}`);
+        if (fields['version'] !== 1 && fields['version'] !== FORMAT_VERSION)
+            throw new SnapshotError(`version ${String(fields['version'])} is unknown; this release reads versions 1 to ${FORMAT_VERSION}`);
+        settings = parseSettings(fields['settings']);
+    }
+    catch (cause) {
+        if (cause instanceof SnapshotError)
+            throw cause;
+        throw new SnapshotError('the header is not readable', { cause });
+    }
+    const { logTime } = fields;
+    if (typeof logTime !== 'number' || !(logTime >= 0))
+        throw new SnapshotError('logTime is not a time');
+    const revision = whole('revision', fields['revision']);
+    const isFirst = fields['version'] === 1;
+    const level = isFirst ? 1 : whole('level', fields['level']);
+    if (level > NEWEST_LEVEL)
+        throw new SnapshotError(`feature level ${level} is unknown; this release knows ${NEWEST_LEVEL}`);
+    const leases = new Leases();
+    const store = new KeyValueStore(secret, revision, records, leases);
+    const more = (name, otherwise) => (isFirst ? otherwise : whole(name, fields[name]));
+    const ofLevel5 = (name) => (level >= SUCCESSION_LEVEL ? whole(name, fields[name]) : 0);
+    leases.take(more('chosenLease', 0));
+    const keepsOrder = fields['keepsOrder'] === true;
+    // The store is still empty, so this finishes at once; each key is then inserted in order as it is read.
+    if (keepsOrder)
+        store.keys.prepareOrder();
+    return {
+        store,
+        leases,
+        level,
+        keepsOrder,
+        access: accessIn(fields['access']),
+        logTime,
+        lastIndex: whole('lastIndex', fields['lastIndex']),
+        settings,
+        marks: isFirst ? [] : marksIn(fields['marks']),
+        since: more('since', revision),
+        compacted: ofLevel5('compacted'),
+        floor: ofLevel5('floor'),
+        sessionBase: ofLevel5('sessionBase'),
+        expectedKeys: whole('keys', fields['keys']),
+        expectedSessions: whole('sessions', fields['sessions']),
+        missingLeases: more('leases', 0),
+        missingChanges: more('changes', 0),
+        sessions: new Map(),
+        session: null,
+        complete: false,
+    };
+}
+function accessIn(value) {
+    if (value === undefined)
+        return new Access();
+    try {
+        return Access.restore(value);
+    }
+    catch (cause) {
+        throw new SnapshotError('the users and their rights are not readable', { cause });
+    }
+}
+function marksIn(value) {
+    if (!Array.isArray(value))
+        throw new SnapshotError('marks is no list');
+    return value.map(({ time, revision }) => {
+        if (typeof time !== 'number' || !(time >= 0))
+            throw new SnapshotError('a mark has no time');
+        return { time, revision: whole('revision of a mark', revision) };
+    });
+}
+function readRecord(state, type, body, checksumBefore) {
+    switch (type) {
+        case RECORD.key:
+            readKey(state, body, false);
+            return;
+        case RECORD.leasedKey:
+            readKey(state, body, true);
+            return;
+        case RECORD.change:
+            readChange(state, body);
+            return;
+        case RECORD.lease:
+        case RECORD.inheritedLease:
+            readLease(state, body, type === RECORD.inheritedLease);
+            return;
+        case RECORD.session:
+            readSession(state, body);
+            return;
+        case RECORD.answer:
+            readAnswer(state, body);
+            return;
+        case RECORD.end:
+            readEnd(state, body, checksumBefore);
+            return;
+        default:
+            throw new SnapshotError(`record type ${type} is unknown`);
+    }
+}
+function recordIn(body, hasLease) {
+    const [createRevision, modRevision, version, keyLength] = [0, 1, 2, 3].map((position) => wholeAt(body, position));
+    const lease = hasLease ? leaseAt(body, 4) : 0;
+    const keyAndValue = body.subarray((hasLease ? 5 : 4) * NUMBER_BYTES);
+    if (keyLength > keyAndValue.length)
+        throw new SnapshotError('a key reaches beyond its record');
+    return { createRevision, modRevision, version, lease, keyLength, keyAndValue };
+}
+function readKey(state, body, hasLease) {
+    const record = recordIn(body, hasLease);
+    const { createRevision, modRevision, version } = record;
+    if (createRevision < 1 || createRevision > modRevision || modRevision > state.since || version < 1)
+        throw new SnapshotError(`a key has revisions ${createRevision} and ${modRevision} in a store at ${state.since}`);
+    if (!state.store.restore(record))
+        throw new SnapshotError('a key is there twice');
+}
+function readChange(state, body) {
+    const found = recordIn(body, true);
+    // Where the version wrapped, the record has a value and a lease, but every reader saw the key deleted.
+    const record = found.version === 0 ? { ...found, ...deletedAt(found.modRevision), keyAndValue: keyOf(found) } : found;
+    beginHistory(state);
+    if (state.missingChanges-- === 0 ||
+        record.modRevision > state.store.revision ||
+        !state.store.replay(record))
+        throw new SnapshotError(`a change at revision ${record.modRevision} does not follow from those before`);
+}
+/** Switches from loading the base keys to replaying their changes. */
+function beginHistory({ level, since, compacted, store }) {
+    if (level === 1 || store.keepsHistory)
+        return;
+    if (compacted > since + 1)
+        throw new SnapshotError(`history begins at ${since}, and not at ${compacted}`);
+    store.keepHistory(since);
+    if (compacted > since)
+        store.compact(compacted);
+}
+function readLease(state, body, isInherited) {
+    const { leases } = state;
+    const id = leaseAt(body, 0);
+    const isEndless = loggedLeaseTime(numberAt(body, 1)) === Infinity;
+    const ttlMs = isEndless ? Infinity : wholeAt(body, 1);
+    const endsAt = isEndless ? loggedLeaseTime(numberAt(body, 2)) : numberAt(body, 2);
+    state.missingLeases--;
+    // A client may have chosen the id that stands for NaN. Both leases are one then.
+    if (id === loggedLeaseId(NaN) && leases.get(id) !== undefined)
+        return;
+    if (leases.get(id) !== undefined)
+        throw new SnapshotError(`lease ${id} is there twice`);
+    if (Number.isNaN(endsAt))
+        throw new SnapshotError(`lease ${id} ends at no time`);
+    const alias = new Uint8Array(body.subarray(3 * NUMBER_BYTES));
+    const lease = leases.add(id, ttlMs, null, alias.length === 0 ? null : alias);
+    lease.isInherited = isInherited;
+    if (endsAt >= 0)
+        leases.renew(lease, endsAt);
+}
+function readSession(state, body) {
+    finishSession(state);
+    const id = wholeAt(body, 0);
+    if (state.sessions.has(id))
+        throw new SnapshotError(`session ${id} is there twice`);
+    const lastUsed = numberAt(body, 1);
+    if (!(lastUsed >= 0 && lastUsed <= state.logTime))
+        throw new SnapshotError(`session ${id} was used at ${lastUsed}, after the end of the log`);
+    const owner = body.toString('utf8', 4 * NUMBER_BYTES);
+    const value = new Session(id, lastUsed, wholeAt(body, 2), owner === '' ? null : owner);
+    state.sessions.set(id, value);
+    state.session = { value, missing: wholeAt(body, 3) };
+}
+function readAnswer({ session }, body) {
+    if (session === null || session.missing === 0)
+        throw new SnapshotError('an answer belongs to no session');
+    session.missing--;
+    try {
+        session.value.remember(wholeAt(body, 0), decodeReply(new Uint8Array(body.subarray(NUMBER_BYTES))));
+    }
+    catch (cause) {
+        throw new SnapshotError('an answer is not readable', { cause });
+    }
+}
+function readEnd(state, body, checksumBefore) {
+    finishSession(state);
+    if (body.length !== 4 || body.readUInt32LE(0) !== checksumBefore)
+        throw new SnapshotError('the checksum does not fit the content');
+    beginHistory(state);
+    if (state.missingChanges > 0 || state.missingLeases !== 0)
+        throw new SnapshotError('changes or leases are missing');
+    if (!hasAllKeys(state) || state.sessions.size !== state.expectedSessions)
+        throw new SnapshotError('keys or sessions are missing');
+    state.complete = true;
+}
+/** In release 0.1.0 the version of a key wraps at its 2^32nd change: the key vanishes, and the header still counts it. */
+function hasAllKeys({ store, expectedKeys, level }) {
+    const mayHaveWrapped = level < SUCCESSION_LEVEL ? Math.floor(store.revision / 2 ** 32) : 0;
+    return store.size <= expectedKeys && store.size + mayHaveWrapped >= expectedKeys;
+}
+function finishSession(state) {
+    if (state.session !== null && state.session.missing > 0)
+        throw new SnapshotError(`session ${state.session.value.id} lacks ${state.session.missing} answers`);
+    state.session = null;
+}
+function numberAt(body, position) {
+    if (body.length < (position + 1) * NUMBER_BYTES)
+        throw new SnapshotError('a record is too short');
+    return body.readDoubleLE(position * NUMBER_BYTES);
+}
+function wholeAt(body, position) {
+    const value = numberAt(body, position);
+    if (!isWhole(value))
+        throw new SnapshotError(`number ${position} of a record is not a whole number`);
+    return value;
+}
+function leaseAt(body, position) {
+    return whole('the id of a lease', loggedLeaseId(numberAt(body, position)));
+}
+function whole(name, value) {
+    if (!isWhole(value))
+        throw new SnapshotError(`${name} is not a whole number`);
+    return value;
+}
+function isWhole(value) {
+    return Number.isSafeInteger(value) && value >= 0;
+}
+//# sourceMappingURL=read-snapshot.js.map

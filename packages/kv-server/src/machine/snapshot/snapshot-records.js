@@ -1,0 +1,156 @@
+import { crc32 } from 'node:zlib';
+/** A snapshot that is not what the state machine wrote. */
+export class SnapshotError extends Error {
+    name = 'SnapshotError';
+    code = 'corrupt_snapshot';
+    retryable = false;
+    constructor(message, options = {}) {
+        super(`corrupt snapshot: ${message}`, options.cause === undefined ? undefined : { cause: options.cause });
+    }
+}
+/*
+ * A snapshot is a sequence of records:
+ * header (JSON: format, version, revision, logTime, lastIndex, settings, keys, sessions), then every key, then every
+ * session followed by its answers, then an end with the checksum (CRC-32) of everything before.
+ *
+ * That is version 1, which a cluster of feature level 1 writes. Version 2 has more in its header (level, since, changes, marks,
+ * chosenLease, keepsOrder, leases). All leases come first, each with its alias if it has one; then the keys as they were at revision `since`, and all changes from there on
+ * in their order, each with its lease; then the sessions, each with the name of its owner. Where there are users, the header has them,
+ * too (access).
+ */
+export const FORMAT = 'seaworthy-kv';
+export const FORMAT_VERSION = 2;
+export const RECORD = {
+    header: 1,
+    key: 2,
+    session: 3,
+    answer: 4,
+    end: 5,
+    lease: 6,
+    leasedKey: 7,
+    change: 8,
+    inheritedLease: 9,
+};
+/** Length of the body (4 bytes, little-endian), type (1), body. */
+const RECORD_HEADER_BYTES = 5;
+/** More than the largest key and value that a server can be told to accept. */
+const MAX_RECORD_BYTES = 1_073_741_824;
+/** A number is a float64, little-endian. */
+export const NUMBER_BYTES = 8;
+/** Spare capacity for the record that fills a chunk; a longer record forces a copy of the chunk. */
+const LAST_RECORD_BYTES = 1_024;
+/** Puts records behind one another, in chunks. */
+export class RecordWriter {
+    #chunkBytes;
+    #chunk;
+    /** Of the chunk. */
+    #view;
+    #at = 0;
+    #checksum = 0;
+    /** Chunks have `chunkBytes`, and as many more as the last record takes. */
+    constructor(chunkBytes) {
+        this.#chunkBytes = chunkBytes;
+        this.#chunk = Buffer.allocUnsafeSlow(chunkBytes + LAST_RECORD_BYTES);
+        this.#view = new DataView(this.#chunk.buffer);
+    }
+    /** Whether the chunk is large enough to be taken. */
+    get isFull() {
+        return this.#at >= this.#chunkBytes;
+    }
+    /** CRC-32 of all records so far. */
+    get checksum() {
+        return crc32(this.#chunk.subarray(0, this.#at), this.#checksum);
+    }
+    /** Adds a record whose body is `numbers` and then `bytes`. */
+    add(type, numbers, bytes) {
+        let at = this.#begin(type, numbers.length * NUMBER_BYTES + bytes.length);
+        for (const number of numbers)
+            at = this.#chunk.writeDoubleLE(number, at);
+        this.#chunk.set(bytes, at);
+        this.#at = at + bytes.length;
+    }
+    /** Adds the key, value and history that are on a page, without an object for each: there may be millions. */
+    addKey(type, page, offset) {
+        const hasLease = type !== RECORD.key;
+        const bytes = page.contentBytesAt(offset);
+        const numberBytes = (hasLease ? 5 : 4) * NUMBER_BYTES;
+        const at = this.#begin(type, numberBytes + bytes);
+        const view = this.#view;
+        view.setFloat64(at, page.createRevisionAt(offset), true);
+        view.setFloat64(at + NUMBER_BYTES, page.modRevisionAt(offset), true);
+        view.setFloat64(at + 2 * NUMBER_BYTES, page.versionAt(offset), true);
+        view.setFloat64(at + 3 * NUMBER_BYTES, page.keyLengthAt(offset), true);
+        if (hasLease)
+            view.setFloat64(at + 4 * NUMBER_BYTES, page.leaseAt(offset), true);
+        this.#chunk.set(page.contentAt(offset), at + numberBytes);
+        this.#at = at + numberBytes + bytes;
+    }
+    /** Returns the bytes added since the last call. */
+    take() {
+        const taken = this.#chunk.subarray(0, this.#at);
+        this.#checksum = crc32(taken, this.#checksum);
+        this.#continueIn(Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES));
+        this.#at = 0;
+        return taken;
+    }
+    /** Reserves space for a record, writes its header, and returns the offset of its body. */
+    #begin(type, bodyBytes) {
+        this.#reserve(RECORD_HEADER_BYTES + bodyBytes);
+        this.#view.setUint32(this.#at, bodyBytes, true);
+        this.#view.setUint8(this.#at + 4, type);
+        return this.#at + RECORD_HEADER_BYTES;
+    }
+    #reserve(bytes) {
+        const needed = this.#at + bytes;
+        if (needed <= this.#chunk.length)
+            return;
+        const larger = Buffer.allocUnsafeSlow(needed);
+        larger.set(this.#chunk.subarray(0, this.#at));
+        this.#continueIn(larger);
+    }
+    #continueIn(chunk) {
+        this.#chunk = chunk;
+        this.#view = new DataView(chunk.buffer);
+    }
+}
+/** Cuts chunks of any size into records. */
+export class RecordReader {
+    #parts = [];
+    #bytes = 0;
+    /** The bytes needed before parsing can advance; keeps reading a large record from small chunks linear. */
+    #needed = RECORD_HEADER_BYTES;
+    #checksum = 0;
+    *push(chunk) {
+        this.#parts.push(chunk);
+        this.#bytes += chunk.length;
+        if (this.#bytes < this.#needed)
+            return;
+        const buffer = Buffer.concat(this.#parts);
+        let at = 0;
+        for (;;) {
+            this.#needed = RECORD_HEADER_BYTES;
+            if (at + RECORD_HEADER_BYTES > buffer.length)
+                break;
+            const bodyBytes = buffer.readUInt32LE(at);
+            if (bodyBytes > MAX_RECORD_BYTES)
+                throw new SnapshotError(`a record claims ${bodyBytes} bytes`);
+            const bodyStart = at + RECORD_HEADER_BYTES;
+            const end = bodyStart + bodyBytes;
+            this.#needed = RECORD_HEADER_BYTES + bodyBytes;
+            if (end > buffer.length)
+                break;
+            const checksumBefore = this.#checksum;
+            this.#checksum = crc32(buffer.subarray(at, end), checksumBefore);
+            yield { type: buffer[at + 4], body: buffer.subarray(bodyStart, end), checksumBefore };
+            at = end;
+        }
+        this.#parts = at < buffer.length ? [buffer.subarray(at)] : [];
+        this.#bytes = buffer.length - at;
+    }
+    /** Asserts that nothing is left over. */
+    end() {
+        if (this.#bytes > 0)
+            throw new SnapshotError(`it ends with ${this.#bytes} bytes of an unfinished record`);
+    }
+}
+//# sourceMappingURL=snapshot-records.js.map

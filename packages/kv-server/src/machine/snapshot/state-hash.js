@@ -1,0 +1,26 @@
+// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
+import { createHash } from 'node:crypto';
+import { RecordWriter } from './snapshot-records.js';
+import { sortInPieces } from '../keys/sort-in-pieces.js';
+import { writeState } from './write-snapshot.js';
+/** So much is digested at a time. */
+const HASHED_BYTES = 65_536;
+const PIECE = 8_192;
+/** SHA-256 over a state in the order of its keys and sessions, in hexadecimal. Yields wherever a piece of the work is done. */
+export function* hashState(captured) {
+    const { records } = captured;
+    const locations = [];
+    for (const location of records.locations())
+        if (locations.push(location) % PIECE === 0)
+            yield;
+    const sorted = yield* sortInPieces(Float64Array.from(locations), (a, b) => records.compare(a, b));
+    const sessions = [...captured.sessions].sort((a, b) => a.id - b.id);
+    const hash = createHash('sha256');
+    const writer = new RecordWriter(HASHED_BYTES);
+    for (const chunk of writeState(writer, { ...captured, sessions }, sorted)) {
+        hash.update(chunk);
+        yield;
+    }
+    return hash.update(writer.take()).digest('hex');
+}
+//# sourceMappingURL=state-hash.js.map

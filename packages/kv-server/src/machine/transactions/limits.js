@@ -1,0 +1,65 @@
+import { OPERATION_NUMBERS } from '@seaworthy/client/wire';
+import { WORK_LIMITS_LEVEL } from '../entries/level.js';
+import { Refused } from '../refused.js';
+/*
+ * Limits on the work of one transaction, from feature level 5 on. All replicas must refuse alike, so they never change.
+ */
+/** Later versions that reads of the past go through. The default history holds fewer, so reading each key once is never refused. */
+export const MAX_VERSIONS = 1_000_000;
+/** Bytes of stored values that appends, and puts that keep the value, write again. */
+export const MAX_COPIED_BYTES = 64 * 1_048_576;
+/** Leases have no pages, and every snapshot begins with a copy of all of them. */
+export const MAX_LEASES = 1_000_000;
+/** The server's estimate counts the changes of all keys, so it may be this many times too high. */
+const ESTIMATE_MARGIN = 20;
+export function tooManyVersions() {
+    return new Refused('transaction_too_large', `reading the past goes through more than ${MAX_VERSIONS} later versions of keys`);
+}
+export function tooMuchCopied() {
+    return new Refused('transaction_too_large', `the transaction rewrites more than ${MAX_COPIED_BYTES} bytes of stored values`);
+}
+export function tooManyLeases() {
+    return new Refused('quota_exceeded', `the store has ${MAX_LEASES} leases already`);
+}
+/**
+ * Why a transaction must not enter the log of a cluster whose replicas do not enforce these limits yet; null if it may. The server
+ * that takes the request estimates the work from its own state.
+ */
+export function whyTooMuchWork(transaction, { level, leases, store }) {
+    if (level >= WORK_LIMITS_LEVEL)
+        return null;
+    const { journal } = store;
+    let [versions, copied] = [0, 0];
+    for (const action of actionsOf(transaction)) {
+        if (action.do === 'grant' && leases >= MAX_LEASES)
+            return tooManyLeases();
+        if (action.do === 'get' && action.revision > 0)
+            versions += journal.end - journal.find(action.revision + 1);
+        copied += copiedBy(action, store);
+    }
+    if (versions > MAX_VERSIONS * ESTIMATE_MARGIN)
+        return tooManyVersions();
+    return copied > MAX_COPIED_BYTES ? tooMuchCopied() : null;
+}
+/** The bytes of a stored value that an action would write again. */
+export function copiedBy(action, store) {
+    if (action.do !== 'append' && !(action.do === 'put' && action.keeps?.value === true))
+        return 0;
+    return store.get(action.key)?.value.length ?? 0;
+}
+/**
+ * Whether the history is limited after a command of this operation, and not only at the end of its entry. An append of one byte leaves
+ * a copy of the whole value there, and an entry may hold a thousand of them.
+ */
+export function mayCopyValues(operation, level) {
+    return (level >= WORK_LIMITS_LEVEL &&
+        (operation === OPERATION_NUMBERS.append || operation === OPERATION_NUMBERS.txn));
+}
+function* actionsOf({ then, else: otherwise }) {
+    for (const action of [...then, ...otherwise])
+        if (action.do === 'choose')
+            yield* actionsOf(action);
+        else
+            yield action;
+}
+//# sourceMappingURL=limits.js.map

@@ -1,0 +1,344 @@
+import { keyToString } from '../bytes.js';
+import { WORK_LIMITS_LEVEL } from '../entries/level.js';
+import { compactAt } from '../keys/compaction.js';
+import { keysOf } from '../leases/leases.js';
+import { LEASE_OVERHEAD_BYTES } from '../keys/overhead.js';
+import { Refused } from '../refused.js';
+import { copiedBy, MAX_COPIED_BYTES, MAX_LEASES, MAX_VERSIONS, tooManyLeases, tooManyVersions, tooMuchCopied, } from './limits.js';
+import { itemBytes, locationsIn, readRange } from './ranges.js';
+/** The keys that one query scans and the bytes that it returns, approximately: a few milliseconds of work. */
+const QUERY_KEYS = 10_000;
+const QUERY_BYTES = 1_048_576;
+/*
+ * All releases must apply the following limits alike, so they never change.
+ */
+/** Keys that a transaction may look at, and those that it may delete. */
+export const MAX_KEYS = 10_000;
+/** Ranges end after about so many bytes of an answer. */
+const ANSWER_BYTES = 1_048_576;
+/** An answer that exceeds `ANSWER_BYTES` by more than this is refused. */
+const MAX_EXCESS_BYTES = 4_194_304;
+export const MAX_KEYS_OF_LEASE = 10_000;
+const NOTHING_INSIDE = new Map();
+/** Carries out transactions: all of each at one revision, or nothing. */
+export class Transactions {
+    #store;
+    #leases;
+    #budget = { keys: 0, bytes: 0, versions: 0 };
+    #copiedBytes = 0;
+    #valueBytes = 0;
+    #level = 0;
+    /** The revision to compact to after the commit; 0 for none. */
+    #compactTo = 0;
+    /** Log time; null where it is not known. */
+    #now = null;
+    constructor(store, leases) {
+        this.#store = store;
+        this.#leases = leases;
+    }
+    /** Runs a transaction. If an action fails, rolls everything back and throws {@link Refused}. */
+    run(transaction, now, { settings, level }) {
+        this.#now = now;
+        this.#valueBytes = settings.valueBytes;
+        this.#level = level;
+        const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
+        this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
+        this.#copiedBytes = 0;
+        this.#compactTo = 0;
+        const { chosen } = this.#leases;
+        this.#store.begin();
+        try {
+            const result = this.#choose(transaction);
+            this.#store.commit();
+            if (this.#compactTo > 0)
+                compactAt(level, this.#store, this.#compactTo);
+            return result;
+        }
+        catch (error) {
+            this.#store.rollback();
+            // After a long search for a free lease id, the ids stay used up: every refused transaction would repeat the search.
+            if (level < WORK_LIMITS_LEVEL || this.#leases.chosen - chosen <= MAX_KEYS)
+                this.#leases.take(chosen);
+            throw error;
+        }
+    }
+    /** Runs a read-only transaction, as far as the budget allows. */
+    read(transaction, now) {
+        this.#now = now;
+        this.#level = Infinity;
+        this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES, versions: MAX_VERSIONS };
+        return this.#choose(transaction);
+    }
+    /** `decision` is given for a nested transaction that was decided up front. */
+    #choose(transaction, decision = this.#decide(transaction)) {
+        const { succeeded, inner } = decision;
+        const actions = succeeded ? transaction.then : transaction.else;
+        const outcomes = actions.map((action) => {
+            const decided = inner.get(action);
+            const outcome = action.do === 'choose' && decided !== undefined
+                ? { did: 'choose', ...this.#choose(action, decided) }
+                : this.#do(action);
+            if (this.#budget.bytes < -MAX_EXCESS_BYTES)
+                throw tooLarge(`the answer would have more than ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
+            return outcome;
+        });
+        return { succeeded, outcomes };
+    }
+    #decide(transaction) {
+        const succeeded = transaction.if.every((comparison) => this.#holds(comparison));
+        let inner;
+        for (const action of succeeded ? transaction.then : transaction.else)
+            if (action.do === 'choose' && action.first === true)
+                (inner ??= new Map()).set(action, this.#decide(action));
+        return { succeeded, inner: inner ?? NOTHING_INSIDE };
+    }
+    #holds(comparison) {
+        const { range, aspect, relation, operand } = comparison;
+        let isEmpty = true;
+        for (const location of locationsIn(this.#store, range)) {
+            isEmpty = false;
+            this.#countKey();
+            if (!isAsExpected(this.#store.compareAt(location, comparison), relation))
+                return false;
+        }
+        if (!isEmpty)
+            return true;
+        return aspect !== 'value' && isAsExpected(0 - operand, relation);
+    }
+    #countKey() {
+        if (--this.#budget.keys < 0)
+            throw tooLarge(`the transaction looks at more than ${MAX_KEYS} keys`);
+    }
+    /** Leases and their keys have no pages, so the first list may be of any length. Hundreds of them would stop every replica. */
+    #list(length) {
+        if (this.#level < 4)
+            return;
+        if (this.#budget.keys <= 0)
+            this.#countKey();
+        this.#budget.keys -= length;
+    }
+    #do(action) {
+        switch (action.do) {
+            case 'get':
+                this.#checkRevision(action.revision);
+                if (action.revision > 0 && this.#budget.versions <= 0)
+                    throw tooManyVersions();
+                return readRange(this.#store, action, this.#budget);
+            case 'put':
+            case 'append':
+                return this.#write(action);
+            case 'add':
+                return this.#add(action);
+            case 'delete':
+                return this.#delete(action);
+            case 'choose':
+                return { did: 'choose', ...this.#choose(action) };
+            case 'grant':
+                return this.#grant(action);
+            case 'renew':
+                return this.#renew(action.lease);
+            case 'revoke':
+                return this.#revoke(action.lease);
+            case 'lease':
+                if (action.keys)
+                    this.#list(this.#leases.get(action.lease)?.keys.size ?? 0);
+                return this.#describe(this.#leases.get(action.lease), action.lease, action.keys);
+            case 'leases':
+                this.#list(this.#leases.size);
+                return { did: 'leases', leases: this.#leases.all().map(({ id }) => id) };
+            case 'compact':
+                return this.#compact(action.revision);
+        }
+    }
+    #checkRevision(revision) {
+        const { revision: newest, since } = this.#store;
+        if (revision > newest)
+            throw new Refused('future_revision', `revision ${revision} is in the future; the store is at ${newest}`);
+        if (revision !== 0 && revision < since)
+            throw compacted(revision, since);
+    }
+    #write(action) {
+        const { key, value, previous } = action;
+        this.#copiedBytes += copiedBy(action, this.#store);
+        if (this.#copiedBytes > MAX_COPIED_BYTES && this.#level >= WORK_LIMITS_LEVEL)
+            throw tooMuchCopied();
+        const before = previous ? this.#current(key) : null;
+        if (action.do === 'put' && action.keeps !== undefined) {
+            const current = this.#store.get(key);
+            if (current === null)
+                throw new Refused('key_not_found', `there is no key ${nameOf(key)}`);
+            const kept = action.keeps.value ? current.value : value;
+            if (!action.keeps.lease)
+                this.#checkLease(action.lease, key);
+            this.#checkValue(kept.length);
+            this.#changed(this.#store.write(key, kept, action.keeps.lease ? null : action.lease), key);
+        }
+        else if (action.do === 'put') {
+            this.#checkLease(action.lease, key);
+            this.#checkValue(value.length);
+            this.#changed(this.#store.write(key, value, action.lease), key);
+        }
+        else {
+            this.#checkValue(value.length);
+            this.#changed(this.#store.append(key, value, this.#valueBytes), key);
+        }
+        return { did: action.do, previous: before };
+    }
+    #checkLease(id, key) {
+        if (id === 0)
+            return;
+        const lease = this.#leases.get(id);
+        if (lease === undefined || lease.isInherited)
+            throw noLease(id);
+        if (lease.keys.size >= MAX_KEYS_OF_LEASE && (this.#level < 4 || !lease.keys.has(keyToString(key))))
+            throw tooLarge(`lease ${id} has ${MAX_KEYS_OF_LEASE} keys already`);
+    }
+    #checkValue(bytes) {
+        if (bytes > this.#valueBytes)
+            throw new Refused('value_too_large', `the value would have ${bytes} bytes; the maximum is ${this.#valueBytes}`);
+    }
+    #add({ key, amount }) {
+        const before = this.#store.get(key)?.value;
+        const value = (before === undefined ? 0 : numberIn(before)) + amount;
+        if (!Number.isSafeInteger(value))
+            throw new Refused('number_too_large', `${value} is beyond what can be counted exactly, 2^53 - 1`);
+        this.#changed(this.#store.write(key, Buffer.from(String(value)), null), key);
+        return { did: 'add', value };
+    }
+    #delete({ range, previous }) {
+        const items = [];
+        const keys = [];
+        for (const location of locationsIn(this.#store, range)) {
+            this.#countKey();
+            const item = this.#store.itemAt(location, previous);
+            keys.push(item.key);
+            if (previous)
+                items.push(this.#countInReply(item));
+        }
+        for (const key of keys)
+            this.#changed(this.#store.delete(key), key);
+        return { did: 'delete', deleted: keys.length, previous: items };
+    }
+    #current(key) {
+        for (const location of locationsIn(this.#store, { key, end: null }))
+            return this.#countInReply(this.#store.itemAt(location));
+        return null;
+    }
+    #countInReply(item) {
+        this.#budget.bytes -= itemBytes(item);
+        return item;
+    }
+    #changed(outcome, key) {
+        if (outcome.changed)
+            return;
+        switch (outcome.reason) {
+            case 'twice':
+                throw new Refused('changed_twice', `the transaction changes the key ${nameOf(key)} twice`);
+            case 'full':
+                throw quotaExceeded(this.#store);
+            case 'last_version':
+                throw lastVersion();
+            case 'too_large':
+                return this.#checkValue(outcome.bytes);
+            case 'absent':
+            case 'mismatch':
+                return;
+        }
+    }
+    #grant({ lease: wanted, ttlMs, alias }) {
+        const leases = this.#leases;
+        if (leases.get(wanted) !== undefined)
+            throw new Refused('lease_exists', `lease ${wanted} exists already`);
+        if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES))
+            throw quotaExceeded(this.#store);
+        if (leases.size >= MAX_LEASES && this.#level >= WORK_LIMITS_LEVEL)
+            throw tooManyLeases();
+        const id = wanted === 0 ? leases.choose() : wanted;
+        if (wanted === 0)
+            leases.take(id);
+        const lease = leases.add(id, ttlMs, this.#now, alias);
+        this.#store.onUndo(() => leases.remove(lease));
+        return this.#describe(lease, id, false);
+    }
+    #renew(id) {
+        const lease = this.#leases.get(id);
+        if (lease === undefined || lease.isInherited)
+            return this.#describe(undefined, id, false);
+        const { endsAt } = lease;
+        this.#leases.renew(lease, this.#now === null ? null : this.#now + lease.ttlMs);
+        this.#store.onUndo(() => this.#leases.renew(lease, endsAt));
+        return this.#describe(lease, id, false);
+    }
+    #revoke(id) {
+        const lease = this.#leases.get(id);
+        if (lease === undefined)
+            throw noLease(id);
+        const outcome = this.#describe(lease, id, true);
+        for (const key of keysOf(lease)) {
+            this.#countKey();
+            this.#changed(this.#store.delete(key), key);
+        }
+        this.#leases.remove(lease);
+        this.#store.onUndo(() => this.#leases.restore(lease));
+        return outcome;
+    }
+    #describe(lease, id, withKeys) {
+        if (lease === undefined)
+            return { did: 'lease', lease: id, ttlMs: 0, leftMs: 0, keys: [] };
+        const { endsAt } = lease;
+        const ttlMs = Math.min(lease.ttlMs, Number.MAX_SAFE_INTEGER);
+        const left = endsAt === null || this.#now === null ? ttlMs : Math.max(1, Math.floor(endsAt - this.#now));
+        // The longest lease may be rounded up, beyond what clients can read.
+        const leftMs = Math.min(left, Number.MAX_SAFE_INTEGER);
+        return { did: 'lease', lease: id, ttlMs, leftMs, keys: withKeys ? keysOf(lease) : [] };
+    }
+    #compact(revision) {
+        this.#checkRevision(revision);
+        if (revision <= this.#store.since)
+            throw compacted(revision, this.#store.since);
+        this.#compactTo = revision;
+        return { did: 'compact', revision };
+    }
+}
+function isAsExpected(difference, relation) {
+    switch (relation) {
+        case 'equal':
+            return difference === 0;
+        case 'notEqual':
+            return difference !== 0;
+        case 'less':
+            return difference < 0;
+        case 'greater':
+            return difference > 0;
+    }
+}
+const WHOLE = /^-?(0|[1-9]\d{0,15})$/;
+function numberIn(value) {
+    const text = value.length > 17 ? '' : Buffer.from(value).toString('latin1');
+    const number = Number(text);
+    if (WHOLE.test(text) && Number.isSafeInteger(number))
+        return number;
+    throw new Refused('not_a_number', 'the value is not a whole number in decimal between -(2^53 - 1) and 2^53 - 1');
+}
+function nameOf(key) {
+    return JSON.stringify(Buffer.from(key).toString('utf8').slice(0, 100));
+}
+function tooLarge(message) {
+    return new Refused('transaction_too_large', message);
+}
+function noLease(id) {
+    return new Refused('lease_not_found', `lease ${id} does not exist, or has ended`);
+}
+export function lastVersion() {
+    return new Refused('number_too_large', 'the key has the highest version, 2^48 - 1; delete it to begin at 1');
+}
+export function compacted(revision, since) {
+    return new Refused('compacted', `revision ${revision} is compacted; history begins at ${since}`, since);
+}
+export function quotaExceeded({ quotaBytes, quotaCountsOverhead }) {
+    const message = quotaCountsOverhead
+        ? `keys, values and leases would take more than ${quotaBytes} bytes, which is what the memory of the smallest member allows`
+        : `the keys and values would have more than ${quotaBytes} bytes`;
+    return new Refused('quota_exceeded', message);
+}
+//# sourceMappingURL=transactions.js.map

@@ -1,0 +1,130 @@
+import type { Cancel, Clock, LogStore, NodeId, RaftNode } from '@seaworthy/core';
+import { z } from 'zod';
+
+import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
+import { every } from '../util/every.ts';
+import type { Warning } from '../util/warning.ts';
+
+/** A node's report on its disk. */
+const disk = z.object({
+  /** Whether there is no space, or no descriptor, for more of the log. */
+  isFull: z.boolean(),
+  /** Recent sync latency. */
+  syncMs: z.number().min(0),
+});
+
+export type Disk = Readonly<z.infer<typeof disk>>;
+
+/** Reported while the storage is not open. */
+export const UNKNOWN_DISK: Disk = { isFull: true, syncMs: 0 };
+
+const DISK_REQUEST = 'disk';
+const CHECK_MS = 1_000;
+/** A disk is slow from this sync latency on; a transferee's must be this many times faster. */
+const SLOW_MS = 200;
+const TIMES_SLOWER = 5;
+/** Consecutive checks that must find the disk slow: a single sync may take long for many reasons. */
+const SLOW_CHECKS = 5;
+/** Checks to skip before the next attempt, after a transfer and after finding no better node. */
+const PAUSE_CHECKS = { afterTransfer: 5, withoutTransferee: 30 };
+
+export function diskOf(storage: { readonly logStore: LogStore; syncMs?(): number }): Disk {
+  return { isFull: storage.logStore.isSpaceLow?.() ?? false, syncMs: storage.syncMs?.() ?? 0 };
+}
+
+/** Adds the peer request for this node's disk report to the hooks. */
+export function withDiskReport(
+  { facts, judge, onObjection, answer }: PeerHooks,
+  readDisk: () => Disk,
+): PeerHooks {
+  return {
+    facts,
+    judge,
+    onObjection,
+    answer: async (question, from) => {
+      const isForDisk = typeof question === 'object' && question !== null && 'ask' in question;
+      return isForDisk && question.ask === DISK_REQUEST ? readDisk() : await answer(question, from);
+    },
+  };
+}
+
+export interface DiskMonitorOptions {
+  readonly clock: Clock;
+  readonly node: Pick<RaftNode<unknown>, 'status' | 'transferLeadership'>;
+  readonly network: Pick<PeerNetwork, 'ask' | 'addressOf'>;
+  readonly readDisk: () => Disk;
+  readonly onWarning: (warning: Warning) => void;
+}
+
+/**
+ * Transfers leadership to a node with a better disk when the leader's is full or slow, so that one bad disk
+ * does not stall the cluster.
+ */
+export class DiskMonitor {
+  readonly #options: DiskMonitorOptions;
+  readonly #cancel: Cancel;
+  #slowChecks = 0;
+  #pause = 0;
+
+  constructor(options: DiskMonitorOptions) {
+    this.#options = options;
+    this.#cancel = every(options.clock, CHECK_MS, () => this.#check());
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  #check(): void {
+    const { node, readDisk } = this.#options;
+    if (this.#pause > 0) this.#pause--;
+    const own = readDisk();
+    this.#slowChecks = own.syncMs >= SLOW_MS ? this.#slowChecks + 1 : 0;
+    const isPoor = own.isFull || this.#slowChecks >= SLOW_CHECKS;
+    if (!isPoor || this.#pause > 0 || node.status().role !== 'leader') return;
+    this.#pause = PAUSE_CHECKS.withoutTransferee;
+    void this.#handOver(own);
+  }
+
+  async #handOver(own: Disk): Promise<void> {
+    const { node, onWarning } = this.#options;
+    const what = own.isFull ? 'has no space for the log' : `takes ${Math.round(own.syncMs)} ms per write`;
+    const transferee = await this.#findTransferee(own);
+    const then =
+      transferee === null ? 'no other node has a better one' : `transferring leadership to ${transferee}`;
+    onWarning({
+      component: 'storage',
+      code: 'poor_leader',
+      message: `the disk of this leader ${what}: ${then}`,
+    });
+    if (transferee === null) return;
+    this.#pause = PAUSE_CHECKS.afterTransfer;
+    await node.transferLeadership(transferee);
+  }
+
+  async #findTransferee(own: Disk): Promise<NodeId | null> {
+    const { voters, peers } = this.#options.node.status();
+    const candidates = peers.filter(({ id, recentlyActive }) => recentlyActive && voters.includes(id));
+    const reports = await Promise.all(
+      candidates.map(async ({ id }) => ({ id, disk: await this.#requestDisk(id) })),
+    );
+    const better = reports.filter(
+      ({ disk: its }) =>
+        its !== null && !its.isFull && (own.isFull || its.syncMs * TIMES_SLOWER <= own.syncMs),
+    );
+    const [best] = better.sort((a, b) => (a.disk?.syncMs ?? 0) - (b.disk?.syncMs ?? 0));
+    return best?.id ?? null;
+  }
+
+  /** Null if the peer does not answer, or its release has no disk report. */
+  async #requestDisk(id: NodeId): Promise<Disk | null> {
+    const { network } = this.#options;
+    const address = network.addressOf(id);
+    if (address === null) return null;
+    try {
+      return disk.parse(await network.ask(address, { ask: DISK_REQUEST }));
+    } catch {
+      return null;
+    }
+  }
+}

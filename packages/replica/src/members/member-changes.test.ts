@@ -1,0 +1,80 @@
+import { configuration, nodeId, type MembershipChange } from '@seaworthy/core';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { MemberChanges, type MemberChangesOptions } from './member-changes.ts';
+import { randomId } from './member-id.ts';
+import { leaderStatus } from './node-status.test.support.ts';
+
+it('removes no successor where the voter is promoted whose disk was emptied', async () => {
+  const clock = new VirtualClock();
+  const members = { ...configuration(['n1', 'n2', 'n3'].map(nodeId)), learners: [nodeId('n2..1id4rl21')] };
+  const status = { ...leaderStatus(), configuration: members };
+  const received: MembershipChange[] = [];
+  const changeMembership = (changes: MembershipChange[]) => Promise.resolve(received.push(...changes));
+  const changes = new MemberChanges({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership },
+    memberIdentity: () => ({ identity: 'a' }),
+    addressOf: () => null,
+    factsOf: () => ({}),
+  } as unknown as MemberChangesOptions);
+  await changes.execute({ type: 'promote', id: 'n2', replaces: null });
+  expect(received).toEqual([]);
+});
+
+it('brings no member back that is removed while its promotion waits', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...leaderStatus(),
+    configuration: configuration(['n1', 'n2'].map(nodeId)),
+    peers: [{ id: 'n2', recentlyActive: true }],
+  };
+  const changes = new MemberChanges({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: () => 'n2:1',
+    // As a member of the first release answers.
+    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as MemberChangesOptions);
+  const promotion = changes.execute({ type: 'promote', id: 'n2', replaces: null });
+  status.configuration = configuration([nodeId('n1')]);
+  await expect(promotion).rejects.toMatchObject({ code: 'member_not_found' });
+});
+
+it('takes no node in when another of its name was taken in while it waited', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...leaderStatus(),
+    configuration: configuration([nodeId('n1')]),
+  };
+  const newcomer = { name: nodeId('n2'), life: randomId(new SeededRandom(1)), address: 'n2:1' };
+  const who = { ...newcomer, release: '1', place: null, party: null, sees: {}, members: null, leader: null };
+  const changes = new MemberChanges({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: () => null,
+    send: () => Promise.resolve(who),
+  } as unknown as MemberChangesOptions);
+  const admission = changes.execute({ type: 'admit', ...newcomer, role: 'voter', replaces: null });
+  status.configuration = configuration(['n1', 'n2..1id4rl21'].map(nodeId));
+  await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
+});
+
+it('refuses the second of two removals that together leave no majority', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...leaderStatus(),
+    configuration: configuration(['n1', 'n2', 'n3', 'n4'].map(nodeId)),
+    peers: ['n3', 'n4'].map((id) => ({ id, recentlyActive: true })),
+  };
+  const changes = new MemberChanges({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: (id: string) => `${id}:1`,
+    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as MemberChangesOptions);
+  const removal = changes.execute({ type: 'remove', id: 'n4' });
+  status.configuration = configuration(['n1', 'n2', 'n4'].map(nodeId));
+  await expect(removal).rejects.toMatchObject({ code: 'quorum_at_risk' });
+});

@@ -1,0 +1,492 @@
+import type { Clock, Configuration, NodeId, PeerFacts, Random, RaftNode } from '@seaworthy/core';
+
+import type { Address } from '../util/address.ts';
+import {
+  acknowledgedBy,
+  committedOn,
+  formatLogState,
+  lacks,
+  parseLogState,
+  type LogState,
+} from './acknowledged.ts';
+import { Bootstrap, type BootstrapMode } from './bootstrap.ts';
+import { MembershipError, refusalCode } from './errors.ts';
+import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
+import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { MemberChanges } from './member-changes.ts';
+import { nameOf } from './member-id.ts';
+import { MemberReconciler, membersOf } from './member-reconciler.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
+import { PeerAddresses } from './peer-addresses.ts';
+import { peerInfoOf } from './peer-info.ts';
+import {
+  encodeRefusal,
+  parsePeerRequest,
+  unlessRefused,
+  type Change,
+  type PeerRecord,
+  type PeerRequest,
+  type PeerInfo,
+} from './peer-requests.ts';
+import {
+  factsFrom,
+  levelOf,
+  type MemberFacts,
+  type PeerRejection,
+  type PeerHooks,
+  type PeerNetwork,
+} from './peers.ts';
+import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
+import { checkStaleData, checkJoinTarget, outdated } from './stale-data-check.ts';
+import type { StoredState } from './stored-state.ts';
+import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
+
+export interface MembershipOptions {
+  readonly name: string;
+  readonly clusterId: string;
+  readonly clientUrl: () => string;
+  /** The feature level of the cluster. */
+  readonly level: () => number;
+  /** The newest feature level that this node knows. */
+  readonly newestLevel: number;
+  /** The version of the program, as reported to peers. */
+  readonly release: string;
+  /** Where peers reach this node. */
+  readonly address: () => string;
+  /** The address on which it listens for peers; null if it is configured to advertise another one. */
+  readonly listening: (() => Address) | null;
+  /** What `--cluster` lists, by names; this node alone without it. */
+  readonly listed: ReadonlyMap<string, string>;
+  /** How the node finds or forms its cluster if it has no data. */
+  readonly mode: BootstrapMode;
+  /**
+   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
+   * member.
+   */
+  readonly peerDetectionMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Receives messages on what the node waits for, and on its progress. */
+  readonly onWaiting: (what: string) => void;
+  /** Builds this node's report for the live page. */
+  readonly report: (since: number) => unknown;
+  /** Called when the node must stop. */
+  readonly onRefused: (error: MembershipError) => void;
+  readonly onRemoved: (() => void) | null;
+}
+
+/**
+ * This node's cluster membership: loads or bootstraps its identity, checks peers in the transport's
+ * handshake, answers peer requests, and owns the background tasks that maintain the membership.
+ */
+export class Membership implements PeerHooks {
+  readonly #options: MembershipOptions;
+  readonly #record: MemberRecordStore;
+  #network: PeerNetwork | null = null;
+  #bootstrap: Bootstrap | null = null;
+  #node: RaftNode<unknown> | null = null;
+  #changes: MemberChanges | null = null;
+  #reconciler: MemberReconciler | null = null;
+  #splitBrainGuard: SplitBrainGuard | null = null;
+  #unstartedMembers: UnstartedMemberMonitor | null = null;
+  /** Whether the stored identity, or its absence, has been established. */
+  #isDecided = false;
+  /** The log state at startup. */
+  #logState: LogState | undefined;
+  readonly #peerAddresses: PeerAddresses;
+  /** Nodes that connect to this one as their member, although it is configured to be alone. */
+  readonly #unknownPeers = new Set<string>();
+
+  constructor(options: MembershipOptions, record: MemberRecordStore) {
+    this.#options = options;
+    this.#record = record;
+    this.#peerAddresses = new PeerAddresses({ ...options, record });
+  }
+
+  /** The node's id, once it belongs to a cluster. */
+  get id(): NodeId | null {
+    return this.#record.memberIdentity?.id ?? null;
+  }
+
+  get memberIdentity(): MemberIdentity | null {
+    return this.#record.memberIdentity;
+  }
+
+  /** What the bootstrap waits for; null if there is none. */
+  get waitsFor(): string | null {
+    return this.#bootstrap?.waitsFor ?? null;
+  }
+
+  get isCaughtUp(): boolean {
+    return this.#reconciler?.isCaughtUp === true;
+  }
+
+  /** The facts that this node sends in every peer handshake. */
+  readonly facts = (): PeerFacts => {
+    const { clientUrl, address } = this.#options;
+    const { memberIdentity, starts } = this.#record;
+    const logState = this.#logState;
+    return {
+      clientUrl: clientUrl(),
+      peerAddress: address(),
+      level: String(this.#options.newestLevel),
+      ...(memberIdentity === null ? {} : { identity: memberIdentity.identity }),
+      ...(starts.count === 0 ? {} : { starts: formatIncarnations(starts) }),
+      ...(logState && { reached: String(logState.lastIndex), standing: formatLogState(logState) }),
+    };
+  };
+
+  /** Rejects a peer that belongs to another cluster, runs too old a release, or has lost data. */
+  readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
+    const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
+    const own = this.#record.memberIdentity?.identity;
+    // A peer without an identity is waiting for a program to add it, and is accepted.
+    const isUndecided = identity === undefined && peerAddress !== undefined;
+    // A release that knows no identities works with clusters that have none.
+    if (own !== undefined && !isUndecided && (identity ?? '') !== own)
+      return {
+        code: 'wrong_cluster',
+        message: `${peer} belongs to a different cluster with the same name`,
+      };
+    // The peer would skip log entries that it cannot read.
+    if (levelOf(factsFrom(facts)) < this.#options.level())
+      return {
+        code: 'wrong_cluster',
+        message: `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`,
+      };
+    const incarnations = starts === undefined ? null : parseIncarnations(starts);
+    if (incarnations === null) return null;
+    const isNewIncarnation = this.#record.isNewIncarnation(peer, incarnations);
+    const node = isNewIncarnation ? this.#node?.inspect() : undefined;
+    const holdsAll =
+      Number(reached) >= committedOn(peer, node) &&
+      !lacks(parseLogState(logState), acknowledgedBy(peer, node));
+    if (holdsAll && this.#record.recognises(peer, incarnations)) return null;
+    return { code: 'outdated', message: `${peer} has lost data that it had before` };
+  };
+
+  /** Called when a peer has rejected this node. */
+  readonly onObjection = (peer: NodeId, { code }: PeerRejection): void => {
+    if (code !== 'outdated') return;
+    this.#options.onRefused(outdated(peer));
+  };
+
+  readonly answer = async (received: unknown): Promise<unknown> => {
+    try {
+      return await this.#answer(parsePeerRequest(received));
+    } catch (error) {
+      if (error instanceof MembershipError) return encodeRefusal(refusalCode(error), error.message);
+      throw error;
+    }
+  };
+
+  /** Records a handshake from a node that is not a known peer. */
+  onUnknownPeer(peer: string): void {
+    this.#unknownPeers.add(peer);
+  }
+
+  /**
+   * The identity stored in the data directory; null if there is none yet. Rejects with a {@link
+   * MembershipError}.
+   */
+  async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
+    this.#logState = stored.logState;
+    const memberIdentity = await this.#loadIdentity(stored);
+    this.#isDecided = true;
+    return memberIdentity;
+  }
+
+  async #loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
+    const { memberIdentity } = this.#record;
+    if (memberIdentity === null) {
+      // Repair gives even an empty log a term. Mistaken for data of release 0.1.0, the node would vote as its
+      // predecessor.
+      if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
+      return await this.#adoptLegacyData(stored);
+    }
+    if (memberIdentity.removed)
+      throw new MembershipError(
+        'removed',
+        `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, start it with an empty directory and --join HOST:PORT`,
+      );
+    if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
+      throw new MembershipError(
+        'contradiction',
+        'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
+      );
+    checkList(memberIdentity, stored.configuration, this.#options.listed, this.#options.address());
+    await this.#checkStaleData(memberIdentity, stored.configuration);
+    const names = new Set([...memberIdentity.names, ...this.#options.listed.keys()]);
+    if (names.size > memberIdentity.names.length) await this.#record.amend({ names: [...names] });
+    return this.#record.memberIdentity;
+  }
+
+  async #adoptLegacyData(stored: StoredState): Promise<MemberIdentity> {
+    const { name, listed, random, address } = this.#options;
+    if (stored.configuration === null && listed.size < 2) {
+      checkVote(name, stored.votedFor);
+      await this.#detectPeers();
+    }
+    const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
+    checkList(memberIdentity, stored.configuration, listed, address());
+    await this.#record.saveIdentity(memberIdentity);
+    return memberIdentity;
+  }
+
+  /** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */
+  async #checkStaleData(
+    { id, identity, addresses, founders }: MemberIdentity,
+    configuration: Configuration | null,
+  ): Promise<void> {
+    const { listed, mode } = this.#options;
+    const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
+    const whereIs = (member: string): readonly string[] => {
+      const known = [
+        listed.get(nameOf(member)),
+        configuration?.addresses[member as NodeId],
+        addresses[member],
+      ];
+      return known.filter((address) => address !== undefined);
+    };
+    const send = this.#send.bind(this);
+    if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send }, mode.addresses);
+    await checkStaleData({
+      id,
+      identity,
+      directoryId: this.#record.directoryId,
+      starts: this.#record.starts,
+      logState: this.#logState,
+      others: this.#allPeerAddresses(members.filter((member) => member !== id).flatMap(whereIs), addresses),
+      own: whereIs(id),
+      send,
+    });
+  }
+
+  /**
+   * All known peer addresses: an old copy may predate the current members, but a flag or the record may name
+   * them.
+   */
+  #allPeerAddresses(members: readonly string[], addresses: MemberIdentity['addresses']): readonly string[] {
+    const { listed, mode, address } = this.#options;
+    const joined = mode.kind === 'joining' ? mode.addresses : [];
+    const all = new Set([...members, ...Object.values(addresses), ...listed.values(), ...joined]);
+    all.delete(address());
+    return [...all];
+  }
+
+  /** Runs the bootstrap until the node has an identity; null if it was stopped. */
+  async bootstrap(): Promise<MemberIdentity | null> {
+    const { mode, name, address, listening, clock, random, onWaiting } = this.#options;
+    if (mode.kind === 'listed' && mode.members.size < 2) await this.#detectPeers();
+    const port = listening?.().port;
+    if (port !== undefined && !address().endsWith(`:${port}`))
+      onWaiting(
+        `it advertises ${address()} to the other nodes, but listens on port ${port}; make sure that the address is forwarded to this port`,
+      );
+    this.#bootstrap = new Bootstrap({
+      name,
+      directoryId: this.#record.directoryId,
+      address,
+      mode,
+      send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
+      clock,
+      random,
+      onWaiting,
+    });
+    const memberIdentity = await this.#bootstrap.run();
+    if (memberIdentity !== null) await this.#record.saveIdentity(memberIdentity);
+    return memberIdentity;
+  }
+
+  /**
+   * Fails if another cluster counts this node as a member. Members dial a missing peer at least once a
+   * second.
+   */
+  async #detectPeers(): Promise<void> {
+    const { clock, peerDetectionMs, clusterId } = this.#options;
+    if (peerDetectionMs === 0) return;
+    await new Promise<void>((resolve) => clock.schedule(peerDetectionMs, resolve));
+    if (this.#unknownPeers.size === 0) return;
+    const others = [...this.#unknownPeers].join(', ');
+    throw new MembershipError(
+      'contradiction',
+      `this node was started without other members, but ${others} of cluster ${JSON.stringify(clusterId)} have it as a member. ` +
+        'Use --cluster or --join HOST:PORT to rejoin them, or choose another --cluster-id',
+    );
+  }
+
+  /** Enables peer requests. */
+  attachNetwork(network: PeerNetwork): void {
+    this.#network = network;
+    this.#peerAddresses.attach(network);
+  }
+
+  /** Makes this incarnation durable; call before the node takes part in Raft. */
+  async start(): Promise<void> {
+    await this.#record.start(this.#options.random);
+    this.#peerAddresses.giveAll();
+  }
+
+  /** Rewrites the member record after damage was found on the disk. */
+  renewRecord(): void {
+    this.#record.renew().catch(() => undefined);
+  }
+
+  /** Called when the configuration has changed or is reported again. */
+  onConfiguration(configuration: Configuration): void {
+    this.#peerAddresses.follow(configuration, () => this.#node?.status().configuration ?? configuration);
+  }
+
+  /** Starts the background tasks, now that Raft runs. */
+  attachNode(node: RaftNode<unknown>): void {
+    const { clock, random, clusterId, address, listed, onRemoved, onWaiting } = this.#options;
+    const network = this.#network;
+    if (network === null) throw new Error('the network comes before the node');
+    this.#node = node;
+    this.onConfiguration(node.status().configuration);
+    const factsOf = (member: NodeId): Partial<MemberFacts> =>
+      factsFrom(member === node.id ? this.facts() : network.peerFacts(member));
+    const changes = new MemberChanges({
+      clusterId,
+      node,
+      memberIdentity: () => this.#record.memberIdentity as MemberIdentity,
+      clock,
+      random,
+      send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
+      addressOf: (member) => (member === node.id ? address() : network.addressOf(member)),
+      factsOf,
+    });
+    this.#changes = changes;
+    this.#reconciler = new MemberReconciler({
+      node,
+      record: this.#record,
+      network,
+      clock,
+      address,
+      listed,
+      factsOf,
+      execute: (change) => changes.execute(change),
+      onProgress: onWaiting,
+      onRemoved,
+    });
+    const shared = {
+      node,
+      identity: () => this.#record.memberIdentity?.identity ?? '',
+      clock,
+      send: (where: string, request: PeerRequest) => this.#send(where, request),
+    };
+    this.#splitBrainGuard = new SplitBrainGuard({
+      ...shared,
+      addressOf: (member) => network.addressOf(member),
+    });
+    this.#unstartedMembers = new UnstartedMemberMonitor({
+      ...shared,
+      execute: (change) => changes.execute(change),
+    });
+  }
+
+  /** Executes a membership change, here or on the leader. Rejects with a {@link MembershipError}. */
+  async change(change: Change): Promise<unknown> {
+    if (this.#changes === null)
+      throw new MembershipError('no_leader', 'this node does not belong to a cluster yet');
+    return await this.#changes.execute(change);
+  }
+
+  /** Fetches another member's node report. */
+  async requestReport(member: NodeId, since: number): Promise<unknown> {
+    const address = this.#network?.addressOf(member) ?? null;
+    if (address === null) throw new Error(`the address of ${member} is unknown`);
+    return unlessRefused(await this.#send(address, { ask: 'look', since }, REPORT_TIMEOUT_MS));
+  }
+
+  stop(): void {
+    for (const task of [this.#bootstrap, this.#reconciler, this.#splitBrainGuard, this.#unstartedMembers])
+      task?.stop();
+    this.#peerAddresses.stop();
+  }
+
+  async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
+    if (this.#network === null) throw new Error('the transport of this node does not support peer requests');
+    return await this.#network.ask(address, request, timeoutMs);
+  }
+
+  async #answer(request: PeerRequest): Promise<unknown> {
+    switch (request.ask) {
+      case 'who':
+        // A node that is still reading its data must not be mistaken for an empty one.
+        if (!this.#isDecided)
+          throw new MembershipError('no_leader', `${this.#options.name} is still reading its data`);
+        return this.#peerInfo();
+      case 'remember':
+        return this.#peerRecord(request.id);
+      case 'claim':
+        return this.#onClaim(request);
+      case 'change':
+        if (this.#changes === null)
+          throw new MembershipError('no_leader', `${this.#options.name} does not belong to a cluster yet`);
+        return await this.#changes.execute(request.change, request.relayed);
+      case 'look':
+        return this.#options.report(request.since);
+      case 'join':
+        return await this.#accept(request);
+    }
+  }
+
+  /** Accepts an invitation, and answers once this node has been admitted. */
+  async #accept({ addresses, role, replaces }: Extract<PeerRequest, { ask: 'join' }>): Promise<unknown> {
+    const { clock, name } = this.#options;
+    if (this.#record.memberIdentity !== null || this.#bootstrap === null)
+      throw new MembershipError('not_joinable', `${name} has data already`);
+    this.#bootstrap.invite({ kind: 'joining', addresses, role, replaces });
+    for (let tries = 0; tries < INVITATION_TRIES; tries++) {
+      if (this.id !== null) return { id: this.id };
+      await new Promise<void>((resolve) => clock.schedule(INVITATION_MS / INVITATION_TRIES, resolve));
+    }
+    throw new MembershipError('change_in_progress', `${name} has not joined yet and keeps trying`);
+  }
+
+  #onClaim(claim: Extract<PeerRequest, { ask: 'claim' }>): null {
+    const configuration = this.#node?.status().configuration;
+    const mistake = checkClaim(
+      claim,
+      this.#record.memberIdentity,
+      configuration ? membersOf(configuration) : [],
+    );
+    if (mistake !== null) this.#options.onRefused(mistake);
+    return null;
+  }
+
+  #peerRecord(id: NodeId): PeerRecord {
+    const { memberIdentity } = this.#record;
+    if (memberIdentity === null)
+      throw new MembershipError('no_leader', `${this.#options.name} belongs to no cluster yet`);
+    return {
+      name: memberIdentity.id,
+      identity: memberIdentity.identity,
+      seen: this.#record.lastIncarnationOf(id),
+      committed: committedOn(id, this.#node?.inspect()),
+      acknowledged: acknowledgedBy(id, this.#node?.inspect()),
+      address: this.#network?.addressOf(id) ?? null,
+    };
+  }
+
+  #peerInfo(): PeerInfo {
+    const { memberIdentity, directoryId } = this.#record;
+    return peerInfoOf({
+      name: this.#options.name,
+      release: this.#options.release,
+      directoryId,
+      address: this.#options.address(),
+      memberIdentity,
+      view: this.#node?.inspect().view,
+      bootstrap: this.#bootstrap,
+      peerAddresses: this.#peerAddresses,
+    });
+  }
+}
+
+/** A member that takes longer is shown as unresponsive. */
+const REPORT_TIMEOUT_MS = 1_000;
+const INVITATION_MS = 10_000;
+const INVITATION_TRIES = 200;
