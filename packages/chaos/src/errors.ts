@@ -17,6 +17,7 @@
  * stop.
  * - `fault_unsupported`: this fault cannot be injected here.
  * - `fault_refused`: the system under test rejected the change as unsafe or ill-timed.
+ * - `simulation_failed`: `simulate` found a mistake in a state machine or its clients.
  */
 export type ChaosErrorCode =
   | 'bad_arguments'
@@ -31,7 +32,8 @@ export type ChaosErrorCode =
   | 'environment_unavailable'
   | 'environment_failed'
   | 'fault_unsupported'
-  | 'fault_refused';
+  | 'fault_refused'
+  | 'simulation_failed';
 
 const RETRYABLE: ReadonlySet<ChaosErrorCode> = new Set<ChaosErrorCode>(['no_leader']);
 
