@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export type { ConvergedEvent, DivergedEvent } from './digest/types.ts';
 export type {
   AnyStateMachine,
   ApplyContext,
@@ -14,7 +15,6 @@ export type {
 } from './machine/types.ts';
 export type {
   CallOptions,
-  DivergedEvent,
   ProposalId,
   ProposeOptions,
   Replica,

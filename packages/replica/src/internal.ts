@@ -4,6 +4,8 @@
  *
  * @packageDocumentation
  */
+export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
+export { runInSlices } from './digest/run-in-slices.ts';
 export { DiskMonitor, diskOf, UNKNOWN_DISK, withDiskReport, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
 export { Scrubber } from './member/scrubber.ts';

@@ -1,5 +1,6 @@
 import type { NodeEvent, NodeStatus } from '@seaworthy/core';
 
+import type { ConvergedEvent, DivergedEvent } from '../digest/types.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 
 /** How a replica is set up. All times are in milliseconds. */
@@ -14,6 +15,8 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly dataDirectory: string;
   /** In its initial state; or a function that makes one. */
   readonly stateMachine: Machine | (() => Machine);
+  /** The least time between two comparisons of the members' states; 0 for never. Default 1,000. */
+  readonly compareEveryMs?: number;
   /** Hears every event from the first on. */
   readonly onEvent?: (event: ReplicaEvent) => void;
 }
@@ -39,23 +42,11 @@ export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
   readonly level?: number;
 }
 
-/** Members hold different states after the same commands. */
-export interface DivergedEvent {
-  readonly type: 'diverged';
-  /** Where in the log the difference was first seen. */
-  readonly index: number;
-  /** The last index at which they were seen to agree; 0 if there is none. */
-  readonly agreedAt: number;
-  /** The members that differ from the majority; all of them if there is none. */
-  readonly members: readonly string[];
-  readonly digests: Readonly<Record<string, string>>;
-  readonly message: string;
-}
-
 /** What happens on a replica, as it happens. */
 export type ReplicaEvent =
   | NodeEvent
   | DivergedEvent
+  | ConvergedEvent
   /** All members know this level now. */
   | { readonly type: 'level'; readonly level: number }
   /** Something that an operator should read, such as whom a new cluster waits for. */

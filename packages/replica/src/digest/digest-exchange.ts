@@ -1,0 +1,106 @@
+import type { Clock, NodeId } from '@seaworthy/core';
+import { z } from 'zod';
+
+import { KEPT_DIGESTS } from './digest-table.ts';
+
+const REQUEST = 'digests';
+/** A member that does not answer is asked again after this long, and then twice as long each time. */
+const FIRST_RETRY_MS = 500;
+const LAST_RETRY_MS = 60_000;
+
+const report = z.object({
+  member: z.string(),
+  /** The identity of its cluster: another cluster may have taken over a member's name and address. */
+  identity: z.string(),
+  digests: z
+    .array(z.object({ index: z.int(), version: z.string(), value: z.string() }))
+    .max(4 * KEPT_DIGESTS),
+  /** How long a digest takes there. */
+  costMs: z.number().min(0),
+  /** The index that it has applied and has no digest for; 0 if there is none. */
+  uncovered: z.int(),
+});
+
+/** What a member tells another, both as the request and as its answer. */
+export type DigestReport = z.infer<typeof report>;
+
+/** What the exchange needs of the transport. */
+export interface DigestNetwork {
+  ask(address: string, question: unknown): Promise<unknown>;
+  addressOf(peer: NodeId): string | null;
+}
+
+export interface DigestExchangeOptions {
+  readonly clock: Clock;
+  readonly network: DigestNetwork;
+  readonly ownReport: () => DigestReport;
+  readonly onReport: (report: DigestReport) => void;
+}
+
+interface Peer {
+  /** The index of the newest own digest that the peer was given. */
+  given: number;
+  isAsked: boolean;
+  retryMs: number;
+  retryAt: number;
+}
+
+export function isDigestRequest(question: unknown): boolean {
+  return typeof question === 'object' && question !== null && 'ask' in question && question.ask === REQUEST;
+}
+
+/**
+ * Push-pull exchange of digests. Of two members, the one that finishes a digest later brings both up to date, so
+ * nothing is polled. A release without digests refuses the request, and is treated like a member that is down.
+ */
+export class DigestExchange {
+  readonly #options: DigestExchangeOptions;
+  readonly #peers = new Map<string, Peer>();
+
+  constructor(options: DigestExchangeOptions) {
+    this.#options = options;
+  }
+
+  /** Sends the own digests to those of `others` that lack the one at `index`, and forgets former members. */
+  spread(others: readonly NodeId[], index: number): void {
+    for (const id of this.#peers.keys()) if (!others.includes(id as NodeId)) this.#peers.delete(id);
+    for (const id of others) if (this.#peerOf(id).given < index) void this.send(id);
+  }
+
+  /** Exchanges reports with a member, unless a request is under way or has failed lately. */
+  async send(id: NodeId): Promise<void> {
+    const { clock, network, ownReport } = this.#options;
+    const peer = this.#peerOf(id);
+    const address = network.addressOf(id);
+    if (address === null || peer.isAsked || clock.monotonicNow() < peer.retryAt) return;
+    const own = ownReport();
+    peer.isAsked = true;
+    const answer = await network.ask(address, { ask: REQUEST, ...own }).catch(() => null);
+    peer.isAsked = false;
+    if (this.#receive(answer, own) === id) return;
+    peer.retryAt = clock.monotonicNow() + peer.retryMs;
+    peer.retryMs = Math.min(2 * peer.retryMs, LAST_RETRY_MS);
+  }
+
+  answer(request: unknown): DigestReport {
+    const own = this.#options.ownReport();
+    this.#receive(request, own);
+    return own;
+  }
+
+  /** Takes a report that was exchanged for `own`. Returns its sender, or null if it is not valid. */
+  #receive(value: unknown, own: DigestReport): string | null {
+    const { data } = report.safeParse(value);
+    if (data === undefined || data.identity !== own.identity || data.member === own.member) return null;
+    const given = own.digests.at(-1)?.index ?? 0;
+    Object.assign(this.#peerOf(data.member), { given, retryMs: FIRST_RETRY_MS, retryAt: 0 });
+    this.#options.onReport(data);
+    return data.member;
+  }
+
+  #peerOf(id: string): Peer {
+    const peer = this.#peers.get(id) ?? { given: 0, isAsked: false, retryMs: FIRST_RETRY_MS, retryAt: 0 };
+    this.#peers.set(id, peer);
+    return peer;
+  }
+}

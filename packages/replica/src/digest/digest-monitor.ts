@@ -1,0 +1,255 @@
+import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
+
+import { membersOf } from '../members/member-reconciler.ts';
+import type { PeerHooks } from '../members/peers.ts';
+import { every } from '../util/every.ts';
+import { DigestExchange, isDigestRequest, type DigestNetwork, type DigestReport } from './digest-exchange.ts';
+import { DigestTable, KEPT_DIGESTS, type Divergence } from './digest-table.ts';
+import { runInSlices, type SliceScheduler } from './run-in-slices.ts';
+import type { CapturedDigest, ConvergedEvent, DivergedEvent } from './types.ts';
+
+export const DEFAULT_COMPARE_EVERY_MS = 1_000;
+
+/** Checkpoints are this many times as far apart as the slowest member's digest takes: 1 % of a core. */
+const PAUSE_PER_COST = 100;
+/** A member that catches up meets checkpoints closer together, and skips those within this multiple of the cost. */
+const SKIP_PER_COST = 25;
+const MAX_TICK_MS = 5_000;
+/** Without a majority, the verdict waits this many ticks, plus a multiple of the cost, for missing digests. */
+const GRACE_TICKS = 3;
+const GRACE_PER_COST = 10;
+
+export type DigestEvent =
+  | DivergedEvent
+  | ConvergedEvent
+  | { readonly type: 'warning'; readonly code: 'digest_failed'; readonly message: string };
+
+export interface DigestMonitorOptions {
+  readonly clock: Clock;
+  /** The least time between two comparisons. With 0, this member takes no part in them. */
+  readonly intervalMs: number;
+  /** The entry at which the state machine calls `onCheckpoint`; null while not all members can read it. */
+  readonly checkpoint: () => Uint8Array | null;
+  /** Captures the digest of the state as it is now. May throw. */
+  readonly capture: () => CapturedDigest;
+  /** Paces a digest that is computed in pieces. Default: the clock. */
+  readonly scheduler?: SliceScheduler;
+  readonly onEvent: (event: DigestEvent) => void;
+}
+
+export interface DigestMember {
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'propose'>;
+  readonly network: DigestNetwork;
+  /** The identity of the cluster. */
+  readonly identity: string;
+}
+
+interface Running extends DigestMember {
+  readonly table: DigestTable;
+  readonly exchange: DigestExchange;
+  /** The end of the log at the start. Checkpoints up to it are replayed, and skipped unless they end the log. */
+  readonly replayed: number;
+}
+
+/**
+ * Detects divergence of replicas, like etcd's corruption check. The leader proposes a checkpoint entry when the log
+ * has grown; every member digests its state at that entry, and compares with the digests of the others.
+ */
+export class DigestMonitor {
+  readonly #options: DigestMonitorOptions;
+  readonly #tickMs: number;
+  #running: Running | null = null;
+  #cancel: Cancel = () => undefined;
+  /** The newest checkpoint that was not skipped, and when it was applied. */
+  #covered = 0;
+  #coveredAt = 0;
+  /** When the recent digests were finished, by index. */
+  #finished: readonly { readonly index: number; readonly at: number }[] = [];
+  /** The last two costs. The lower counts, because a pause of the process inflates a single one. */
+  #costs: readonly [number, number] = [0, 0];
+  readonly #peerCosts = new Map<string, number>();
+  /** The highest index for which another member lacks a digest. */
+  #requested = 0;
+  #appliedAtTick = 0;
+  #isProposing = false;
+  #isComputing = false;
+  #isFailing = false;
+
+  constructor(options: DigestMonitorOptions) {
+    this.#options = options;
+    this.#tickMs = Math.min(options.intervalMs / 2, MAX_TICK_MS);
+  }
+
+  /** The members that differ now. */
+  get diverged(): ReadonlyMap<string, Divergence> {
+    return this.#running?.table.diverged ?? new Map();
+  }
+
+  /** The newest index at which this member was compared with another; 0 if there is none. */
+  get comparedAt(): number {
+    return this.#running?.table.comparedAt ?? 0;
+  }
+
+  /** The processor time of the latest digest. */
+  get lastCostMs(): number {
+    return this.#costs[1];
+  }
+
+  /** Starts comparing, now that Raft runs. */
+  attach(member: DigestMember): void {
+    const { clock, intervalMs } = this.#options;
+    if (intervalMs === 0) return;
+    const { node, network, identity } = member;
+    const table = new DigestTable(node.id);
+    const ownReport = (): DigestReport => ({
+      member: node.id,
+      identity,
+      digests: [...table.digestsOf(node.id)],
+      costMs: Math.min(...this.#costs),
+      uncovered: this.#uncovered(node.status().applied),
+    });
+    const onReport = (report: DigestReport): void => this.#onReport(report);
+    const exchange = new DigestExchange({ clock, network, ownReport, onReport });
+    const running = { ...member, table, exchange, replayed: node.status().last };
+    this.#running = running;
+    this.#coveredAt = clock.monotonicNow();
+    this.#cancel = every(clock, this.#tickMs, () => this.#tick(running));
+  }
+
+  stop(): void {
+    this.#running = null;
+    this.#cancel();
+  }
+
+  /** Call within `apply`, at a checkpoint entry. It does not throw. */
+  onCheckpoint(index: number): void {
+    const running = this.#running;
+    if (running === null || this.#isComputing) return;
+    if (index <= running.replayed && index < running.node.status().last) return;
+    const { clock, capture } = this.#options;
+    const start = clock.monotonicNow();
+    if (start < this.#coveredAt + SKIP_PER_COST * Math.min(...this.#costs)) return;
+    this.#covered = index;
+    this.#coveredAt = start;
+    try {
+      const captured = capture();
+      const costMs = clock.monotonicNow() - start;
+      this.#isComputing = true;
+      clock.defer(() => void this.#finish(running, index, captured, costMs));
+    } catch (error) {
+      this.#costs = [this.#costs[1], clock.monotonicNow() - start];
+      clock.defer(() => this.#onFailure(error));
+    }
+  }
+
+  /** Answers another member's request for digests. Null while this member takes no part. */
+  answer(request: unknown): DigestReport | null {
+    return this.#running?.exchange.answer(request) ?? null;
+  }
+
+  async #finish(running: Running, index: number, captured: CapturedDigest, captureMs: number): Promise<void> {
+    const { clock, scheduler = clock } = this.#options;
+    const { version, value: work } = captured;
+    const done =
+      typeof work === 'string'
+        ? { value: work, costMs: 0 }
+        : await runInSlices(work, clock, scheduler, () => this.#running === null).catch((error: unknown) => {
+            this.#onFailure(error);
+            return null;
+          });
+    this.#isComputing = false;
+    if (done === null || this.#running === null) return;
+    this.#isFailing = false;
+    this.#costs = [this.#costs[1], captureMs + done.costMs];
+    this.#finished = [...this.#finished, { index, at: clock.monotonicNow() }].slice(-KEPT_DIGESTS);
+    running.table.add(running.node.id, [{ index, version, value: done.value }]);
+    this.#spread(running);
+    this.#judge(running);
+  }
+
+  /** Warns once for a series of failures. */
+  #onFailure(error: unknown): void {
+    if (this.#isFailing || this.#running === null) return;
+    this.#isFailing = true;
+    const why = error instanceof Error ? error.message : typeof error === 'string' ? error : 'it threw';
+    const message = `this member is not compared with the others, because its digest failed: ${why}`;
+    this.#options.onEvent({ type: 'warning', code: 'digest_failed', message });
+  }
+
+  #onReport({ member, digests, costMs, uncovered }: DigestReport): void {
+    const running = this.#running;
+    if (running === null || !othersOf(running).includes(member as NodeId)) return;
+    this.#peerCosts.set(member, costMs);
+    this.#requested = Math.max(this.#requested, uncovered);
+    running.table.add(member, digests);
+    this.#judge(running);
+  }
+
+  #tick(running: Running): void {
+    const { role, leader, applied } = running.node.status();
+    const others = othersOf(running);
+    for (const id of this.#peerCosts.keys()) if (!others.includes(id as NodeId)) this.#peerCosts.delete(id);
+    const isUncovered = this.#uncovered(applied) > 0;
+    const isIdle = applied === this.#appliedAtTick;
+    this.#appliedAtTick = applied;
+    if (this.#isDue()) {
+      const isWanted = isUncovered || (this.#requested > 0 && this.#requested >= this.#covered);
+      if (role === 'leader' && isWanted && others.length > 0) this.#propose(running);
+      // After a restart or a snapshot in an idle cluster, only this member knows that a checkpoint is needed.
+      if (role !== 'leader' && leader !== null && isUncovered && isIdle) void running.exchange.send(leader);
+    }
+    this.#spread(running);
+    this.#judge(running);
+  }
+
+  #uncovered(applied: number): number {
+    return applied > this.#covered ? applied : 0;
+  }
+
+  get #highestCostMs(): number {
+    return Math.max(Math.min(...this.#costs), ...this.#peerCosts.values());
+  }
+
+  #isDue(): boolean {
+    const { clock, intervalMs, checkpoint } = this.#options;
+    const pauseMs = Math.max(intervalMs, PAUSE_PER_COST * this.#highestCostMs);
+    return !this.#isComputing && clock.monotonicNow() >= this.#coveredAt + pauseMs && checkpoint() !== null;
+  }
+
+  #propose({ node }: Running): void {
+    const entry = this.#options.checkpoint();
+    if (entry === null || this.#isProposing) return;
+    this.#isProposing = true;
+    // After a failure, the next tick or the next leader tries again.
+    node.propose(entry, () => (this.#isProposing = false));
+  }
+
+  #spread(running: Running): void {
+    running.exchange.spread(othersOf(running), this.#finished.at(-1)?.index ?? 0);
+  }
+
+  #judge(running: Running): void {
+    const { clock, onEvent } = this.#options;
+    const before = clock.monotonicNow() - GRACE_TICKS * this.#tickMs - GRACE_PER_COST * this.#highestCostMs;
+    const overdue = this.#finished.findLast(({ at }) => at <= before)?.index ?? 0;
+    for (const event of running.table.judge([running.node.id, ...othersOf(running)], overdue)) onEvent(event);
+  }
+}
+
+function othersOf({ node }: DigestMember): readonly NodeId[] {
+  return membersOf(node.status().configuration).filter((id) => id !== node.id);
+}
+
+/** Adds the peer request for digests to the hooks. */
+export function withDigests(
+  { facts, judge, onObjection, answer }: PeerHooks,
+  monitor: DigestMonitor,
+): PeerHooks {
+  return {
+    facts,
+    judge,
+    onObjection,
+    answer: async (question, from) =>
+      isDigestRequest(question) ? monitor.answer(question) : await answer(question, from),
+  };
+}

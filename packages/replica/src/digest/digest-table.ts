@@ -1,0 +1,139 @@
+import type { ConvergedEvent, Digest, DivergedEvent } from './types.ts';
+
+/** So many digests of each member are kept, so that one that lags is still compared. */
+export const KEPT_DIGESTS = 8;
+
+/** Where a member's difference was first seen, and where it agreed last. */
+export type Divergence = Pick<DivergedEvent, 'index' | 'agreedAt'>;
+
+interface Row {
+  /** The oldest first. */
+  digests: readonly Digest[];
+  /** The newest index at which the member was judged. */
+  judgedAt: number;
+  /** The last two indexes at which it agreed: late digests may overturn the verdict on the newer one. */
+  agreed: readonly [number, number];
+  divergence: Divergence | null;
+}
+
+/** The recent digests of all members, and the verdict on each member, as one of them sees it. */
+export class DigestTable {
+  readonly #self: string;
+  readonly #rows = new Map<string, Row>();
+  #isDiverged = false;
+  #comparedAt = 0;
+
+  constructor(self: string) {
+    this.#self = self;
+  }
+
+  /** The newest index at which this member was compared with another; 0 if there is none. */
+  get comparedAt(): number {
+    return this.#comparedAt;
+  }
+
+  /** The members that differ now. */
+  get diverged(): ReadonlyMap<string, Divergence> {
+    const all = new Map<string, Divergence>();
+    for (const [member, { divergence }] of this.#rows) if (divergence !== null) all.set(member, divergence);
+    return all;
+  }
+
+  digestsOf(member: string): readonly Digest[] {
+    return this.#rows.get(member)?.digests ?? [];
+  }
+
+  add(member: string, digests: readonly Digest[]): void {
+    const row = this.#rows.get(member) ?? { digests: [], judgedAt: 0, agreed: [0, 0], divergence: null };
+    const byIndex = new Map([...row.digests, ...digests].map((digest) => [digest.index, digest]));
+    row.digests = [...byIndex.values()].sort((a, b) => a.index - b.index).slice(-KEPT_DIGESTS);
+    this.#rows.set(member, row);
+  }
+
+  /**
+   * Compares the digests of `members`, and returns what has changed. Up to the index `overdue`, it no longer waits for
+   * the digests that are missing.
+   */
+  judge(members: readonly string[], overdue: number): readonly (DivergedEvent | ConvergedEvent)[] {
+    for (const member of this.#rows.keys())
+      if (member !== this.#self && !members.includes(member)) this.#rows.delete(member);
+    const events: (DivergedEvent | ConvergedEvent)[] = [];
+    for (const own of this.digestsOf(this.#self)) {
+      const event = this.#judgeAt(own, members, own.index <= overdue);
+      if (event !== null) events.push(event);
+    }
+    const wasDiverged = this.#isDiverged || events.length > 0;
+    this.#isDiverged = this.diverged.size > 0;
+    if (wasDiverged && !this.#isDiverged) {
+      const index = this.#comparedAt;
+      events.push({ type: 'converged', index, message: `the members agree again, as of index ${index}` });
+    }
+    return events;
+  }
+
+  #judgeAt({ index, version }: Digest, members: readonly string[], isOverdue: boolean): DivergedEvent | null {
+    const values = new Map<string, string>();
+    let missing = 0;
+    for (const member of members) {
+      const digest = this.digestsOf(member).find((one) => one.index === index);
+      if (digest === undefined) missing++;
+      else if (digest.version === version) values.set(member, digest.value);
+    }
+    if (values.size < Math.min(2, members.length)) return null;
+    let right = majorityOf([...values.values()], values.size + missing);
+    if (right === null && missing > 0 && !isOverdue) return null;
+    // Members that are known to differ have no say; else the absence of a sound member would put the blame on all.
+    const { diverged } = this;
+    const trusted = [...values].filter(([member]) => !diverged.has(member)).map(([, value]) => value);
+    right ??= majorityOf(trusted, trusted.length);
+    this.#comparedAt = Math.max(this.#comparedAt, index);
+
+    const found: Divergence[] = [];
+    for (const [member, value] of values) {
+      const divergence = this.#record(this.#rows.get(member) as Row, index, value === right);
+      if (divergence !== null) found.push(divergence);
+    }
+    if (found.length === 0) return null;
+    const agreedAt = Math.min(...found.map((one) => one.agreedAt));
+    const differing = [...values.keys()].filter((member) => values.get(member) !== right).sort();
+    const message = describeDivergence(differing, { index, agreedAt }, right !== null);
+    return {
+      type: 'diverged',
+      index,
+      agreedAt,
+      members: differing,
+      digests: Object.fromEntries(values),
+      message,
+    };
+  }
+
+  /** Records the verdict on a member, and returns its divergence if that is new. */
+  #record(row: Row, index: number, agrees: boolean): Divergence | null {
+    if (index < row.judgedAt) return null;
+    row.judgedAt = index;
+    const agreedAt = row.agreed[1] < index ? row.agreed[1] : row.agreed[0];
+    row.agreed = [agreedAt, agrees ? index : agreedAt];
+    if (agrees) row.divergence = null;
+    else if (row.divergence === null) return (row.divergence = { index, agreedAt });
+    return null;
+  }
+}
+
+/** The value that more than half of `count` members have. */
+function majorityOf(values: readonly string[], count: number): string | null {
+  return values.find((value) => 2 * values.filter((other) => other === value).length > count) ?? null;
+}
+
+function describeDivergence(
+  members: readonly string[],
+  { index, agreedAt }: Divergence,
+  hasMajority: boolean,
+): string {
+  const names = members.join(', ');
+  const what = hasMajority
+    ? `the state of ${names} differs from that of the majority at index ${index}`
+    : `the states of ${names} differ at index ${index}, and no majority agrees`;
+  const since = agreedAt === 0 ? 'they were not seen to agree before' : `they agreed at index ${agreedAt}`;
+  const which = hasMajority ? names : 'the members that are wrong';
+  return `${what}; ${since}. Look for what makes apply(), snapshot() or restore() differ between members, then start ${which} again with an empty data directory`;
+}
