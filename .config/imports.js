@@ -20,7 +20,7 @@ export const PAGE_MAY_IMPORT = {
 
 /** Folders under `packages` that are entry points for the tests of users. The daemon does not contain them. */
 export const TESTING_MAY_IMPORT = {
-  'kv-server/src/test-cluster': ['core', 'transport-ws', 'client'],
+  'kv-server/src/test-cluster': ['core', 'transport-ws', 'replica', 'client'],
 };
 
 /** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */

@@ -26,7 +26,8 @@ export { MembershipError, type ChangeRefusal, type StartRefusal } from '@seawort
 export { recoverBest } from './commands/recover/recover-best.ts';
 export { writeSuccessor } from './commands/restore/write-successor.ts';
 export { KvServer, startServer } from './server/kv-server.ts';
-export type { KvServerOptions, OpenStorage } from './server/server-options.ts';
+export type { KvServerOptions } from './server/server-options.ts';
+export type { OpenStorage } from '@seaworthy/replica/internal';
 export type { Warning } from '@seaworthy/replica/internal';
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';

@@ -245,10 +245,10 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'what this server did before its members belonged to the data',
     edits: [
       {
-        file: 'kv-server/src/server/kv-server.ts',
-        find: '    await this.#takePart(id, Object.keys(founders).map(nodeId));',
+        file: 'replica/src/member/member.ts',
+        find: '      await this.#takePart(ports, id, Object.keys(founders).map(nodeId));',
         replace:
-          '    await this.#takePart(this.#options.id, [...this.#members.keys()].length > 0 ? [...this.#members.keys()] : Object.keys(founders).map(nodeId));',
+          '      await this.#takePart(ports, this.#options.id, [...this.#members.keys()].length > 0 ? [...this.#members.keys()] : Object.keys(founders).map(nodeId));',
       },
     ],
   },

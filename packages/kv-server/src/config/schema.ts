@@ -1,11 +1,11 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { DEFAULT_SCRUB_EVERY_MS } from '@seaworthy/replica/internal';
 import { z } from 'zod';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { DEFAULT_LOG_MEMORY_BYTES } from '../admission/memory-budget.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
 import { described } from './option-reader.ts';
 import {
   address,

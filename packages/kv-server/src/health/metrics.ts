@@ -121,9 +121,10 @@ function observeRaft(registry: AnyRegistry, { status, monitor }: MetricSources):
 
 function observeScrubber(registry: AnyRegistry, { monitor }: MetricSources): void {
   const scrubs = (name: string, help: string, read: (scrubber: Scrubber) => number): void =>
-    addCounter(registry, `seaworthy_${name}`, help, () =>
-      monitor.scrubber === null ? undefined : read(monitor.scrubber),
-    );
+    addCounter(registry, `seaworthy_${name}`, help, () => {
+      const scrubber = monitor.scrubber();
+      return scrubber === null ? undefined : read(scrubber);
+    });
   scrubs('scrubs', 'Complete checks of the stored data', ({ finished }) => finished);
   scrubs('scrub_failures', 'Checks that failed, or could not repair damage', ({ failed }) => failed);
   scrubs('scrub_damages', 'Damaged files found by these checks', ({ damages }) => damages);

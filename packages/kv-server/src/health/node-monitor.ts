@@ -36,7 +36,7 @@ export class NodeMonitor {
   /** Set while the server runs. */
   conditions: Conditions | null = null;
   /** Set while periodic scrubbing is on. */
-  scrubber: Scrubber | null = null;
+  scrubber: () => Scrubber | null = () => null;
   /** Set if membership is kept in the data directory. */
   membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'memberIdentity' | 'requestReport'> | null = null;
   /** Why the node failed and cannot continue. */

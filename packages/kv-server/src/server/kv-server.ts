@@ -1,31 +1,16 @@
-import {
-  type NodeEvent,
-  nodeId,
-  type NodeId,
-  RaftError,
-  type RaftNode,
-  startNode,
-  type Transport,
-} from '@seaworthy/core';
+import { type NodeEvent, type NodeId, RaftError, type RaftNode } from '@seaworthy/core';
 import {
   type Address,
   type Certificates,
   type Change,
-  commonLevel,
-  type Disk,
-  DiskMonitor,
   diskOf,
   formatAddress,
-  isPeerNetwork,
   isWildcard,
-  type MemberIdentity,
-  MemberRecordStore,
-  Membership,
+  Member,
+  type MemberProgram,
   MembershipError,
-  type PeerNetwork,
-  readStoredState,
-  UNKNOWN_DISK,
-  withDiskReport,
+  type OpenStorage,
+  SERVER_REMEDIES,
   within,
 } from '@seaworthy/replica/internal';
 
@@ -44,24 +29,14 @@ import { Accounts } from '../service/auth/accounts.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
 import { Tracer } from '../tracing/tracer.ts';
+import { VERSION } from '../version.ts';
 import { handshakeOf } from './handshake.ts';
 import { factsOfOthers, fitToMembers, withMemoryFact } from './member-memory.ts';
-import { isAlone, membershipOptions, membersIn } from './membership-options.ts';
 import { openApis } from './open-apis.ts';
-import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
-import { openDirectory } from './open-directory.ts';
-import { createPeerTransport } from './peer-transport.ts';
-import { raftOptionsOf } from './raft-options.ts';
-import {
-  completeOptions,
-  type CompleteOptions,
-  type KvServerOptions,
-  type OpenStorage,
-} from './server-options.ts';
-import { startScrubber } from './start-scrubber.ts';
+import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
+import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
-/** Time limits for the phases of a graceful stop, in milliseconds: less than 8 s in total. */
-const TRANSFER_MS = 2000;
+/** Time limits for the phases of a graceful stop, in milliseconds: less than 8 s in total, with the transfer of leadership. */
 const DRAIN_MS = 2500;
 const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
@@ -69,7 +44,7 @@ const CLOSE_MS = 2000;
 /** One node of a cluster with its client APIs, within this process. Created by {@link startServer}. */
 export class KvServer {
   readonly #options: CompleteOptions;
-  readonly #members: ReadonlyMap<NodeId, Address>;
+  readonly #member: Member<Replies>;
   readonly #stateMachine: KvStateMachine;
   readonly #monitor: NodeMonitor;
   readonly #service: KvService;
@@ -80,15 +55,6 @@ export class KvServer {
   readonly #tracer: Tracer | null;
   #listener: ClientApis | null = null;
   readonly #certificates: Certificates[] = [];
-  #storage: OpenStorage | null = null;
-  #diskMonitor: DiskMonitor | null = null;
-  #transport: Transport | null = null;
-  #peerAddress: () => Address;
-  #node: RaftNode<Replies> | null = null;
-  /** Null if a custom storage or transport does not support it; the options alone then define the members. */
-  #membership: Membership | null = null;
-  /** The bootstrap, while it runs in the background. */
-  #bootstrapping: Promise<void> = Promise.resolve();
   #stopped: Promise<void> | null = null;
   readonly #onceReady: ((error: RaftError | null) => void)[] = [];
 
@@ -97,16 +63,16 @@ export class KvServer {
     const { clock, random, clusterId, id, limits, settings, authorise, maxRequestMemoryBytes } = options;
     const { stateMemory, tracing } = options;
     this.#options = options;
-    this.#peerAddress = () => options.listenPeers;
-    this.#members = membersIn(options);
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
+    this.#member = new Member(options, this.#program());
+    this.#monitor.scrubber = () => this.#member.scrubber;
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
-    const others = (): ReturnType<typeof factsOfOthers> => factsOfOthers(this.#node, this.#transport);
+    const others = (): ReturnType<typeof factsOfOthers> => factsOfOthers(this.node, this.#member.transport);
     this.#service = new KvService({
       stateMachine,
       clock,
@@ -125,10 +91,11 @@ export class KvServer {
           : (given) => fitToMembers(given, { stateMemory, others: others(), current: stateMachine.settings }),
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
-      isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.memberIdentity?.since ?? 0),
+      isReplaying: () =>
+        (this.node?.status().applied ?? 0) < (this.#member.membership?.memberIdentity?.since ?? 0),
       findUrl,
       forwardWrites: options.forwardProposals,
-      memberLevel: () => commonLevel(this.#node, this.#transport, NEWEST_LEVEL),
+      memberLevel: () => this.#member.commonLevel,
       ...(authorise === undefined ? {} : { authorise }),
     });
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
@@ -136,7 +103,7 @@ export class KvServer {
       service: this.#service,
       clock,
       welcome: () =>
-        handshakeOf(options, { node: this.#node, membership: this.#membership, stateMachine, findUrl }),
+        handshakeOf(options, { node: this.node, membership: this.#member.membership, stateMachine, findUrl }),
       onViolation: ({ remote, code, reason }) =>
         options.onWarning({ component: 'clients', code: String(code), message: `${remote}: ${reason}` }),
     });
@@ -161,7 +128,7 @@ export class KvServer {
 
   /** Where peers reach this node. */
   get peerAddress(): Address {
-    return this.#peerAddress();
+    return this.#member.peerAddress;
   }
 
   /**
@@ -169,7 +136,7 @@ export class KvServer {
    * without data is bootstrapping.
    */
   get node(): RaftNode<Replies> | null {
-    return this.#node;
+    return this.#member.node;
   }
 
   /** Executes encoded commands; every API uses it. */
@@ -195,7 +162,7 @@ export class KvServer {
    * `stopped` when the node ends first.
    */
   async ready(): Promise<void> {
-    const node = this.#node;
+    const node = this.node;
     if (node !== null && node.status().leader !== null) return;
     await new Promise<void>((resolve, reject) => {
       this.#onceReady.push((error) => (error === null ? resolve() : reject(error)));
@@ -228,7 +195,7 @@ export class KvServer {
   }
 
   async #open(): Promise<void> {
-    const { clock, id, random, waitToBeAdded } = this.#options;
+    const { random } = this.#options;
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
     // The APIs open first, so that health checks are answered during recovery.
     this.#listener = await openApis(this.#options, {
@@ -243,120 +210,62 @@ export class KvServer {
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#monitor.connections = () => this.#listener?.connections ?? 0;
-    this.#storage = await openDirectory(this.#options, !isAlone(this.#options));
-    this.#monitor.disk = () => (this.#storage === null ? null : diskOf(this.#storage));
-    this.#monitor.conditions = this.#startConditions();
-    this.#monitor.log = new MonitoredLogStore(this.#storage.logStore, clock, this.#tracer);
-    const { note } = this.#storage;
-    const record = note === undefined ? null : await MemberRecordStore.open(note, random);
-    const membership = record === null ? null : this.#createMembership(record);
-    this.#transport = await this.#createTransport(membership);
-    if (membership === null || !isPeerNetwork(this.#transport)) {
-      await this.#takePart(id, waitToBeAdded ? [] : [...this.#members.keys()]);
-      return;
-    }
-    this.#membership = membership;
-    this.#monitor.membership = membership;
-    await this.#findIdentity(membership, this.#transport, this.#monitor.log, this.#storage);
+    await this.#member.open();
   }
 
-  /**
-   * Loads the stored identity, or else bootstraps in the background: the other nodes may start much later.
-   */
-  async #findIdentity(
-    membership: Membership,
-    network: PeerNetwork,
-    log: MonitoredLogStore,
-    { snapshotStore }: OpenStorage,
-  ): Promise<void> {
-    membership.attachNetwork(network);
-    await network.open();
-    const stored = await readStoredState((omitThrough) => log.preload(omitThrough), snapshotStore);
-    if (this.#options.waitToBeAdded && membership.memberIdentity === null) {
-      await membership.start();
-      await this.#takePart(this.#options.id, []);
-      return;
-    }
-    const identity = await membership.loadIdentity(stored);
-    if (identity !== null) return await this.#startAs(membership, network, identity);
-    const bootstrapping = this.#bootstrap(membership, network);
-    if (isAlone(this.#options)) return await bootstrapping;
-    this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
-  }
-
-  async #bootstrap(membership: Membership, network: PeerNetwork): Promise<void> {
-    const identity = await membership.bootstrap();
-    if (identity !== null && this.#stopped === null) await this.#startAs(membership, network, identity);
-  }
-
-  async #startAs(
-    membership: Membership,
-    network: PeerNetwork,
-    { id, founders }: MemberIdentity,
-  ): Promise<void> {
-    if (id !== this.#options.id) network.rename(id);
-    await membership.start();
-    await this.#takePart(id, Object.keys(founders).map(nodeId));
-  }
-
-  async #takePart(id: NodeId, voters: readonly NodeId[]): Promise<void> {
-    const { log } = this.#monitor;
-    const [storage, transport] = [this.#storage, this.#transport];
-    if (log === null || storage === null || transport === null)
-      throw new Error('the storage is not open yet');
-    const node = await this.#startNode(id, voters, log, storage, transport);
-    this.#node = node;
-    this.#monitor.node = node;
-    this.#membership?.attachNode(node);
-    this.#service.attach(node);
-    this.#monitor.scrubber = startScrubber(this.#options, node, storage, () =>
-      this.#membership?.renewRecord(),
-    );
-    const { clock, onWarning } = this.#options;
-    if (isPeerNetwork(transport))
-      this.#diskMonitor = new DiskMonitor({
-        clock,
-        node,
-        network: transport,
-        readDisk: () => diskOf(storage),
-        onWarning,
-      });
-  }
-
-  /** Fails the server, because the node cannot join its cluster or must leave it. */
-  #giveUp(error: Error): void {
-    if (this.#stopped !== null) return;
-    this.#monitor.failure = error;
-    this.#settleReady();
-    this.#membership?.stop();
-    // `onFailure` reports the cause; a further error while stopping adds nothing.
-    this.#node?.stop().catch(() => undefined);
-    this.#options.onFailure(error);
+  #program(): MemberProgram<Replies> {
+    const monitor = this.#monitor;
+    return {
+      stateMachine: this.#stateMachine,
+      traits: {
+        release: VERSION,
+        newestLevel: NEWEST_LEVEL,
+        level: () => this.#stateMachine.level,
+        clientUrl: () => this.clientUrl,
+        report: (since) =>
+          reportNode({ monitor, service: this.#service, machine: this.#stateMachine }, since),
+        remedies: SERVER_REMEDIES,
+        listAddsMembers: false,
+        adoptsLegacyData: true,
+      },
+      openLog: (storage) => {
+        monitor.disk = () => diskOf(storage);
+        monitor.conditions = this.#startConditions(storage);
+        monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
+        return monitor.log;
+      },
+      extendHooks: (hooks) => withMemoryFact(hooks, this.#options.stateMemory),
+      wrapTransport: (transport) =>
+        tapTransport(transport, (to, message) => monitor.messages.see(to, message)),
+      onCertificates: (certificates) => this.#keep(certificates),
+      onMembership: (membership) => (monitor.membership = membership),
+      onNode: (node) => {
+        monitor.node = node;
+        this.#service.attach(node);
+      },
+      onEvent: (event) => this.#onEvent(event),
+      onRefused: (error) => {
+        monitor.failure = error;
+        this.#settleReady();
+        this.#options.onFailure(error);
+      },
+    };
   }
 
   async #changeMembers(change: Change): Promise<unknown> {
-    if (this.#membership === null)
+    if (this.#member.membership === null)
       throw new MembershipError('no_leader', 'this server is still recovering, or does not support members');
-    return await this.#membership.change(change);
+    return await this.#member.membership.change(change);
   }
 
-  #createMembership(record: MemberRecordStore): Membership {
-    const options = membershipOptions(this.#options, this.#members, () => this.peerAddress);
-    const onRefused = (error: Error): void => this.#giveUp(error);
-    const level = (): number => this.#stateMachine.level;
-    const sources = { monitor: this.#monitor, service: this.#service, machine: this.#stateMachine };
-    const report = (since: number): unknown => reportNode(sources, since);
-    return new Membership({ ...options, clientUrl: () => this.clientUrl, level, report, onRefused }, record);
-  }
-
-  #startConditions(): Conditions {
+  #startConditions(storage: OpenStorage): Conditions {
     const { clock, onWarning, memoryBytes } = this.#options;
     return new Conditions({
       clock,
       memoryBytes,
       stateMachine: this.#stateMachine,
       disk: () => this.#monitor.disk(),
-      space: async () => (await this.#storage?.space?.()) ?? null,
+      space: async () => (await storage.space?.()) ?? null,
       certificates: this.#certificates,
       onWarning,
     });
@@ -367,40 +276,9 @@ export class KvServer {
     return certificates;
   }
 
-  async #createTransport(membership: Membership | null): Promise<Transport> {
-    const { createTransport, stateMemory } = this.#options;
-    const readDisk = (): Disk => (this.#storage === null ? UNKNOWN_DISK : diskOf(this.#storage));
-    const hooks =
-      membership === null ? null : withMemoryFact(withDiskReport(membership, readDisk), stateMemory);
-    if (createTransport !== undefined) return createTransport(hooks);
-    const certificates = this.#keep(await openPeerCertificates(this.#options));
-    const transport = createPeerTransport(this.#options, hooks, membership, certificates);
-    this.#peerAddress = () => transport.address();
-    return transport;
-  }
-
-  #startNode(
-    id: NodeId,
-    voters: readonly NodeId[],
-    logStore: MonitoredLogStore,
-    { snapshotStore }: OpenStorage,
-    transport: Transport,
-  ): Promise<RaftNode<Replies>> {
-    return startNode({
-      ...raftOptionsOf(this.#options),
-      id,
-      voters,
-      logStore,
-      snapshotStore,
-      transport: tapTransport(transport, (to, message) => this.#monitor.messages.see(to, message)),
-      stateMachine: this.#stateMachine,
-      onEvent: (event) => this.#onEvent(event),
-    });
-  }
-
   #readMetrics(isOpenMetrics?: boolean): Promise<string> {
     this.#metrics ??= new Metrics({
-      status: () => this.#node?.status() ?? null,
+      status: () => this.node?.status() ?? null,
       monitor: this.#monitor,
       service: this.#service,
       native: this.#native,
@@ -414,7 +292,6 @@ export class KvServer {
   #onEvent(event: NodeEvent): void {
     this.#monitor.see(event);
     this.#options.onEvent(event);
-    if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
     if (
       event.type === 'stopped' ||
       event.type === 'failed' ||
@@ -425,7 +302,7 @@ export class KvServer {
   }
 
   #settleReady(): void {
-    const leader = this.#node?.status().leader ?? null;
+    const leader = this.node?.status().leader ?? null;
     const error =
       this.#monitor.failure === null && leader !== null
         ? null
@@ -434,15 +311,15 @@ export class KvServer {
   }
 
   #urlOf(node: NodeId): string | null {
-    return node === (this.#node?.id ?? this.#options.id)
+    return node === (this.node?.id ?? this.#options.id)
       ? this.clientUrl
-      : (this.#transport?.peerFacts(node)?.['clientUrl'] ?? null);
+      : (this.#member.transport?.peerFacts(node)?.['clientUrl'] ?? null);
   }
 
   async #stop(): Promise<void> {
     const { clock } = this.#options;
     this.#monitor.stopping = true;
-    if (this.#node !== null) await within(clock, TRANSFER_MS, this.#node.transferLeadership());
+    await this.#member.handOver();
     this.#service.refuseNew();
     await within(clock, DRAIN_MS, this.#service.drained());
     await this.#close();
@@ -450,25 +327,16 @@ export class KvServer {
 
   async #close(): Promise<void> {
     const { clock } = this.#options;
-    this.#membership?.stop();
-    await within(clock, CLOSE_MS, this.#bootstrapping);
+    await this.#member.stopTasks();
     // A running node settles `ready` through its `stopped` event.
-    if (this.#node === null) this.#settleReady();
-    this.#monitor.scrubber?.stop();
-    this.#diskMonitor?.stop();
+    if (this.node === null) this.#settleReady();
     this.#monitor.conditions?.stop();
     this.#backups.close();
     for (const certificates of this.#certificates) certificates.stop();
     const listener = this.#listener;
     const apis = Promise.all([this.#native.close(), listener?.close()]);
     if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
-    // Without a node, the transport must be closed here; the storage always is.
-    const closeNode = this.#node === null ? this.#transport?.close() : this.#node.stop();
-    await within(
-      clock,
-      CLOSE_MS,
-      Promise.all([closeNode]).finally(() => this.#storage?.close()),
-    );
+    await within(clock, CLOSE_MS, this.#member.close());
     this.#metrics?.close();
     if (this.#tracer !== null) await within(clock, LINGER_MS, this.#tracer.close());
   }

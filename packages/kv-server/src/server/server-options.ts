@@ -1,26 +1,25 @@
 import { DEFAULT_LIMITS, type Limits } from '@seaworthy/client/wire';
 import {
   type Clock,
-  type LogStore,
   type NodeEvent,
   nodeId,
   type NodeId,
   type Random,
-  type SnapshotStore,
   systemClock,
   systemRandom,
   type Transport,
 } from '@seaworthy/core';
-import type {
-  Address,
-  ClientTls,
-  EngineOptions,
-  Note,
-  PeerHooks,
-  PeerTls,
-  Warning,
+import {
+  type Address,
+  type ClientTls,
+  DEFAULT_SCRUB_EVERY_MS,
+  type Discovery,
+  type EngineOptions,
+  type OpenStorage,
+  type PeerHooks,
+  type PeerTls,
+  type Warning,
 } from '@seaworthy/replica/internal';
-import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { Headroom } from '../admission/headroom.ts';
@@ -34,30 +33,6 @@ import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-
-/** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */
-export interface OpenStorage {
-  readonly logStore: LogStore;
-  readonly snapshotStore: SnapshotStore;
-  /**
-   * Stores the node's member record. Without it, the options alone define the members, and a wiped or
-   * rolled-back directory goes unnoticed.
-   */
-  readonly note?: Note;
-  /** Recent sync latency of the log, in milliseconds. Default: unknown. */
-  syncMs?(): number;
-  /** Free and total disk space, in bytes. Default, and null: unknown. */
-  space?(): Promise<DiskSpace | null>;
-  /** Reads everything again that is stored and yields what is wrong with it. */
-  scrub?(): AsyncIterable<Error>;
-  close(): Promise<void>;
-}
-
-/** Nodes that find each other at addresses which may change, such as those behind a DNS name. */
-export interface Discovery {
-  readonly expect: number;
-  readonly find: () => Promise<readonly string[]>;
-}
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
@@ -232,8 +207,6 @@ type OptionalParts =
 
 const ANY_LOCAL: Address = { host: '127.0.0.1', port: 0 };
 const DEFAULT_MAX_CONNECTIONS = 10_000;
-/** Six hours. */
-export const DEFAULT_SCRUB_EVERY_MS: number = 6 * 3600 * 1000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
   const limits = options.limits ?? DEFAULT_LIMITS;

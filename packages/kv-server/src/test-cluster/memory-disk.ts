@@ -1,6 +1,5 @@
 import { MemoryLogStore, MemorySnapshotStore } from '@seaworthy/core/testing';
-
-import type { OpenStorage } from '../server/server-options.ts';
+import type { OpenStorage } from '@seaworthy/replica/internal';
 
 /** The data of one node, which outlive its restarts. */
 export class MemoryDisk {

@@ -15,9 +15,6 @@ const disk = z.object({
 
 export type Disk = Readonly<z.infer<typeof disk>>;
 
-/** Reported while the storage is not open. */
-export const UNKNOWN_DISK: Disk = { isFull: true, syncMs: 0 };
-
 const DISK_REQUEST = 'disk';
 const CHECK_MS = 1_000;
 /** A disk is slow from this sync latency on; a transferee's must be this many times faster. */

@@ -1,6 +1,7 @@
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import { SERVER_REMEDIES as remedies } from '../util/remedies.ts';
 import { Bootstrap, type BootstrapMode } from './bootstrap.ts';
 import { MembershipError } from './errors.ts';
 import type { MemberIdentity } from './member-record.ts';
@@ -28,6 +29,8 @@ class FakeNetwork {
 
   begin(name: string, party: BootstrapMode): void {
     const bootstrap = new Bootstrap({
+      listAddsMembers: false,
+      remedies,
       name,
       directoryId: idOf(name),
       address: () => `${name}:1`,

@@ -1,5 +1,6 @@
 import type { Clock, Random } from '@seaworthy/core';
 
+import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { randomId, isNamed, roleOfUnstarted } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
@@ -37,6 +38,9 @@ export interface BootstrapOptions {
   /** Where peers reach this node. */
   readonly address: () => string;
   readonly mode: BootstrapMode;
+  /** Whether a listed node that a running cluster does not know joins it, instead of refusing to start. */
+  readonly listAddsMembers: boolean;
+  readonly remedies: Remedies;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly clock: Clock;
   readonly random: Random;
@@ -167,7 +171,7 @@ export class Bootstrap {
     if (removed !== undefined)
       return (
         `waits because ${removed.who.name} at ${removed.address} has data of a cluster that removed it. ` +
-        'Start this node with --join and a member of that cluster; or, for a new cluster, empty the directory of that node'
+        `${this.#options.remedies.joinInstead}; or, for a new cluster, empty the directory of that node`
       );
     if (kind === 'listed') return null;
     // An address drops out of DNS while its node moves to another machine, but the data still exist.
@@ -340,7 +344,7 @@ export class Bootstrap {
       roleOfUnstarted(id) !== null && at === this.#options.address();
     const isExpected =
       members.some((id) => isNamed(id, name)) || Object.entries(newest?.addresses ?? {}).some(isAwaited);
-    if (mode.kind === 'listed' && !isExpected)
+    if (mode.kind === 'listed' && !isExpected && !this.#options.listAddsMembers)
       throw new MembershipError(
         'contradiction',
         `this node has no data and is not a member of the running cluster: its members are ${members.join(', ')}. ` +

@@ -42,6 +42,19 @@ export function checkVote(name: string, votedFor: string | null): void {
   );
 }
 
+/** The members according to the data, and the listed names that no member has or had. */
+export function compareList(
+  memberIdentity: MemberIdentity,
+  configuration: Configuration | null,
+  listed: ReadonlyMap<string, string>,
+): { readonly members: readonly string[]; readonly strangers: readonly string[] } {
+  const members = configuration === null ? Object.keys(memberIdentity.founders) : membersOf(configuration);
+  const strangers = [...listed.keys()].filter(
+    (name) => !memberIdentity.names.includes(name) && !members.some((id) => isNamed(id, name)),
+  );
+  return { members, strangers };
+}
+
 /**
  * A `--cluster` list may be outdated, but cannot add members. Throws a {@link MembershipError} if it names a
  * new node.
@@ -52,10 +65,7 @@ export function checkList(
   listed: ReadonlyMap<string, string>,
   address: string,
 ): void {
-  const members = configuration === null ? Object.keys(memberIdentity.founders) : membersOf(configuration);
-  const strangers = [...listed.keys()].filter(
-    (name) => !memberIdentity.names.includes(name) && !members.some((id) => isNamed(id, name)),
-  );
+  const { members, strangers } = compareList(memberIdentity, configuration, listed);
   if (strangers.length === 0 || members.length === 0) return;
   throw new MembershipError(
     'contradiction',

@@ -8,6 +8,7 @@ import {
   type Random,
 } from '@seaworthy/core';
 
+import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { isNamed, laterId, nameOf, roleOfUnstarted, startedId, unstartedId } from './member-id.ts';
 import { findMember, listMembers, type MemberList, type MemberStatus } from './member-list.ts';
@@ -30,6 +31,7 @@ export interface MemberChangesOptions {
     'id' | 'inspect' | 'status' | 'changeMembership' | 'transferLeadership'
   >;
   readonly memberIdentity: () => MemberIdentity;
+  readonly remedies: Remedies;
   readonly clock: Clock;
   readonly random: Random;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
@@ -119,7 +121,7 @@ export class MemberChanges {
     if (who.life !== directoryId || who.name !== name)
       throw new MembershipError(
         'node_unreachable',
-        `${name} advertises the peer address ${address}, but ${who.name} answers there; correct --advertise-peers`,
+        `${name} advertises the peer address ${address}, but ${who.name} answers there; correct ${this.#options.remedies.advertisedAddress}`,
       );
     // The member to replace may have left since the invitation.
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
@@ -131,7 +133,7 @@ export class MemberChanges {
     if (roleOfUnstarted(id) !== null)
       throw new MembershipError(
         'not_joinable',
-        `${name} stands for nodes that were not started; choose another --node-id`,
+        `${name} stands for nodes that were not started; choose another ${this.#options.remedies.nodeId}`,
       );
     await this.#apply(() => {
       // Voting predecessors leave when this node is promoted; those that are learners can go now.
@@ -192,7 +194,7 @@ export class MemberChanges {
     const { node, addressOf } = this.#options;
     const taken = new MembershipError(
       'not_joinable',
-      `${id} is already a running member at ${addressOf(id) ?? 'an unknown address'}; give the new node another --node-id than ${name}`,
+      `${id} is already a running member at ${addressOf(id) ?? 'an unknown address'}; give the new node another ${this.#options.remedies.nodeId} than ${name}`,
     );
     if (id === node.id) throw taken;
     const address = addressOf(id);
@@ -380,7 +382,7 @@ export class MemberChanges {
       throw new MembershipError(
         'node_unreachable',
         `no node found at the peer address ${address} (${error instanceof Error ? error.message : String(error)}). ` +
-          'Use the port of --listen-peers, not the client port. Or start the node with --join HOST:PORT, the peer address of a member, which adds it automatically',
+          this.#options.remedies.reachNode,
       );
     }
   }
@@ -444,7 +446,7 @@ export class MemberChanges {
     const { voters } = this.#configuration();
     return (
       `a majority of the voters ${voters.join(', ')} must be running. If too many of them have lost their data for good, ` +
-      'stop the others and recover from their data: seaworthy-server recover DIRECTORY'
+      this.#options.remedies.recover
     );
   }
 }

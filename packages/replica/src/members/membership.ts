@@ -1,6 +1,5 @@
-import type { Clock, Configuration, NodeId, PeerFacts, Random, RaftNode } from '@seaworthy/core';
+import type { Configuration, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
-import type { Address } from '../util/address.ts';
 import {
   acknowledgedBy,
   committedOn,
@@ -9,10 +8,10 @@ import {
   parseLogState,
   type LogState,
 } from './acknowledged.ts';
-import { Bootstrap, type BootstrapMode } from './bootstrap.ts';
+import { Bootstrap } from './bootstrap.ts';
 import { MembershipError, refusalCode } from './errors.ts';
 import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
-import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { checkList, checkVote, compareList, identityOfLegacyData } from './legacy-data.ts';
 import { MemberChanges } from './member-changes.ts';
 import { nameOf } from './member-id.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
@@ -38,43 +37,10 @@ import {
   type PeerNetwork,
 } from './peers.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
-import { checkStaleData, checkJoinTarget, outdated } from './stale-data-check.ts';
+import { checkStaleData, checkJoinTarget, checkNewcomers, outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
+import type { MembershipOptions } from './types.ts';
 import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
-
-export interface MembershipOptions {
-  readonly name: string;
-  readonly clusterId: string;
-  readonly clientUrl: () => string;
-  /** The feature level of the cluster. */
-  readonly level: () => number;
-  /** The newest feature level that this node knows. */
-  readonly newestLevel: number;
-  /** The version of the program, as reported to peers. */
-  readonly release: string;
-  /** Where peers reach this node. */
-  readonly address: () => string;
-  /** The address on which it listens for peers; null if it is configured to advertise another one. */
-  readonly listening: (() => Address) | null;
-  /** What `--cluster` lists, by names; this node alone without it. */
-  readonly listed: ReadonlyMap<string, string>;
-  /** How the node finds or forms its cluster if it has no data. */
-  readonly mode: BootstrapMode;
-  /**
-   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
-   * member.
-   */
-  readonly peerDetectionMs: number;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Receives messages on what the node waits for, and on its progress. */
-  readonly onWaiting: (what: string) => void;
-  /** Builds this node's report for the live page. */
-  readonly report: (since: number) => unknown;
-  /** Called when the node must stop. */
-  readonly onRefused: (error: MembershipError) => void;
-  readonly onRemoved: (() => void) | null;
-}
 
 /**
  * This node's cluster membership: loads or bootstraps its identity, checks peers in the transport's
@@ -208,13 +174,18 @@ export class Membership implements PeerHooks {
     if (memberIdentity.removed)
       throw new MembershipError(
         'removed',
-        `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, start it with an empty directory and --join HOST:PORT`,
+        `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, ${this.#options.remedies.addAgain}`,
       );
     if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
       throw new MembershipError(
         'contradiction',
         'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
       );
+    if (this.#options.listAddsMembers) {
+      await this.#checkListedNodes(memberIdentity, stored.configuration);
+      await this.#checkStaleData(memberIdentity, stored.configuration);
+      return memberIdentity;
+    }
     checkList(memberIdentity, stored.configuration, this.#options.listed, this.#options.address());
     await this.#checkStaleData(memberIdentity, stored.configuration);
     const names = new Set([...memberIdentity.names, ...this.#options.listed.keys()]);
@@ -222,8 +193,30 @@ export class Membership implements PeerHooks {
     return this.#record.memberIdentity;
   }
 
+  /** Where the list may name nodes that are yet to join, only they can say whether they belong to another cluster. */
+  async #checkListedNodes(
+    memberIdentity: MemberIdentity,
+    configuration: Configuration | null,
+  ): Promise<void> {
+    const { name, listed, remedies } = this.#options;
+    const self = { ...memberIdentity, send: this.#send.bind(this), remedies };
+    const others = [...listed].filter(([other]) => other !== name);
+    await checkJoinTarget(
+      self,
+      others.map(([, address]) => address),
+    );
+    const { members, strangers } = compareList(memberIdentity, configuration, listed);
+    if (members.length === 1)
+      await checkNewcomers(self, new Map(others.filter(([other]) => strangers.includes(other))));
+  }
+
   async #adoptLegacyData(stored: StoredState): Promise<MemberIdentity> {
-    const { name, listed, random, address } = this.#options;
+    const { name, listed, random, address, adoptsLegacyData } = this.#options;
+    if (!adoptsLegacyData)
+      throw new MembershipError(
+        'contradiction',
+        'this directory contains a log, but its file "note" does not say of which member. Start with an empty directory: the node then rejoins as a new member',
+      );
     if (stored.configuration === null && listed.size < 2) {
       checkVote(name, stored.votedFor);
       await this.#detectPeers();
@@ -239,7 +232,7 @@ export class Membership implements PeerHooks {
     { id, identity, addresses, founders }: MemberIdentity,
     configuration: Configuration | null,
   ): Promise<void> {
-    const { listed, mode } = this.#options;
+    const { listed, mode, remedies } = this.#options;
     const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
     const whereIs = (member: string): readonly string[] => {
       const known = [
@@ -250,7 +243,7 @@ export class Membership implements PeerHooks {
       return known.filter((address) => address !== undefined);
     };
     const send = this.#send.bind(this);
-    if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send }, mode.addresses);
+    if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
     await checkStaleData({
       id,
       identity,
@@ -259,6 +252,7 @@ export class Membership implements PeerHooks {
       logState: this.#logState,
       others: this.#allPeerAddresses(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
+      remedies,
       send,
     });
   }
@@ -289,6 +283,8 @@ export class Membership implements PeerHooks {
       directoryId: this.#record.directoryId,
       address,
       mode,
+      listAddsMembers: this.#options.listAddsMembers,
+      remedies: this.#options.remedies,
       send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
       clock,
       random,
@@ -312,7 +308,7 @@ export class Membership implements PeerHooks {
     throw new MembershipError(
       'contradiction',
       `this node was started without other members, but ${others} of cluster ${JSON.stringify(clusterId)} have it as a member. ` +
-        'Use --cluster or --join HOST:PORT to rejoin them, or choose another --cluster-id',
+        this.#options.remedies.rejoin,
     );
   }
 
@@ -349,6 +345,7 @@ export class Membership implements PeerHooks {
       factsFrom(member === node.id ? this.facts() : network.peerFacts(member));
     const changes = new MemberChanges({
       clusterId,
+      remedies: this.#options.remedies,
       node,
       memberIdentity: () => this.#record.memberIdentity as MemberIdentity,
       clock,
@@ -452,6 +449,7 @@ export class Membership implements PeerHooks {
       claim,
       this.#record.memberIdentity,
       configuration ? membersOf(configuration) : [],
+      this.#options.remedies,
     );
     if (mistake !== null) this.#options.onRefused(mistake);
     return null;

@@ -2,6 +2,7 @@ import { nodeId, type NodeId } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import { SERVER_REMEDIES as remedies } from '../util/remedies.ts';
 import type { MemberIdentity } from './member-record.ts';
 import { parsePeerRequest } from './peer-requests.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
@@ -40,16 +41,19 @@ describe('a node that is claimed', () => {
   const place = (identity: string): MemberIdentity => ({ id: B, identity }) as MemberIdentity;
 
   it('stops only if it runs alone, in a cluster of its own', () => {
-    expect(checkClaim(claim, place('y'), ['b'])).toMatchObject({
+    expect(checkClaim(claim, place('y'), ['b'], remedies)).toMatchObject({
       code: 'contradiction',
       message: expect.stringMatching(/a leads another cluster that has b as a member/) as string,
     });
-    expect(checkClaim(claim, place('x'), ['b']), 'the same cluster').toBeNull();
-    expect(checkClaim(claim, place('y'), ['b', 'd']), 'it has others').toBeNull();
-    expect(checkClaim({ ...claim, id: A }, place('y'), ['b']), 'another member').toBeNull();
-    expect(checkClaim(claim, null, [])).toBeNull();
+    expect(checkClaim(claim, place('x'), ['b'], remedies), 'the same cluster').toBeNull();
+    expect(checkClaim(claim, place('y'), ['b', 'd'], remedies), 'it has others').toBeNull();
+    expect(checkClaim({ ...claim, id: A }, place('y'), ['b'], remedies), 'another member').toBeNull();
+    expect(checkClaim(claim, null, [], remedies)).toBeNull();
     const later = nodeId('b..k3f9x2ab');
-    expect(checkClaim({ ...claim, id: later }, place('y'), ['b'])).not.toBeNull();
-    expect(checkClaim(claim, { ...place('y'), id: later }, [later]), 'made of what was left').toBeNull();
+    expect(checkClaim({ ...claim, id: later }, place('y'), ['b'], remedies)).not.toBeNull();
+    expect(
+      checkClaim(claim, { ...place('y'), id: later }, [later], remedies),
+      'made of what was left',
+    ).toBeNull();
   });
 });

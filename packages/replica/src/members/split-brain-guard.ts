@@ -1,6 +1,7 @@
 import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
 
 import { every } from '../util/every.ts';
+import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
@@ -56,6 +57,7 @@ export function checkClaim(
   { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,
   memberIdentity: MemberIdentity | null,
   members: readonly string[],
+  remedies: Remedies,
 ): MembershipError | null {
   if (
     memberIdentity?.id !== nameOf(id) ||
@@ -66,7 +68,7 @@ export function checkClaim(
   return new MembershipError(
     'contradiction',
     `this directory contains ${memberIdentity.id} of a separate cluster, but ${by} leads another cluster that has ${id} as a member. ` +
-      'To rejoin that cluster, move this directory away and start with an empty one and the --cluster list of the others. ' +
-      'Writes accepted here meanwhile exist only in this directory; to read them, start it with another --listen-peers',
+      `To rejoin that cluster, move this directory away and start with an empty one and the ${remedies.cluster} list of the others. ` +
+      `Writes accepted here meanwhile exist only in this directory; to read them, start it with another ${remedies.listenAddress}`,
   );
 }

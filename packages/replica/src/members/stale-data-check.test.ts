@@ -1,6 +1,7 @@
 import { nodeId } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
+import { SERVER_REMEDIES as remedies } from '../util/remedies.ts';
 import type { PeerRecord, PeerRequest } from './peer-requests.ts';
 import { checkStaleData, checkJoinTarget, type StaleDataCheckOptions } from './stale-data-check.ts';
 
@@ -28,6 +29,7 @@ async function call(
   more: Partial<StaleDataCheckOptions> = {},
 ): Promise<void> {
   await checkStaleData({
+    remedies,
     id: nodeId('b'),
     identity: 'x',
     directoryId: RANDOM_ID,
@@ -97,9 +99,11 @@ describe('a member that is told to join others', () => {
 
   it('refuses to start when they belong to another cluster', async () => {
     const id = nodeId('a');
-    await checkJoinTarget({ id, identity: 'x', send }, ['b:1', 'c:1']);
-    await checkJoinTarget({ id, identity: 'y', send }, ['c:1']);
-    await expect(checkJoinTarget({ id, identity: 'y', send }, ['c:1', 'b:1'])).rejects.toMatchObject({
+    await checkJoinTarget({ id, identity: 'x', send, remedies }, ['b:1', 'c:1']);
+    await checkJoinTarget({ id, identity: 'y', send, remedies }, ['c:1']);
+    await expect(
+      checkJoinTarget({ id, identity: 'y', send, remedies }, ['c:1', 'b:1']),
+    ).rejects.toMatchObject({
       code: 'contradiction',
       message: expect.stringMatching(/contains a of a different cluster than b at b:1/) as string,
     });

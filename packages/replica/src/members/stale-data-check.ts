@@ -1,6 +1,7 @@
-import { lacks, type LogState } from './acknowledged.ts';
 import type { NodeId } from '@seaworthy/core';
 
+import type { Remedies } from '../util/remedies.ts';
+import { lacks, type LogState } from './acknowledged.ts';
 import { MembershipError } from './errors.ts';
 import { descends, type IncarnationHistory } from './incarnation-history.ts';
 import {
@@ -23,6 +24,7 @@ export interface StaleDataCheckOptions {
   readonly others: readonly string[];
   /** This member's previous addresses. */
   readonly own: readonly string[];
+  readonly remedies: Remedies;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
 }
 
@@ -49,7 +51,7 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
     throw new MembershipError(
       'contradiction',
       `${id} is already running at ${twin}, and this directory is a copy. To move the node here, stop the other process and copy the directory again. ` +
-        'To add a member, start with an empty directory and another --node-id',
+        `To add a member, start with an empty directory and another ${options.remedies.nodeId}`,
     );
   for (const { name, seen, committed, acknowledged } of records) {
     const isBehind = committed > (logState?.lastIndex ?? Infinity) || lacks(logState, acknowledged);
@@ -62,7 +64,7 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
  * directory.
  */
 export async function checkJoinTarget(
-  { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
+  { id, identity, send, remedies }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send' | 'remedies'>,
   join: readonly string[],
 ): Promise<void> {
   const met = await Promise.all(
@@ -73,8 +75,31 @@ export async function checkJoinTarget(
   if (other === undefined || settled.some(({ who }) => who?.place?.identity === identity)) return;
   throw new MembershipError(
     'contradiction',
-    `this directory contains ${id} of a different cluster than ${other.who?.name} at ${other.address}, which --join names. ` +
-      'To join that cluster, start with an empty directory; to use this data, start without --join',
+    `this directory contains ${id} of a different cluster than ${other.who?.name} at ${other.address}, which ${remedies.join} names. ` +
+      `To join that cluster, start with an empty directory; to use this data, ${remedies.keepData}`,
+  );
+}
+
+/**
+ * Rejects with a {@link MembershipError} unless the other listed nodes run and have no data. It is for the only member
+ * of a cluster: it needs no peer to accept writes, so nodes that each ran alone before would go on as separate clusters.
+ */
+export async function checkNewcomers(
+  { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
+  newcomers: ReadonlyMap<string, string>,
+): Promise<void> {
+  const met = await Promise.all(
+    [...newcomers.values()].map((address) => requestInfo(send, address).catch(() => null)),
+  );
+  const doubtful = [...newcomers.keys()].filter((_, position) => {
+    const place = met[position]?.place;
+    return place !== null && place?.identity !== identity;
+  });
+  if (doubtful.length === 0) return;
+  throw new MembershipError(
+    'contradiction',
+    `this directory contains a cluster whose only member is ${id}, but \`cluster\` also lists ${doubtful.join(', ')}, which may have data of another. ` +
+      'To add them, start them first, with empty directories. If they already form a cluster, start this node with an empty directory to join it',
   );
 }
 

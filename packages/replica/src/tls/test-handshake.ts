@@ -6,6 +6,7 @@ import { isIP } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { connect, createServer, type ConnectionOptions, type TlsOptions, type TLSSocket } from 'node:tls';
 
+import { SERVER_REMEDIES, type Remedies } from '../util/remedies.ts';
 import { allows, CLIENT_AUTH, SERVER_AUTH, subjectOf } from './chain.ts';
 import { transportTls, type Credentials } from './credentials.ts';
 
@@ -45,34 +46,39 @@ export async function tryForClients(next: Credentials, before?: Credentials): Pr
 function tryTrusting({ context }: Credentials, ca: ConnectionOptions['ca']): Promise<string | null> {
   const trust = { ca, allowPartialTrustChain: true };
   const client = { ...trust, ciphers: context.ciphers, checkServerIdentity: () => undefined };
-  return handshake(context, client, () => null);
+  return handshake(context, client, () => null, SERVER_REMEDIES);
 }
 
 /**
  * Why two nodes with these files could not connect; null if they can. `host`: the name that the others
  * expect, where it is known.
  */
-export async function tryForPeers(credentials: Credentials, host: string | null): Promise<string | null> {
+export async function tryForPeers(
+  credentials: Credentials,
+  host: string | null,
+  remedies: Remedies = SERVER_REMEDIES,
+): Promise<string | null> {
   const { certificate } = credentials;
   const subject = `tls.crt (${subjectOf(certificate)})`;
   const usages = certificate.keyUsage as readonly string[] | undefined;
   if (usages === undefined || !allows(certificate, SERVER_AUTH) || !allows(certificate, CLIENT_AUTH))
-    return `${subject} lacks the extended key usage serverAuth or clientAuth. Have it issued with both, or name other certificates for nodes with --peer-tls-dir`;
+    return `${subject} lacks the extended key usage serverAuth or clientAuth. Have it issued with both${remedies.otherCertificates}`;
   if (
     host !== null &&
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
   )
-    return `${subject} does not include ${host}, by which other nodes know this one. Have it issued for that, or set --peer-tls-name to a name that the certificates of all nodes include`;
+    return `${subject} does not include ${host}, by which other nodes know this one. Have it issued for that, or set ${remedies.certificateName} to a name that the certificates of all nodes include`;
   const { server, client } = transportTls(credentials, {});
   return await handshake(
     { ...server, rejectUnauthorized: false },
     { ...client, checkServerIdentity: () => undefined },
     (socket) => {
       if (!socket.authorized)
-        return explain(String(socket.authorizationError), String(socket.authorizationError));
+        return explain(String(socket.authorizationError), String(socket.authorizationError), remedies);
       const why = credentials.whyRevoked(socket.getPeerCertificate(true));
       return why === null ? null : `tls.crt is refused: ${why}. Replace tls.crt or ca.crl`;
     },
+    remedies,
   );
 }
 
@@ -81,6 +87,7 @@ async function handshake(
   server: TlsOptions,
   client: ConnectionOptions,
   judge: (accepted: TLSSocket) => string | null,
+  remedies: Remedies,
 ): Promise<string | null> {
   const [up, down] = [new PassThrough(), new PassThrough()];
   const ends = [
@@ -89,7 +96,8 @@ async function handshake(
   ] as const;
   try {
     return await new Promise<string | null>((resolve) => {
-      const fail = ({ code = '', message }: NodeJS.ErrnoException): void => resolve(explain(code, message));
+      const fail = ({ code = '', message }: NodeJS.ErrnoException): void =>
+        resolve(explain(code, message, remedies));
       for (const end of ends) end.on('error', fail);
       const accepted = new Promise<TLSSocket>((accept) => {
         createServer(server, (socket) => accept(socket.on('error', fail)))
@@ -107,9 +115,9 @@ async function handshake(
   }
 }
 
-function explain(code: string, message: string): string {
+function explain(code: string, message: string, remedies: Remedies): string {
   return (
     CAUSES[code] ??
-    `a handshake with tls.crt and tls.key fails (${message.trim()}). Check both, and --tls-ciphers`
+    `a handshake with tls.crt and tls.key fails (${message.trim()}). Check both${remedies.checkCiphers}`
   );
 }

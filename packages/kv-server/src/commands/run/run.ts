@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
 import { systemClock } from '@seaworthy/core';
-import { formatAddress, MembershipError, type Warning } from '@seaworthy/replica/internal';
+import { formatAddress, MembershipError, PEER_DETECTION_MS, type Warning } from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
@@ -17,8 +17,6 @@ import { createLogger, logEvent } from './logger.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
-/** Slightly longer than the interval at which members retry an unreachable peer. */
-const PEER_DETECTION_MS = 1200;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
 const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
   EXIT.configuration,

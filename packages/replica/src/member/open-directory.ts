@@ -1,13 +1,14 @@
-import { decodeRecord, given, LOG_OPTIONS } from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 
-import type { CompleteOptions, OpenStorage } from './server-options.ts';
+import { decodeRecord } from '../members/member-record.ts';
+import { given, LOG_OPTIONS } from './engine-options.ts';
+import type { MemberOptions, OpenStorage } from './member-options.ts';
 
 /**
  * Opens the custom storage, or else the data directory. By default, damaged data are dropped only if there
  * are peers to restore them from, according to the options (`hasOthers`) or the member record.
  */
-export async function openDirectory(options: CompleteOptions, hasOthers: boolean): Promise<OpenStorage> {
+export async function openDirectory(options: MemberOptions, hasOthers: boolean): Promise<OpenStorage> {
   const { openStorage: open, repair } = options;
   if (open !== undefined) return await open();
   const storage = await openWith(options, repair ?? hasOthers);
@@ -23,10 +24,10 @@ export async function openDirectory(options: CompleteOptions, hasOthers: boolean
   return await openWith(options, true);
 }
 
-async function openWith(options: CompleteOptions, repair: boolean): Promise<Storage> {
+async function openWith(options: MemberOptions, repair: boolean): Promise<Storage> {
   const { dataDirectory, clusterId, id, random, clock } = options;
   return await openStorage({
-    ...given(options, LOG_OPTIONS),
+    ...given(options, [...LOG_OPTIONS, 'fileSystem']),
     directory: dataDirectory,
     clusterId,
     nodeId: id,

@@ -1,44 +1,36 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
-import {
-  type Address,
-  type BootstrapMode,
-  formatAddress,
-  isWildcard,
-  type MembershipOptions,
-} from '@seaworthy/replica/internal';
 
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { VERSION } from '../version.ts';
-import type { CompleteOptions } from './server-options.ts';
+import type { BootstrapMode } from '../members/bootstrap.ts';
+import type { MembershipOptions, ProgramTraits } from '../members/types.ts';
+import { formatAddress, isWildcard, type Address } from '../util/address.ts';
+import type { MemberOptions } from './member-options.ts';
 
 /** The members that the options name; without any, this node alone. */
-export function membersIn({ members, id, listenPeers }: CompleteOptions): ReadonlyMap<NodeId, Address> {
+export function membersIn({ members, id, listenPeers }: MemberOptions): ReadonlyMap<NodeId, Address> {
   if (members === undefined) return new Map([[id, listenPeers]]);
   return new Map([...members].map(([name, address]) => [nodeId(name), address]));
 }
 
 /** Whether no option names other nodes. */
-export function isAlone({ members, discover, join }: CompleteOptions): boolean {
+export function isAlone({ members, discover, join }: MemberOptions): boolean {
   return (members?.size ?? 1) < 2 && discover === undefined && join === undefined;
 }
 
 /**
- * Derives the membership options from the server's. `listening` returns the actual address of the peer
+ * Derives the membership options from the member's. `listening` returns the actual address of the peer
  * listener.
  */
 export function membershipOptions(
-  options: CompleteOptions,
+  options: MemberOptions,
   members: ReadonlyMap<NodeId, Address>,
   listening: () => Address,
-): Omit<MembershipOptions, 'clientUrl' | 'level' | 'report' | 'onRefused'> {
+): Omit<MembershipOptions, keyof ProgramTraits | 'onRefused'> {
   const { id, clusterId, peerDetectionMs, clock, random, onWarning, onRemoved } = options;
   const listed = new Map([...members].map(([name, address]) => [name as string, formatAddress(address)]));
   const { advertisePeers = members.get(id) } = options;
   const isAsListed = advertisePeers === undefined || formatAddress(advertisePeers) === listed.get(id);
   return {
     name: id,
-    newestLevel: NEWEST_LEVEL,
-    release: VERSION,
     clusterId,
     address: () => advertised(advertisePeers, listening),
     listening: isAsListed ? listening : null,
@@ -54,7 +46,7 @@ export function membershipOptions(
 
 /** How the node finds or forms its cluster while it has no data. */
 function bootstrapModeOf(
-  { join, joinAs, discover }: CompleteOptions,
+  { join, joinAs, discover }: MemberOptions,
   members: ReadonlyMap<string, string>,
 ): BootstrapMode {
   if (join?.length === 0) return { kind: 'invited' };

@@ -1,16 +1,14 @@
-import {
-  type Certificates,
-  type Membership,
-  type PeerHooks,
-  transportTls,
-} from '@seaworthy/replica/internal';
 import { createWebSocketTransport, type WebSocketTransport } from '@seaworthy/transport-ws';
 
-import type { CompleteOptions } from './server-options.ts';
+import type { Membership } from '../members/membership.ts';
+import type { PeerHooks } from '../members/peers.ts';
+import type { Certificates } from '../tls/certificates.ts';
+import { transportTls } from '../tls/credentials.ts';
+import type { MemberOptions } from './member-options.ts';
 
 /** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */
 export function createPeerTransport(
-  { id, clusterId, listenPeers, secret, clock, random, peerTls, onWarning }: CompleteOptions,
+  { id, clusterId, listenPeers, secret, clock, random, peerTls, onWarning }: MemberOptions,
   hooks: PeerHooks | null,
   membership: Membership | null,
   certificates: Certificates | null,

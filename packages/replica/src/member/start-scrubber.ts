@@ -1,11 +1,11 @@
 import type { RaftNode } from '@seaworthy/core';
-import { Scrubber } from '@seaworthy/replica/internal';
 
-import type { CompleteOptions, OpenStorage } from './server-options.ts';
+import type { MemberOptions, OpenStorage } from './member-options.ts';
+import { Scrubber } from './scrubber.ts';
 
 /** Starts periodic scrubbing. A new snapshot replaces a damaged log or snapshot. */
 export function startScrubber(
-  { clock, scrubEveryMs: everyMs, onWarning }: CompleteOptions,
+  { clock, scrubEveryMs: everyMs, onWarning }: MemberOptions,
   node: Pick<RaftNode<unknown>, 'takeSnapshot'>,
   storage: OpenStorage,
   onDamage: () => void,

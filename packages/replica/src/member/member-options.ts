@@ -1,0 +1,64 @@
+import type { Clock, LogStore, NodeId, Random, SnapshotStore, Transport } from '@seaworthy/core';
+import type { DiskSpace, FileSystem } from '@seaworthy/storage-fs';
+
+import type { Note } from '../members/member-record-store.ts';
+import type { PeerHooks } from '../members/peers.ts';
+import type { PeerTls } from '../tls/certificates.ts';
+import type { Address } from '../util/address.ts';
+import type { Warning } from '../util/warning.ts';
+import type { EngineOptions } from './engine-options.ts';
+
+/** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */
+export interface OpenStorage {
+  readonly logStore: LogStore;
+  readonly snapshotStore: SnapshotStore;
+  /**
+   * Stores the node's member record. Without it, the options alone define the members, and a wiped or
+   * rolled-back directory goes unnoticed.
+   */
+  readonly note?: Note;
+  /** Recent sync latency of the log, in milliseconds. Default: unknown. */
+  syncMs?(): number;
+  /** Free and total disk space, in bytes. Default, and null: unknown. */
+  space?(): Promise<DiskSpace | null>;
+  /** Reads everything again that is stored and yields what is wrong with it. */
+  scrub?(): AsyncIterable<Error>;
+  close(): Promise<void>;
+}
+
+/** Nodes that find each other at addresses which may change, such as those behind a DNS name. */
+export interface Discovery {
+  readonly expect: number;
+  readonly find: () => Promise<readonly string[]>;
+}
+
+/** Slightly longer than the interval at which members retry an unreachable peer. */
+export const PEER_DETECTION_MS = 1200;
+/** Six hours. */
+export const DEFAULT_SCRUB_EVERY_MS: number = 6 * 3600 * 1000;
+
+/** How a member is set up. `KvServerOptions` of `@seaworthy/kv-server` describes the options of the same names. */
+export interface MemberOptions extends EngineOptions {
+  readonly id: NodeId;
+  readonly clusterId: string;
+  readonly members?: ReadonlyMap<string, Address>;
+  readonly discover?: Discovery;
+  readonly join?: readonly string[];
+  readonly joinAs: 'voter' | 'learner';
+  readonly waitToBeAdded: boolean;
+  readonly advertisePeers?: Address;
+  readonly listenPeers: Address;
+  readonly dataDirectory: string;
+  readonly secret: string | null;
+  readonly peerTls?: PeerTls | undefined;
+  readonly repair?: boolean;
+  readonly scrubEveryMs: number;
+  readonly peerDetectionMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly fileSystem?: FileSystem;
+  readonly openStorage?: () => Promise<OpenStorage>;
+  readonly createTransport?: (hooks: PeerHooks | null) => Transport;
+  readonly onWarning: (warning: Warning) => void;
+  readonly onRemoved?: () => void;
+}

@@ -1,0 +1,255 @@
+import {
+  nodeId,
+  startNode,
+  type NodeEvent,
+  type NodeId,
+  type RaftNode,
+  type StateMachine,
+  type Transport,
+} from '@seaworthy/core';
+
+import { commonLevel } from '../members/common-level.ts';
+import { MemberRecordStore } from '../members/member-record-store.ts';
+import type { MemberIdentity } from '../members/member-record.ts';
+import { Membership } from '../members/membership.ts';
+import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
+import { readStoredState } from '../members/stored-state.ts';
+import type { ProgramTraits } from '../members/types.ts';
+import type { Certificates } from '../tls/certificates.ts';
+import type { Address } from '../util/address.ts';
+import { within } from '../util/deadline.ts';
+import { DiskMonitor, diskOf, withDiskReport } from './disk-monitor.ts';
+import { given, RAFT_OPTIONS } from './engine-options.ts';
+import type { MemberOptions, OpenStorage } from './member-options.ts';
+import { isAlone, membershipOptions, membersIn } from './membership-options.ts';
+import { openDirectory } from './open-directory.ts';
+import { openPeerCertificates } from './peer-certificates.ts';
+import { createPeerTransport } from './peer-transport.ts';
+import { PreloadedLogStore } from './preloaded-log-store.ts';
+import type { Scrubber } from './scrubber.ts';
+import { startScrubber } from './start-scrubber.ts';
+
+/** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */
+const MAX_ENTRY_BYTES = 12 * 1_048_576;
+/** Time limits for the phases of a graceful stop, in milliseconds. */
+const TRANSFER_MS = 2000;
+const BOOTSTRAP_END_MS = 2000;
+
+/** What the program around a member gives to it, and hears from it. */
+export interface MemberProgram<Result> {
+  readonly stateMachine: StateMachine<Result>;
+  readonly traits: ProgramTraits;
+  /** Called once the directory is open; returns the log store that the node is to use. */
+  readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
+  /** Adds the program's own handshake facts and peer requests. */
+  readonly extendHooks: (hooks: PeerHooks) => PeerHooks;
+  /** Returns the transport that the Raft node is to use. */
+  readonly wrapTransport?: (transport: Transport) => Transport;
+  readonly onCertificates?: (certificates: Certificates) => void;
+  readonly onMembership?: (membership: Membership) => void;
+  /** Called once Raft runs. */
+  readonly onNode: (node: RaftNode<Result>) => void;
+  readonly onEvent: (event: NodeEvent) => void;
+  /** Called when the node cannot join its cluster or must leave it, and has stopped taking part. */
+  readonly onRefused: (error: Error) => void;
+}
+
+/** The open directory and network of a member. */
+interface Ports {
+  readonly storage: OpenStorage;
+  readonly log: PreloadedLogStore;
+  readonly transport: Transport;
+}
+
+/**
+ * One Raft node on disk and network, from opening its directory to the clean end. To stop it gracefully, call
+ * `handOver`, `stopTasks` and `close`, in this order; after a failed `open`, the last two.
+ */
+export class Member<Result> {
+  readonly #options: MemberOptions;
+  readonly #program: MemberProgram<Result>;
+  readonly #members: ReadonlyMap<NodeId, Address>;
+  #storage: OpenStorage | null = null;
+  #transport: Transport | null = null;
+  #certificates: Certificates | null = null;
+  #peerAddress: () => Address;
+  #membership: Membership | null = null;
+  #node: RaftNode<Result> | null = null;
+  #scrubber: Scrubber | null = null;
+  #diskMonitor: DiskMonitor | null = null;
+  /** The bootstrap, while it runs in the background. */
+  #bootstrapping: Promise<void> = Promise.resolve();
+  #isStopping = false;
+
+  constructor(options: MemberOptions, program: MemberProgram<Result>) {
+    this.#options = options;
+    this.#program = program;
+    this.#members = membersIn(options);
+    this.#peerAddress = () => options.listenPeers;
+  }
+
+  /** Null before the node has recovered, and while a node without data is bootstrapping. */
+  get node(): RaftNode<Result> | null {
+    return this.#node;
+  }
+
+  get transport(): Transport | null {
+    return this.#transport;
+  }
+
+  /** The transport, if it carries peer requests. */
+  get network(): PeerNetwork | null {
+    return this.#transport !== null && isPeerNetwork(this.#transport) ? this.#transport : null;
+  }
+
+  /** Null if a custom storage or transport does not support it; the options alone then define the members. */
+  get membership(): Membership | null {
+    return this.#membership;
+  }
+
+  get scrubber(): Scrubber | null {
+    return this.#scrubber;
+  }
+
+  /** Where this node listens for peers. */
+  get peerAddress(): Address {
+    return this.#peerAddress();
+  }
+
+  /** The highest feature level that all members have reported. */
+  get commonLevel(): number {
+    return commonLevel(this.#node, this.#transport, this.#program.traits.newestLevel);
+  }
+
+  /** Opens disk and network. A node without data that has peers goes on to bootstrap in the background. */
+  async open(): Promise<void> {
+    const { id, random, waitToBeAdded } = this.#options;
+    const storage = await openDirectory(this.#options, !isAlone(this.#options));
+    this.#storage = storage;
+    const log = this.#program.openLog?.(storage) ?? new PreloadedLogStore(storage.logStore);
+    const record = storage.note === undefined ? null : await MemberRecordStore.open(storage.note, random);
+    const membership = record === null ? null : this.#createMembership(record);
+    const transport = await this.#createTransport(membership, storage);
+    this.#transport = transport;
+    const ports = { storage, log, transport };
+    if (membership === null || !isPeerNetwork(transport)) {
+      await this.#takePart(ports, id, waitToBeAdded ? [] : [...this.#members.keys()]);
+      return;
+    }
+    this.#membership = membership;
+    this.#program.onMembership?.(membership);
+    await this.#findIdentity(ports, membership, transport);
+  }
+
+  /** Transfers leadership, if this node has it. */
+  async handOver(): Promise<void> {
+    this.#isStopping = true;
+    if (this.#node !== null) await within(this.#options.clock, TRANSFER_MS, this.#node.transferLeadership());
+  }
+
+  /** Ends the bootstrap and all periodic work. Raft keeps running. */
+  async stopTasks(): Promise<void> {
+    this.#isStopping = true;
+    this.#membership?.stop();
+    await within(this.#options.clock, BOOTSTRAP_END_MS, this.#bootstrapping);
+    // The bootstrap may have started the node meanwhile.
+    this.#membership?.stop();
+    this.#scrubber?.stop();
+    this.#diskMonitor?.stop();
+    this.#certificates?.stop();
+  }
+
+  /** Stops Raft, and closes network and disk. */
+  async close(): Promise<void> {
+    try {
+      // A node closes its transport itself.
+      await (this.#node === null ? this.#transport?.close() : this.#node.stop());
+    } finally {
+      await this.#storage?.close();
+    }
+  }
+
+  /** Loads the stored identity, or else bootstraps in the background: the other nodes may start much later. */
+  async #findIdentity(ports: Ports, membership: Membership, network: PeerNetwork): Promise<void> {
+    const { log, storage } = ports;
+    membership.attachNetwork(network);
+    await network.open();
+    const stored = await readStoredState((omitThrough) => log.preload(omitThrough), storage.snapshotStore);
+    if (this.#options.waitToBeAdded && membership.memberIdentity === null) {
+      await membership.start();
+      await this.#takePart(ports, this.#options.id, []);
+      return;
+    }
+    const startAs = async ({ id, founders }: MemberIdentity): Promise<void> => {
+      if (id !== this.#options.id) network.rename(id);
+      await membership.start();
+      await this.#takePart(ports, id, Object.keys(founders).map(nodeId));
+    };
+    const identity = await membership.loadIdentity(stored);
+    if (identity !== null) return await startAs(identity);
+    const bootstrapping = membership.bootstrap().then(async (found) => {
+      if (found !== null && !this.#isStopping) await startAs(found);
+    });
+    if (isAlone(this.#options)) return await bootstrapping;
+    this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
+  }
+
+  async #takePart({ storage, log, transport }: Ports, id: NodeId, voters: readonly NodeId[]): Promise<void> {
+    const { clock, random, onWarning } = this.#options;
+    const node = await startNode({
+      ...given(this.#options, RAFT_OPTIONS),
+      maxCommandBytes: MAX_ENTRY_BYTES,
+      // The program decides for each write whether to forward it.
+      forwardProposals: true,
+      clock,
+      random,
+      id,
+      voters,
+      logStore: log,
+      snapshotStore: storage.snapshotStore,
+      transport: this.#program.wrapTransport?.(transport) ?? transport,
+      stateMachine: this.#program.stateMachine,
+      onEvent: (event) => {
+        this.#program.onEvent(event);
+        if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
+      },
+    });
+    this.#node = node;
+    this.#membership?.attachNode(node);
+    this.#program.onNode(node);
+    this.#scrubber = startScrubber(this.#options, node, storage, () => this.#membership?.renewRecord());
+    if (isPeerNetwork(transport))
+      this.#diskMonitor = new DiskMonitor({
+        clock,
+        node,
+        network: transport,
+        readDisk: () => diskOf(storage),
+        onWarning,
+      });
+  }
+
+  #giveUp(error: Error): void {
+    if (this.#isStopping) return;
+    this.#membership?.stop();
+    // `onRefused` reports the cause; a further error while stopping adds nothing.
+    this.#node?.stop().catch(() => undefined);
+    this.#program.onRefused(error);
+  }
+
+  #createMembership(record: MemberRecordStore): Membership {
+    const options = membershipOptions(this.#options, this.#members, () => this.peerAddress);
+    const onRefused = (error: Error): void => this.#giveUp(error);
+    return new Membership({ ...options, ...this.#program.traits, onRefused }, record);
+  }
+
+  async #createTransport(membership: Membership | null, storage: OpenStorage): Promise<Transport> {
+    const { createTransport } = this.#options;
+    const hooks = membership && this.#program.extendHooks(withDiskReport(membership, () => diskOf(storage)));
+    if (createTransport !== undefined) return createTransport(hooks);
+    this.#certificates = await openPeerCertificates(this.#options, this.#program.traits.remedies);
+    if (this.#certificates !== null) this.#program.onCertificates?.(this.#certificates);
+    const transport = createPeerTransport(this.#options, hooks, membership, this.#certificates);
+    this.#peerAddress = () => transport.address();
+    return transport;
+  }
+}

@@ -1,0 +1,49 @@
+import type { Clock, Random } from '@seaworthy/core';
+
+import type { Address } from '../util/address.ts';
+import type { Remedies } from '../util/remedies.ts';
+import type { BootstrapMode } from './bootstrap.ts';
+import type { MembershipError } from './errors.ts';
+
+/** What differs between the programs that have members: the server and `startReplica`. */
+export interface ProgramTraits {
+  readonly clientUrl: () => string;
+  /** The feature level of the cluster. */
+  readonly level: () => number;
+  /** The newest feature level that this node knows. */
+  readonly newestLevel: number;
+  /** The version of the program, as reported to peers. */
+  readonly release: string;
+  /** Builds this node's report for the live page. */
+  readonly report: (since: number) => unknown;
+  readonly remedies: Remedies;
+  /** Whether a listed node that the cluster does not know joins it. Otherwise such a list is refused. */
+  readonly listAddsMembers: boolean;
+  /** Whether a log without a member record is taken for data of release 0.1.0. Otherwise it is refused. */
+  readonly adoptsLegacyData: boolean;
+}
+
+export interface MembershipOptions extends ProgramTraits {
+  readonly name: string;
+  readonly clusterId: string;
+  /** Where peers reach this node. */
+  readonly address: () => string;
+  /** The address on which it listens for peers; null if it is configured to advertise another one. */
+  readonly listening: (() => Address) | null;
+  /** What `--cluster` lists, by names; this node alone without it. */
+  readonly listed: ReadonlyMap<string, string>;
+  /** How the node finds or forms its cluster if it has no data. */
+  readonly mode: BootstrapMode;
+  /**
+   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
+   * member.
+   */
+  readonly peerDetectionMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Receives messages on what the node waits for, and on its progress. */
+  readonly onWaiting: (what: string) => void;
+  /** Called when the node must stop. */
+  readonly onRefused: (error: MembershipError) => void;
+  readonly onRemoved: (() => void) | null;
+}

@@ -1,0 +1,58 @@
+/** The parts of refusals and warnings that name settings: flags for the server, options for `startReplica`. */
+export interface Remedies {
+  /** The setting for a node's name. */
+  readonly nodeId: string;
+  /** The setting for the address that peers dial. */
+  readonly advertisedAddress: string;
+  /** The setting for the address on which a node listens for peers. */
+  readonly listenAddress: string;
+  /** The setting that lists the members. */
+  readonly cluster: string;
+  /** The setting that names nodes of a running cluster. */
+  readonly join: string;
+  /** The setting for a name that the certificates of all nodes include. */
+  readonly certificateName: string;
+  readonly otherCertificates: string;
+  readonly checkCiphers: string;
+  readonly joinInstead: string;
+  readonly addAgain: string;
+  readonly rejoin: string;
+  readonly keepData: string;
+  readonly reachNode: string;
+  readonly recover: string;
+}
+
+export const SERVER_REMEDIES: Remedies = {
+  nodeId: '--node-id',
+  advertisedAddress: '--advertise-peers',
+  listenAddress: '--listen-peers',
+  cluster: '--cluster',
+  join: '--join',
+  certificateName: '--peer-tls-name',
+  otherCertificates: ', or name other certificates for nodes with --peer-tls-dir',
+  checkCiphers: ', and --tls-ciphers',
+  joinInstead: 'Start this node with --join and a member of that cluster',
+  addAgain: 'start it with an empty directory and --join HOST:PORT',
+  rejoin: 'Use --cluster or --join HOST:PORT to rejoin them, or choose another --cluster-id',
+  keepData: 'start without --join',
+  reachNode:
+    'Use the port of --listen-peers, not the client port. Or start the node with --join HOST:PORT, the peer address of a member, which adds it automatically',
+  recover: 'stop the others and recover from their data: seaworthy-server recover DIRECTORY',
+};
+
+export const REPLICA_REMEDIES: Remedies = {
+  nodeId: '`id`',
+  advertisedAddress: 'its address in `cluster`',
+  listenAddress: 'address in `cluster`',
+  cluster: '`cluster`',
+  join: '`cluster`',
+  certificateName: '`tls.name`',
+  otherCertificates: '',
+  checkCiphers: '',
+  joinInstead: 'List a running member of that cluster in `cluster`',
+  addAgain: 'start it with an empty `dataDirectory` and a running member in `cluster`',
+  rejoin: 'List them in `cluster` to rejoin them, or choose another `clusterId`',
+  keepData: 'list the members of its own cluster',
+  reachNode: 'Check its address in `cluster`, and that the members can reach it there',
+  recover: 'start a new cluster from the state of a survivor, which `replica.stateMachine` holds',
+};
