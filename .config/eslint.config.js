@@ -228,7 +228,7 @@ export default tseslint.config(
           patterns: [
             {
               regex:
-                '^(?!\\.\\.?/|@seaworthy/(core|client/wire)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|admission)/',
+                '^(?!\\.\\.?/|@seaworthy/(core|client/wire|replica/internal)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|admission)/',
               message: `${PURE}; the state machine imports only itself and what its entries look like`,
             },
           ],

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { ReplicaError, type ReplicaErrorCode } from './errors.ts';
 export type { ConvergedEvent, DivergedEvent } from './digest/types.ts';
 export type {
   AnyStateMachine,

@@ -41,3 +41,7 @@ export { within } from './util/deadline.ts';
 export { every } from './util/every.ts';
 export { SERVER_REMEDIES } from './util/remedies.ts';
 export type { Warning } from './util/warning.ts';
+export { LevelMonitor } from './level/level-monitor.ts';
+export { deduplicate } from './sessions/deduplicate.ts';
+export { Session, type AnswerFormat } from './sessions/session.ts';
+export { Sessions } from './sessions/sessions.ts';

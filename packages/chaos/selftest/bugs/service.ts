@@ -37,7 +37,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     precedent: 'thesis 6.3',
     edits: [
       {
-        file: 'kv-server/src/machine/sessions/once.ts',
+        file: 'replica/src/sessions/deduplicate.ts',
         find: '  if (first !== undefined) return first;',
         replace: '  if (first === null) return first;',
       },
@@ -49,16 +49,16 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     precedent: 'thesis 6.3',
     edits: [
       {
-        file: 'kv-server/src/machine/sessions/once.ts',
-        find: 'sequence, floor }: IdempotencyKey,',
-        replace: 'sequence, floor, op }: IdempotencyKey & { op: string },',
+        file: 'replica/src/sessions/deduplicate.ts',
+        find: 'sequence, floor }: SessionKey,',
+        replace: 'sequence, floor, op }: SessionKey & { op?: string },',
       },
       // A repeated transaction would be noticed by the check of ordered keys, and hide whether a repeated put is.
       {
-        file: 'kv-server/src/machine/sessions/once.ts',
+        file: 'replica/src/sessions/deduplicate.ts',
         find: '  const session = sessions.use(id, now);',
         replace:
-          "  if (op !== 'txn' && sessions.get(id) === undefined) sessions.open(id, now, settings.maxSessions);\n  const session = sessions.use(id, now);",
+          "  if (op !== 'txn' && sessions.get(id) === undefined) sessions.open(id, now, Infinity);\n  const session = sessions.use(id, now);",
       },
     ],
   },

@@ -1,4 +1,5 @@
 import type { Entry, StateMachine } from '@seaworthy/core';
+import { Sessions } from '@seaworthy/replica/internal';
 import {
   CommandReader,
   decodeLoggedTransaction,
@@ -37,7 +38,7 @@ import { Leases } from './leases/leases.ts';
 import { readKey } from './read-key.ts';
 import { refusal, refusalOf, resultOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
-import { Sessions } from './sessions/sessions.ts';
+import { REPLY_FORMAT } from './sessions/reply-format.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
@@ -68,7 +69,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #leases = new Leases();
   #store: KeyValueStore;
   #transactions: Transactions;
-  #sessions = new Sessions();
+  #sessions = new Sessions<Reply>(REPLY_FORMAT);
   #settings: Settings = INITIAL_SETTINGS;
   #access = new Access();
   #marks = new HistoryCheckpoints();
@@ -226,7 +227,7 @@ export class KvStateMachine implements StateMachine<Replies> {
    */
   succeed(revision: number, keepsAccess: boolean): void {
     this.#store.skipTo(revision);
-    this.#sessions = new Sessions();
+    this.#sessions = new Sessions<Reply>(REPLY_FORMAT);
     this.#marks = new HistoryCheckpoints();
     if (!keepsAccess) this.#access = new Access();
   }
@@ -241,7 +242,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#store = restored.store;
       this.#leases = restored.leases;
       this.#transactions = new Transactions(restored.store, restored.leases);
-      this.#sessions = new Sessions(restored.sessions.values());
+      this.#sessions = new Sessions(REPLY_FORMAT, restored.sessions.values());
       this.#access = restored.access;
       this.#marks = new HistoryCheckpoints(restored.marks);
       this.#level = restored.level;

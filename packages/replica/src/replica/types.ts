@@ -1,7 +1,9 @@
 import type { NodeEvent, NodeStatus } from '@seaworthy/core';
 
 import type { ConvergedEvent, DivergedEvent } from '../digest/types.ts';
+import type { ProposalId } from '../errors.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
+import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 
 /** How a replica is set up. All times are in milliseconds. */
 export interface ReplicaOptions<Machine extends AnyStateMachine> {
@@ -21,26 +23,7 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly onEvent?: (event: ReplicaEvent) => void;
 }
 
-/** Names a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
-export interface ProposalId {
-  /** From {@link Replica.openSession}. */
-  readonly session: number;
-  /** A whole number from 1, another for each command of the session. */
-  readonly sequence: number;
-}
-
-/** Bounds the wait of a call. */
-export interface CallOptions {
-  /** Default 10,000. */
-  readonly timeoutMs?: number;
-  readonly signal?: AbortSignal;
-}
-
-/** Without `session` and `sequence`, the replica names the proposal itself; an unknown outcome has them as `retry`. */
-export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
-  /** The level that the command needs. It is refused until the cluster has reached it. Default 1. */
-  readonly level?: number;
-}
+export type { CallOptions, ProposalId, ProposeOptions };
 
 /** What happens on a replica, as it happens. */
 export type ReplicaEvent =

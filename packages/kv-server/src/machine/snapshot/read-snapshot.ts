@@ -1,4 +1,5 @@
-import { decodeReply, loggedLeaseId, loggedLeaseTime } from '@seaworthy/client/wire';
+import { decodeReply, loggedLeaseId, loggedLeaseTime, type Reply } from '@seaworthy/client/wire';
+import { Session } from '@seaworthy/replica/internal';
 
 import type { HashSecret } from '../keys/key-hash.ts';
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
@@ -6,7 +7,7 @@ import { KeyValueStore } from '../keys/key-value-store.ts';
 import { deletedAt, keyOf, type KeyRecord } from '../keys/record-page.ts';
 import { Access } from '../access/access.ts';
 import { Leases } from '../leases/leases.ts';
-import { Session } from '../sessions/session.ts';
+import { REPLY_FORMAT } from '../sessions/reply-format.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import { NEWEST_LEVEL, SUCCESSION_LEVEL } from '../entries/level.ts';
 import { parseSettings, type Settings } from '../entries/settings.ts';
@@ -27,7 +28,7 @@ export interface RestoredState {
   readonly lastIndex: number;
   readonly settings: Settings;
   /** The one used least recently first. */
-  readonly sessions: ReadonlyMap<number, Session>;
+  readonly sessions: ReadonlyMap<number, Session<Reply>>;
   readonly leases: Leases;
   readonly marks: readonly HistoryCheckpoint[];
   readonly level: number;
@@ -44,8 +45,8 @@ interface Restoring extends RestoredState {
   readonly since: number;
   readonly compacted: number;
   missingChanges: number;
-  readonly sessions: Map<number, Session>;
-  session: { readonly value: Session; missing: number } | null;
+  readonly sessions: Map<number, Session<Reply>>;
+  session: { readonly value: Session<Reply>; missing: number } | null;
   complete: boolean;
 }
 
@@ -249,7 +250,7 @@ function readSession(state: Restoring, body: Buffer): void {
   if (!(lastUsed >= 0 && lastUsed <= state.logTime))
     throw new SnapshotError(`session ${id} was used at ${lastUsed}, after the end of the log`);
   const owner = body.toString('utf8', 4 * NUMBER_BYTES);
-  const value = new Session(id, lastUsed, wholeAt(body, 2), owner === '' ? null : owner);
+  const value = new Session(REPLY_FORMAT, id, lastUsed, wholeAt(body, 2), owner === '' ? null : owner);
   state.sessions.set(id, value);
   state.session = { value, missing: wholeAt(body, 3) };
 }

@@ -1,10 +1,10 @@
 import { encodeAnswer, encodeRefusal, type Reply } from '@seaworthy/client/wire';
+import type { Session } from '@seaworthy/replica/internal';
 
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import type { CapturedAccess } from '../access/access.ts';
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
-import type { Session } from '../sessions/session.ts';
 import type { Settings } from '../entries/settings.ts';
 import { FORMAT, RECORD, RecordWriter } from './snapshot-records.ts';
 
@@ -19,7 +19,7 @@ export interface Captured {
   readonly keys: number;
   readonly records: CapturedRecords;
   /** The one used least recently first. */
-  readonly sessions: readonly Session[];
+  readonly sessions: readonly Session<Reply>[];
   readonly level: number;
   /** Null if access control was never configured. */
   readonly access: CapturedAccess | null;

@@ -1,19 +1,21 @@
-import { Session } from './session.ts';
+import { Session, type AnswerFormat } from './session.ts';
 
 /** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
 const ANSWER_OVERHEAD_BYTES = 128;
 
 /** The sessions of all clients, the one that was used least recently first. */
-export class Sessions {
-  readonly #byId: Map<number, Session>;
+export class Sessions<Answer> {
+  readonly #format: AnswerFormat<Answer>;
+  readonly #byId: Map<number, Session<Answer>>;
   /** The one used most recently, where that is known. Only its answers change. */
-  #newest: Session | null = null;
+  #newest: Session<Answer> | null = null;
   /** The memory for the answers of all sessions but the newest. */
   #olderBytes = 0;
   /** No session was last used before this. */
   #oldestUse = -Infinity;
 
-  constructor(sessions: Iterable<Session> = []) {
+  constructor(format: AnswerFormat<Answer>, sessions: Iterable<Session<Answer>> = []) {
+    this.#format = format;
     this.#byId = new Map([...sessions].map((session) => [session.id, session]));
     for (const session of this.#byId.values()) this.#olderBytes += memoryOf(session);
   }
@@ -27,11 +29,11 @@ export class Sessions {
     return this.#olderBytes + memoryOf(this.#newest);
   }
 
-  values(): IterableIterator<Session> {
+  values(): IterableIterator<Session<Answer>> {
     return this.#byId.values();
   }
 
-  get(id: number): Session | undefined {
+  get(id: number): Session<Answer> | undefined {
     return this.#byId.get(id);
   }
 
@@ -39,7 +41,7 @@ export class Sessions {
     this.#oldestUse = Math.min(this.#oldestUse, now);
     this.close(id);
     this.#olderBytes = this.answerMemoryBytes;
-    this.#newest = new Session(id, now, 1, owner);
+    this.#newest = new Session(this.#format, id, now, 1, owner);
     this.#byId.set(id, this.#newest);
     this.limit(maxSessions);
   }
@@ -53,7 +55,7 @@ export class Sessions {
   }
 
   /** Finds a session and marks it as used at log time `now`. */
-  use(id: number, now: number): Session | undefined {
+  use(id: number, now: number): Session<Answer> | undefined {
     const session = this.#byId.get(id);
     if (session === undefined) return undefined;
     session.lastUsed = now;
@@ -100,6 +102,6 @@ export class Sessions {
   }
 }
 
-function memoryOf(session: Session | null): number {
+function memoryOf<Answer>(session: Session<Answer> | null): number {
   return session === null ? 0 : session.size * ANSWER_OVERHEAD_BYTES + session.answerBytes;
 }

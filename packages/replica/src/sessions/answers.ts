@@ -1,11 +1,3 @@
-import type { Reply } from '@seaworthy/client/wire';
-
-/**
- * A remembered answer. Nearly all say no more than that a change was made, and are kept as its revision: an object for each
- * would live just long enough to be copied by the garbage collector.
- */
-export type Remembered = number | Reply;
-
 const MIN_SLOTS = 4;
 /** The ring grows only while at least about one in this many slots would be used. */
 const SPARSEST = 4;
@@ -14,7 +6,8 @@ const SPARSEST = 4;
  * A session's answers by sequence number, in the order in which they were given. The numbers are mostly
  * consecutive, so the answers live in a ring buffer: a `Map` would account for a third of the cost of a put.
  */
-export class Answers {
+export class Answers<Remembered> {
+  readonly #bytesIn: (answer: Remembered) => number;
   #floor: number;
   /** The ring, for the sequence numbers from the floor on. Its length is a power of two. */
   #slots: (Remembered | undefined)[] = emptySlots(MIN_SLOTS);
@@ -26,7 +19,8 @@ export class Answers {
   #size = 0;
   #bytes = 0;
 
-  constructor(floor: number) {
+  constructor(floor: number, bytesIn: (answer: Remembered) => number) {
+    this.#bytesIn = bytesIn;
     this.#floor = floor;
   }
 
@@ -61,7 +55,7 @@ export class Answers {
     else (this.#far ??= new Map<number, Remembered>()).set(sequence, answer);
     this.#order.push(sequence);
     this.#size++;
-    this.#bytes += bytesIn(answer);
+    this.#bytes += this.#bytesIn(answer);
   }
 
   /** Forgets those below `floor`, which never goes back. */
@@ -89,8 +83,8 @@ export class Answers {
     }
   }
 
-  copy(): Answers {
-    const copy = new Answers(this.#floor);
+  copy(): Answers<Remembered> {
+    const copy = new Answers(this.#floor, this.#bytesIn);
     for (const [sequence, answer] of this.entries()) copy.add(sequence, answer);
     return copy;
   }
@@ -126,16 +120,10 @@ export class Answers {
   #forget(answer: Remembered | undefined): void {
     if (answer === undefined) return;
     this.#size--;
-    this.#bytes -= bytesIn(answer);
+    this.#bytes -= this.#bytesIn(answer);
   }
 }
 
-function emptySlots(count: number): (Remembered | undefined)[] {
+function emptySlots<Remembered>(count: number): (Remembered | undefined)[] {
   return new Array<Remembered | undefined>(count).fill(undefined);
-}
-
-function bytesIn(answer: Remembered): number {
-  if (typeof answer === 'number') return 0;
-  if (!answer.ok) return answer.refusal.message.length;
-  return answer.answer.current?.value.length ?? answer.answer.result?.length ?? 0;
 }

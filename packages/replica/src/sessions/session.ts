@@ -1,23 +1,37 @@
-import type { Reply } from '@seaworthy/client/wire';
-
 import { Answers } from './answers.ts';
 
+/** How a session keeps its answers in memory. */
+export interface AnswerFormat<Answer, Packed = unknown> {
+  pack(answer: Answer): Packed;
+  unpack(packed: Packed): Answer;
+  /** The bytes of its values. All replicas must count alike. */
+  bytesIn(this: void, packed: Packed): number;
+}
+
 /** A client session: the answers that make retried writes exactly-once (thesis §6.3). */
-export class Session {
+export class Session<Answer> {
   readonly id: number;
-  /** The user who owns the session; null if it was opened without authentication. */
+  /** The user or member for whom the session was opened; null if it is for anyone who knows its id. */
   readonly owner: string | null;
   /** Log time of its last use, in milliseconds. */
   lastUsed: number;
-  #answers: Answers;
+  readonly #format: AnswerFormat<Answer>;
+  #answers: Answers<unknown>;
   /** Whether a copy has the same answers, so that they must not be altered. */
   #isShared = false;
 
-  constructor(id: number, lastUsed: number, floor = 1, owner: string | null = null) {
+  constructor(
+    format: AnswerFormat<Answer>,
+    id: number,
+    lastUsed: number,
+    floor = 1,
+    owner: string | null = null,
+  ) {
+    this.#format = format;
     this.id = id;
     this.owner = owner;
     this.lastUsed = lastUsed;
-    this.#answers = new Answers(floor);
+    this.#answers = new Answers(floor, format.bytesIn);
   }
 
   /** The client has the answers to all of its sequence numbers below this one. */
@@ -35,19 +49,19 @@ export class Session {
     return this.#answers.bytes;
   }
 
-  /** The remembered reply for `sequence`, if any. */
-  answerTo(sequence: number): Reply | undefined {
+  /** The remembered answer for `sequence`, if any. */
+  answerTo(sequence: number): Answer | undefined {
     const remembered = this.#answers.get(sequence);
-    return typeof remembered === 'number' ? changed(remembered) : remembered;
+    return remembered === undefined ? undefined : this.#format.unpack(remembered);
   }
 
   /** All answers with their sequence numbers, in the order in which they were given. */
-  *answers(): Generator<[sequence: number, reply: Reply], void, undefined> {
-    for (const [sequence] of this.#answers.entries()) yield [sequence, this.answerTo(sequence) as Reply];
+  *answers(): Generator<[sequence: number, answer: Answer], void, undefined> {
+    for (const [sequence] of this.#answers.entries()) yield [sequence, this.answerTo(sequence) as Answer];
   }
 
-  remember(sequence: number, reply: Reply): void {
-    this.#own().add(sequence, revisionOf(reply) ?? reply);
+  remember(sequence: number, answer: Answer): void {
+    this.#own().add(sequence, this.#format.pack(answer));
   }
 
   /** Forgets the answers below `floor`; a floor never goes back. */
@@ -56,8 +70,8 @@ export class Session {
   }
 
   /** A copy-on-write snapshot of the session. */
-  copy(): Session {
-    const copy = new Session(this.id, this.lastUsed, this.floor, this.owner);
+  copy(): Session<Answer> {
+    const copy = new Session(this.#format, this.id, this.lastUsed, this.floor, this.owner);
     copy.#answers = this.#answers;
     copy.#isShared = true;
     this.#isShared = true;
@@ -65,23 +79,11 @@ export class Session {
   }
 
   /** The answers, which may be altered. */
-  #own(): Answers {
+  #own(): Answers<unknown> {
     if (this.#isShared) {
       this.#answers = this.#answers.copy();
       this.#isShared = false;
     }
     return this.#answers;
   }
-}
-
-/** The answer to a change that was made at `revision`. */
-function changed(revision: number): Reply {
-  return { ok: true, answer: { succeeded: true, revision, current: null, session: 0 } };
-}
-
-/** The revision of an answer that {@link changed} gives; null for any other. */
-function revisionOf(reply: Reply): number | null {
-  if (!reply.ok) return null;
-  const { succeeded, revision, current, session, result } = reply.answer;
-  return succeeded && current === null && session === 0 && result === undefined ? revision : null;
 }

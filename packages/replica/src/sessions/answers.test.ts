@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { Answers, type Remembered } from './answers.ts';
+import { Answers } from './answers.ts';
 
-const refusal = (message: string): Remembered => ({
-  ok: false,
-  refusal: { code: 'busy', message, leader: null, leaderUrl: null },
-});
+type Remembered = number | string;
+
+const bytesIn = (answer: Remembered): number => (typeof answer === 'number' ? 0 : answer.length);
 
 const far = fc.maxSafeNat().map((number) => number % 4e9);
 /** What a client may do: answer a number that lies so far above the floor, or raise the floor by so much. */
@@ -23,7 +22,7 @@ describe('the answers of a session', () => {
     fc.assert(
       fc.property(steps, (plan) => {
         let floor = 1;
-        const answers = new Answers(floor);
+        const answers = new Answers(floor, bytesIn);
         const model = new Map<number, Remembered>();
         for (const [at, step] of plan.entries()) {
           if (step.do === 'raise') {
@@ -33,14 +32,14 @@ describe('the answers of a session', () => {
           } else {
             const sequence = Math.min(floor + step.ahead, 2 ** 32 - 1);
             if (model.has(sequence)) continue;
-            const answer = at % 5 === 0 ? refusal('x'.repeat(at)) : at;
+            const answer = at % 5 === 0 ? 'x'.repeat(at) : at;
             model.set(sequence, answer);
             answers.add(sequence, answer);
           }
           expect([...answers.entries()]).toEqual([...model]);
           expect(answers.size).toBe(model.size);
         }
-        const bytes = [...model.values()].map((answer) => (typeof answer === 'number' ? 0 : bytesOf(answer)));
+        const bytes = [...model.values()].map(bytesIn);
         expect(answers.bytes).toBe(bytes.reduce((sum, each) => sum + each, 0));
         expect([...answers.copy().entries()]).toEqual([...model]);
       }),
@@ -48,7 +47,7 @@ describe('the answers of a session', () => {
   });
 
   it('cannot be given twice, nor below the floor', () => {
-    const answers = new Answers(5);
+    const answers = new Answers(5, bytesIn);
     answers.add(7, 1);
     expect(() => answers.add(7, 2)).toThrow(RangeError);
     expect(() => answers.add(4, 2)).toThrow(RangeError);
@@ -56,14 +55,10 @@ describe('the answers of a session', () => {
   });
 
   it('take little memory where their numbers are far from each other', () => {
-    const answers = new Answers(1);
+    const answers = new Answers(1, bytesIn);
     for (const sequence of [1, 1_000, 1_000_000, 4_000_000_000]) answers.add(sequence, sequence);
     expect([...answers.entries()].map(([sequence]) => sequence)).toEqual([1, 1_000, 1_000_000, 4e9]);
     answers.raiseFloor(4e9);
     expect([...answers.entries()]).toEqual([[4e9, 4e9]]);
   });
 });
-
-function bytesOf(answer: Exclude<Remembered, number>): number {
-  return answer.ok ? 0 : answer.refusal.message.length;
-}

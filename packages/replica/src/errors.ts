@@ -1,0 +1,72 @@
+/** Names a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
+export interface ProposalId {
+  /** From `openSession`. */
+  readonly session: number;
+  /** A whole number from 1 that grows with each command of the session. */
+  readonly sequence: number;
+}
+
+/**
+ * Why a replica did not do what was asked. After any code but the first two, the call has not run its command and never will.
+ *
+ * - `outcome_unknown`: the command may have run, or may still run. `propose(command, error.retry)` finds out.
+ * - `invalid_result`: the command ran, but its result cannot be stored.
+ * - `timeout`, `aborted`: the deadline passed, or the signal fired.
+ * - `busy`: too many calls are waiting on this member.
+ * - `stopped`: this replica has stopped, failed or been removed.
+ * - `level_not_reached`: not all members know the command's level yet.
+ * - `session_expired`: the session, or its answer for this sequence number, is forgotten. An earlier try may have run.
+ * - `proposal_conflict`: the session and sequence number were used for another command.
+ * - `invalid_argument`: the call itself is wrong.
+ * - `invalid_state_machine`: the state machine does not keep to its interface.
+ * - `apply_failed`: the state machine threw in `apply`; the replica stops.
+ * - `release_too_old`: the cluster's level is higher than this release knows; the replica stops.
+ * - `unreadable_data`: an entry or a snapshot has an unknown format, or is of another kind of state machine; the replica stops.
+ */
+export type ReplicaErrorCode =
+  | 'outcome_unknown'
+  | 'invalid_result'
+  | 'timeout'
+  | 'aborted'
+  | 'busy'
+  | 'stopped'
+  | 'level_not_reached'
+  | 'session_expired'
+  | 'proposal_conflict'
+  | 'invalid_argument'
+  | 'invalid_state_machine'
+  | 'apply_failed'
+  | 'release_too_old'
+  | 'unreadable_data';
+
+const RETRYABLE: ReadonlySet<ReplicaErrorCode> = new Set<ReplicaErrorCode>([
+  'timeout',
+  'busy',
+  'level_not_reached',
+]);
+
+/** The error of a replica's calls and of its state machine; match on `code`. */
+export class ReplicaError extends Error {
+  override readonly name = 'ReplicaError';
+  readonly code: ReplicaErrorCode;
+  /** Whether the same call can succeed later, and cannot take effect twice. False for `outcome_unknown`, which needs `retry`. */
+  readonly retryable: boolean;
+  /** With `outcome_unknown`: the options with which `propose`, on any member, runs the command at most once and gives its result. */
+  readonly retry: ProposalId | undefined;
+
+  constructor(
+    code: ReplicaErrorCode,
+    message: string,
+    options: { cause?: unknown; retry?: ProposalId } = {},
+  ) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.code = code;
+    this.retryable = RETRYABLE.has(code);
+    this.retry = options.retry;
+  }
+}
+
+/** The message of whatever was thrown. */
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}

@@ -1,0 +1,94 @@
+import type { Entry } from '@seaworthy/core';
+
+import type { SessionKey } from '../sessions/deduplicate.ts';
+import { unknown, unreadable, whyUnreadable, writePrefix, type MachineKind } from './format.ts';
+import type { Stamp } from './log-clock.ts';
+
+/** A command of the user. With `after`, it runs only once that sequence number of its session has. */
+export interface CommandEntry extends SessionKey {
+  readonly type: 'command';
+  readonly stamp: Stamp;
+  readonly after: number;
+  readonly payload: Uint8Array;
+}
+
+/** What a replica writes into the log; docs/internals/replica-format.md has the bytes. */
+export type ReplicaEntry =
+  | CommandEntry
+  | { readonly type: 'open-session'; readonly isInternal: boolean }
+  | { readonly type: 'clock'; readonly stamp: Stamp; readonly isRequest: boolean }
+  | { readonly type: 'level'; readonly level: number }
+  | { readonly type: 'digest'; readonly payload: Uint8Array };
+
+const TYPES = { command: 1, 'open-session': 2, clock: 3, level: 4, digest: 5 } as const;
+/** The length of each type without its payload. */
+const LENGTHS = { command: 37, 'open-session': 5, clock: 18, level: 8, digest: 4 } as const;
+
+export function encodeEntry(kind: MachineKind, entry: ReplicaEntry): Uint8Array {
+  const length = LENGTHS[entry.type];
+  const bytes = Buffer.allocUnsafe(length + ('payload' in entry ? entry.payload.length : 0));
+  writePrefix(bytes, kind);
+  bytes[3] = TYPES[entry.type];
+  switch (entry.type) {
+    case 'command':
+      writeStamp(bytes, entry.stamp);
+      bytes.writeDoubleLE(entry.session, 17);
+      bytes.writeUInt32LE(entry.sequence, 25);
+      bytes.writeUInt32LE(entry.floor, 29);
+      bytes.writeUInt32LE(entry.after, 33);
+      bytes.set(entry.payload, length);
+      break;
+    case 'open-session':
+      bytes[4] = Number(entry.isInternal);
+      break;
+    case 'clock':
+      writeStamp(bytes, entry.stamp);
+      bytes[17] = Number(entry.isRequest);
+      break;
+    case 'level':
+      bytes.writeUInt32LE(entry.level, 4);
+      break;
+    case 'digest':
+      bytes.set(entry.payload, length);
+  }
+  return bytes;
+}
+
+/** Throws `unreadable_data` for anything that {@link encodeEntry} does not write for this kind. */
+export function decodeEntry(kind: MachineKind, { index, data }: Entry): ReplicaEntry {
+  const why = whyUnreadable(data, kind);
+  const entry = why === null ? read(Buffer.from(data.buffer, data.byteOffset, data.length)) : null;
+  if (entry !== null) return entry;
+  throw unreadable(`entry ${index} of the log`, why ?? unknown(`type ${data[3]} with ${data.length} bytes`));
+}
+
+function read(bytes: Buffer): ReplicaEntry | null {
+  const { length, 3: type } = bytes;
+  if (type === TYPES.command && length >= LENGTHS.command)
+    return {
+      type: 'command',
+      stamp: readStamp(bytes),
+      session: bytes.readDoubleLE(17),
+      sequence: bytes.readUInt32LE(25),
+      floor: bytes.readUInt32LE(29),
+      after: bytes.readUInt32LE(33),
+      payload: bytes.subarray(LENGTHS.command),
+    };
+  if (type === TYPES['open-session'] && length === LENGTHS['open-session'])
+    return { type: 'open-session', isInternal: bytes[4] === 1 };
+  if (type === TYPES.clock && length === LENGTHS.clock)
+    return { type: 'clock', stamp: readStamp(bytes), isRequest: bytes[17] === 1 };
+  if (type === TYPES.level && length === LENGTHS.level)
+    return { type: 'level', level: bytes.readUInt32LE(4) };
+  return type === TYPES.digest ? { type: 'digest', payload: bytes.subarray(LENGTHS.digest) } : null;
+}
+
+function writeStamp(bytes: Buffer, { time, member, isAlone }: Stamp): void {
+  bytes.writeDoubleLE(time, 4);
+  bytes.writeUInt32LE(member, 12);
+  bytes[16] = Number(isAlone);
+}
+
+function readStamp(bytes: Buffer): Stamp {
+  return { time: bytes.readDoubleLE(4), member: bytes.readUInt32LE(12), isAlone: bytes[16] === 1 };
+}

@@ -1,0 +1,14 @@
+// All members must evict and refuse alike, so but for the first these limits are part of the stored format.
+
+/** The longest encoded command. */
+export const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
+/** The longest encoded result. */
+export const MAX_RESULT_BYTES = 1024 * 1024;
+/** Beyond so many sessions, the one used least recently expires. */
+export const MAX_SESSIONS = 10_000;
+/** Beyond so much memory for the answers of all sessions, large ones expire. */
+export const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
+/** A session from `openSession` keeps the answers for so many sequence numbers, up to its highest. */
+export const SESSION_WINDOW = 1_024;
+/** The highest sequence number, and the highest level. */
+export const MAX_UINT32 = 0xffff_ffff;

@@ -1,0 +1,51 @@
+/** One member can put the time no further ahead of another member's clock than this. */
+export const MAX_LEAD_MS = 60_000;
+
+/** Stamps are kept of so many members, so that those of removed ones go. */
+const MAX_MEMBERS = 32;
+
+/** A reading of a member's clock. */
+export interface Stamp {
+  /** Milliseconds since 1970. */
+  readonly time: number;
+  /** The checksum of the member's name. */
+  readonly member: number;
+  /** Whether the member is the only voter, so that no other can confirm its clock. */
+  readonly isAlone: boolean;
+}
+
+export interface LogClockState {
+  readonly time: number;
+  readonly stamps: readonly (readonly [member: number, time: number])[];
+}
+
+/**
+ * The time of the log. It never goes back, so one clock that is years ahead would spoil it for ever; a stamp therefore counts
+ * only as far as another member's latest stamp confirms it.
+ */
+export class LogClock {
+  #time: number;
+  readonly #stamps: Map<number, number>;
+
+  constructor({ time, stamps }: LogClockState = { time: 0, stamps: [] }) {
+    this.#time = time;
+    this.#stamps = new Map(stamps);
+  }
+
+  get time(): number {
+    return this.#time;
+  }
+
+  get state(): LogClockState {
+    return { time: this.#time, stamps: [...this.#stamps] };
+  }
+
+  advance({ time, member, isAlone }: Stamp): void {
+    let highest = -Infinity;
+    for (const [other, stamp] of this.#stamps) if (other !== member && stamp > highest) highest = stamp;
+    // Where the other stamp is too old to confirm this one, the time goes to it and no further.
+    this.#time = Math.max(this.#time, isAlone || time <= highest + MAX_LEAD_MS ? time : highest);
+    this.#stamps.set(member, time);
+    if (this.#stamps.size > MAX_MEMBERS) this.#stamps.delete(this.#stamps.keys().next().value as number);
+  }
+}

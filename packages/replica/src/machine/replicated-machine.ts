@@ -1,0 +1,195 @@
+import type { Entry, SnapshotBytes, StateMachine } from '@seaworthy/core';
+
+import { messageOf, ReplicaError } from '../errors.ts';
+import { deduplicate } from '../sessions/deduplicate.ts';
+import { Session } from '../sessions/session.ts';
+import { Sessions } from '../sessions/sessions.ts';
+import { binaryAdapter, jsonAdapter, type Adapter } from './adapters.ts';
+import { ANSWER_FORMAT, answerOf, type Answer } from './answer.ts';
+import { checkMachine, expectSynchronous, invalidMachine } from './check-machine.ts';
+import { checksumOf, EMPTY_CHECKSUM } from './checksum.ts';
+import { decodeEntry, encodeEntry, type CommandEntry } from './entries.ts';
+import type { MachineKind } from './format.ts';
+import { MAX_ANSWER_BYTES, MAX_COMMAND_BYTES, MAX_SESSIONS, SESSION_WINDOW } from './limits.ts';
+import { LogClock, type Stamp } from './log-clock.ts';
+import { readSnapshot, writeSnapshot, type ReplicaState } from './snapshot.ts';
+import type { AnyStateMachine, BinaryStateMachine, JsonStateMachine } from './types.ts';
+
+/** What became of an entry: the answer to a command, or why it did not run now; null for the other entries. */
+export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | null;
+
+/** The owner of the sessions that replicas open for themselves. Their commands say which answers are still needed. */
+const INTERNAL = 'replica';
+
+/** The state machine that the node runs: the user's, with sessions, the time, the level and a checksum of the results. */
+export class ReplicatedMachine<
+  Machine extends AnyStateMachine = AnyStateMachine,
+> implements StateMachine<Outcome> {
+  readonly user: Machine;
+  readonly kind: MachineKind;
+  /** The newest level that this release knows. */
+  readonly newestLevel: number;
+  /** Called when the level has risen, by an entry or by a snapshot. */
+  onLevel: ((level: number) => void) | null = null;
+  /** Called while an entry from {@link digestEntry} is applied, when the state is that at `index`. */
+  onDigest: ((index: number, payload: Uint8Array) => void) | null = null;
+  /** Called while a member's reading of its clock is applied. */
+  onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
+  readonly #adapter: Adapter;
+  #state: ReplicaState = {
+    level: 1,
+    checksum: EMPTY_CHECKSUM,
+    clock: new LogClock(),
+    sessions: new Sessions<Answer>(ANSWER_FORMAT),
+  };
+  #isRestoring = false;
+
+  /** Throws `invalid_state_machine`. */
+  constructor(given: Machine | (() => Machine)) {
+    this.user = typeof given === 'function' ? make(given) : given;
+    this.kind = checkMachine(this.user);
+    this.newestLevel = this.user.level ?? 1;
+    this.#adapter =
+      this.kind === 'json'
+        ? jsonAdapter(this.user as JsonStateMachine)
+        : binaryAdapter(this.user as BinaryStateMachine);
+  }
+
+  /** The level of the cluster, as far as the log is applied. */
+  get level(): number {
+    return this.#state.level;
+  }
+
+  /**
+   * A checksum of all results since the level last rose. Null while this release is ahead of the cluster's level: during an
+   * upgrade, releases may word their results differently.
+   */
+  get resultsChecksum(): number | null {
+    return this.newestLevel === this.#state.level ? this.#state.checksum : null;
+  }
+
+  /** Whether the user's state may be half replaced. */
+  get isRestoring(): boolean {
+    return this.#isRestoring;
+  }
+
+  /** The entry at which every member calls {@link onDigest}. */
+  digestEntry(payload: Uint8Array = new Uint8Array(0)): Uint8Array {
+    return encodeEntry(this.kind, { type: 'digest', payload });
+  }
+
+  /** Checks a command before the log, and copies it into bytes. */
+  encodeCommand(command: unknown): Uint8Array {
+    const payload = this.#adapter.encode(command);
+    if (payload.length > MAX_COMMAND_BYTES)
+      throw new ReplicaError(
+        'invalid_argument',
+        `the command has ${payload.length} bytes, and the limit is ${MAX_COMMAND_BYTES}; split it`,
+      );
+    let returned: unknown;
+    try {
+      returned = (this.user as { validate?(command: unknown): unknown }).validate?.(
+        this.#adapter.decode(payload),
+      );
+    } catch (cause) {
+      throw new ReplicaError('invalid_argument', `validate() refused the command: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+    expectSynchronous('validate', returned);
+    if (returned === false) throw new ReplicaError('invalid_argument', 'validate() refused the command');
+    return payload;
+  }
+
+  apply(entries: readonly Entry[]): readonly Outcome[] {
+    return entries.map((entry) => this.#apply(entry));
+  }
+
+  snapshot(): SnapshotBytes {
+    return writeSnapshot(this.kind, this.#state, this.#adapter.snapshot());
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const before = this.level;
+    this.#isRestoring = true;
+    await readSnapshot(this.kind, chunks, async (state, user) => {
+      this.#expectKnown(state.level, 'the snapshot');
+      await this.#adapter.restore(user);
+      this.#state = state;
+    });
+    this.#isRestoring = false;
+    if (this.level > before) this.onLevel?.(this.level);
+  }
+
+  #apply(entry: Entry): Outcome {
+    const { index } = entry;
+    const decoded = decodeEntry(this.kind, entry);
+    switch (decoded.type) {
+      case 'command':
+        return this.#applyOnce(entry, decoded);
+      case 'open-session':
+        // The index is the id, so no two processes ever get the same.
+        this.#state.sessions.open(index, 0, MAX_SESSIONS, decoded.isInternal ? INTERNAL : null);
+        return null;
+      case 'clock':
+        this.#state.clock.advance(decoded.stamp);
+        this.onClock?.(index, decoded.stamp, decoded.isRequest);
+        return null;
+      case 'level':
+        this.#raise(index, decoded.level);
+        return null;
+      case 'digest':
+        this.onDigest?.(index, decoded.payload);
+        return null;
+    }
+  }
+
+  /** Sessions expire by number and size alone, so no clock can end one: their time is always 0. */
+  #applyOnce(entry: Entry, command: CommandEntry): Outcome {
+    const state = this.#state;
+    const { sessions, clock, level } = state;
+    const { sequence, after, payload } = command;
+    const checksum = checksumOf(payload);
+    const found = deduplicate(sessions, command, 0, expired);
+    if (found === 'expired') return found;
+    if (!(found instanceof Session)) return found.command === checksum ? found : 'conflict';
+    if (after >= found.floor && found.answerTo(after) === undefined) return 'out-of-order';
+    clock.advance(command.stamp);
+    const result = this.#adapter.apply(entry, payload, { index: entry.index, time: clock.time, level });
+    const answer = answerOf(result, checksum);
+    state.checksum = checksumOf(answer.type === 'invalid' ? '' : answer.text, state.checksum);
+    if (found.owner !== INTERNAL) found.raiseFloor(sequence - SESSION_WINDOW + 1);
+    found.remember(sequence, answer);
+    sessions.limitAnswers(MAX_ANSWER_BYTES);
+    return answer;
+  }
+
+  #raise(index: number, level: number): void {
+    if (level <= this.level) return;
+    this.#expectKnown(level, `entry ${index} of the log`);
+    this.#state.level = level;
+    this.#state.checksum = EMPTY_CHECKSUM;
+    this.onLevel?.(level);
+  }
+
+  #expectKnown(level: number, where: string): void {
+    if (level <= this.newestLevel) return;
+    throw new ReplicaError(
+      'release_too_old',
+      `${where} puts the cluster at level ${level}, but this state machine knows only level ${this.newestLevel}. A level never goes back: start this member with a release whose level is at least ${level}`,
+    );
+  }
+}
+
+function expired(): 'expired' {
+  return 'expired';
+}
+
+function make<Machine>(factory: () => Machine): Machine {
+  try {
+    return factory();
+  } catch (cause) {
+    const hint = /^class\b/.test(String(factory)) ? `; pass new ${factory.name}(), not the class` : '';
+    throw invalidMachine(`the function given as stateMachine threw: ${messageOf(cause)}${hint}`, cause);
+  }
+}

@@ -1,0 +1,100 @@
+import type { SnapshotBytes } from '@seaworthy/core';
+
+import { Session } from '../sessions/session.ts';
+import { Sessions } from '../sessions/sessions.ts';
+import { ANSWER_FORMAT, type Answer } from './answer.ts';
+import { unreadable, whyUnreadable, writePrefix, type MachineKind } from './format.ts';
+import { LogClock, type LogClockState } from './log-clock.ts';
+
+/** The prefix, and the length of the header. */
+const START_BYTES = 7;
+
+/** What a replica keeps beside the user's state. */
+export interface ReplicaState {
+  level: number;
+  checksum: number;
+  readonly clock: LogClock;
+  readonly sessions: Sessions<Answer>;
+}
+
+type StoredAnswer = [sequence: number, command: number, type: Answer['type'], text: string];
+
+interface Header {
+  readonly level: number;
+  readonly checksum: number;
+  readonly clock: LogClockState;
+  readonly sessions: [id: number, owner: string | null, floor: number, answers: StoredAnswer[]][];
+}
+
+/** Puts the replica's state, as it is at this call, before the user's. */
+export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: SnapshotBytes): SnapshotBytes {
+  const header: Header = {
+    level: state.level,
+    checksum: state.checksum,
+    clock: state.clock.state,
+    sessions: Array.from(state.sessions.values(), (session) => [
+      session.id,
+      session.owner,
+      session.floor,
+      Array.from(session.answers(), ([sequence, { command, type, text }]) => [sequence, command, type, text]),
+    ]),
+  };
+  const json = Buffer.from(JSON.stringify(header));
+  const start = Buffer.alloc(START_BYTES);
+  writePrefix(start, kind);
+  start.writeUInt32LE(json.length, 3);
+  return user instanceof Uint8Array
+    ? Buffer.concat([start, json, user])
+    : prepend(Buffer.concat([start, json]), user);
+}
+
+/** Reads the replica's state, and hands it to `use` with the chunks of the user's. */
+export async function readSnapshot(
+  kind: MachineKind,
+  chunks: AsyncIterable<Uint8Array>,
+  use: (state: ReplicaState, user: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<void> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  try {
+    const start = await readAtLeast(iterator, Buffer.alloc(0), START_BYTES);
+    const why = whyUnreadable(start, kind);
+    if (why !== null) throw unreadable('the snapshot', why);
+    const end = START_BYTES + start.readUInt32LE(3);
+    const bytes = await readAtLeast(iterator, start, end);
+    const header = JSON.parse(bytes.toString('utf8', START_BYTES, end)) as Header;
+    await use(stateOf(header), prepend(bytes.subarray(end), { [Symbol.asyncIterator]: () => iterator }));
+  } finally {
+    await iterator.return?.();
+  }
+}
+
+function stateOf({ level, checksum, clock, sessions }: Header): ReplicaState {
+  const restored = sessions.map(([id, owner, floor, answers]) => {
+    const session = new Session<Answer>(ANSWER_FORMAT, id, 0, floor, owner);
+    for (const [sequence, command, type, text] of answers)
+      session.remember(sequence, { type, text, command });
+    return session;
+  });
+  return { level, checksum, clock: new LogClock(clock), sessions: new Sessions(ANSWER_FORMAT, restored) };
+}
+
+async function readAtLeast(
+  iterator: AsyncIterator<Uint8Array>,
+  read: Buffer,
+  length: number,
+): Promise<Buffer> {
+  const parts: Uint8Array[] = [read];
+  for (let total = read.length; total < length;) {
+    const next = await iterator.next();
+    if (next.done === true)
+      throw unreadable('the snapshot', 'it ends within its header, so it was not written by a replica');
+    parts.push(next.value);
+    total += next.value.length;
+  }
+  return Buffer.concat(parts);
+}
+
+async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  if (first.length > 0) yield first;
+  yield* rest;
+}

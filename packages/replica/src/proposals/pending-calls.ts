@@ -1,0 +1,123 @@
+import type { Cancel, Clock } from '@seaworthy/core';
+
+import { ReplicaError } from '../errors.ts';
+import type { CallOptions } from './types.ts';
+
+const DEFAULT_TIMEOUT_MS = 10_000;
+/** Node's timers fire at once beyond this delay, which is 24 days; a longer wait has no deadline. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+/** So many calls, with so many bytes of commands, may wait on one member. */
+const MAX_CALLS = 100_000;
+const MAX_BYTES = 64 * 1024 * 1024;
+
+/** A call whose caller waits. Only the first `resolve` or `reject` counts. */
+export interface Call {
+  isDone: boolean;
+  resolve(value: unknown): void;
+  reject(error: unknown): void;
+  /** Called for a deadline, a signal or the end of the replica; gives the error for the caller. */
+  onInterrupt: ((error: ReplicaError) => ReplicaError) | null;
+}
+
+/** The calls that wait on one member: their deadlines, signals and limits. */
+export class PendingCalls {
+  readonly #clock: Clock;
+  readonly #whyWaiting: () => string;
+  readonly #calls = new Set<Call>();
+  /** One listener for each signal: Node warns of more than ten. */
+  readonly #signals = new Map<AbortSignal, { readonly calls: Set<Call>; readonly listener: () => void }>();
+  #bytes = 0;
+  #refusal: ReplicaError | null = null;
+  #onIdle: (() => void)[] = [];
+
+  /** `whyWaiting` completes the message of a timeout. */
+  constructor(clock: Clock, whyWaiting: () => string) {
+    this.#clock = clock;
+    this.#whyWaiting = whyWaiting;
+  }
+
+  /** Calls `begin`, unless the call is refused at once. */
+  add<Value>(options: CallOptions, bytes: number, begin: (call: Call) => void): Promise<Value> {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
+    return new Promise((resolve, reject) => {
+      this.#admit(bytes, signal);
+      const end = (settle: (value: never) => void, value: unknown): void => {
+        if (call.isDone) return;
+        call.isDone = true;
+        cancel?.();
+        if (signal !== undefined) this.#unwatch(signal, call);
+        this.#calls.delete(call);
+        this.#bytes -= bytes;
+        settle(value as never);
+        if (this.#calls.size === 0) for (const run of this.#onIdle.splice(0)) run();
+      };
+      const call: Call = {
+        isDone: false,
+        resolve: (value) => end(resolve, value),
+        reject: (error) => end(reject, error),
+        onInterrupt: null,
+      };
+      const cancel = timeoutMs > MAX_TIMER_MS ? null : this.#deadline(call, timeoutMs);
+      if (signal !== undefined) this.#watch(signal, call);
+      this.#calls.add(call);
+      this.#bytes += bytes;
+      begin(call);
+    });
+  }
+
+  /** Refuses new calls with `refusal`, and resolves once none waits, or after `limitMs`. */
+  drain(refusal: ReplicaError, limitMs: number): Promise<void> {
+    this.#refusal ??= refusal;
+    if (this.#calls.size === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#onIdle.push(this.#clock.schedule(limitMs, resolve), resolve);
+    });
+  }
+
+  /** Ends all calls, and refuses new ones. */
+  close(error: ReplicaError): void {
+    this.#refusal = error;
+    for (const call of this.#calls) interrupt(call, error);
+  }
+
+  #admit(bytes: number, signal: AbortSignal | undefined): void {
+    if (this.#refusal !== null) throw this.#refusal;
+    if (signal?.aborted === true) throw aborted(signal);
+    if (this.#calls.size < MAX_CALLS && this.#bytes + bytes <= MAX_BYTES) return;
+    throw new ReplicaError(
+      'busy',
+      `${this.#calls.size} calls with ${this.#bytes} bytes are waiting, and the limits are ${MAX_CALLS} and ${MAX_BYTES}; await some before making more`,
+    );
+  }
+
+  #deadline(call: Call, timeoutMs: number): Cancel {
+    return this.#clock.schedule(timeoutMs, () =>
+      interrupt(call, new ReplicaError('timeout', `no answer within ${timeoutMs} ms: ${this.#whyWaiting()}`)),
+    );
+  }
+
+  #watch(signal: AbortSignal, call: Call): void {
+    const known = this.#signals.get(signal);
+    if (known !== undefined) return void known.calls.add(call);
+    const calls = new Set([call]);
+    const listener = (): void => calls.forEach((each) => interrupt(each, aborted(signal)));
+    this.#signals.set(signal, { calls, listener });
+    signal.addEventListener('abort', listener);
+  }
+
+  #unwatch(signal: AbortSignal, call: Call): void {
+    const known = this.#signals.get(signal);
+    known?.calls.delete(call);
+    if (known?.calls.size !== 0) return;
+    this.#signals.delete(signal);
+    signal.removeEventListener('abort', known.listener);
+  }
+}
+
+function interrupt(call: Call, error: ReplicaError): void {
+  call.reject(call.onInterrupt?.(error) ?? error);
+}
+
+function aborted(signal: AbortSignal): ReplicaError {
+  return new ReplicaError('aborted', 'the call was aborted', { cause: signal.reason });
+}

@@ -1,0 +1,291 @@
+import type { Cancel, Clock, ProposalOutcome } from '@seaworthy/core';
+
+import { ReplicaError, type ProposalId } from '../errors.ts';
+import { resultOf, type Answer } from '../machine/answer.ts';
+import { encodeEntry } from '../machine/entries.ts';
+import { MAX_UINT32, SESSION_WINDOW } from '../machine/limits.ts';
+import type { Stamp } from '../machine/log-clock.ts';
+import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
+import { ClockExchange } from './clock-exchange.ts';
+import { LevelGate } from './level-gate.ts';
+import type { Call } from './pending-calls.ts';
+import { RETRY_MS, type CallNode } from './types.ts';
+
+/** So many proposals, with about so many bytes, are on their way at a time; the others wait. */
+const MAX_ACTIVE = 4_096;
+const MAX_ACTIVE_BYTES = 8 * 1024 * 1024;
+
+interface ProposerOptions {
+  readonly id: string;
+  readonly machine: ReplicatedMachine;
+  readonly clock: Clock;
+}
+
+interface Proposal {
+  readonly call: Call;
+  readonly payload: Uint8Array;
+  readonly level: number;
+  readonly calledAt: number;
+  /** Whether the caller gave the id. */
+  readonly isNamed: boolean;
+  id: ProposalId | null;
+  /** Whether the node has an attempt that it has not answered. */
+  isSent: boolean;
+  /** Whether an earlier attempt may have run, or may still run. */
+  isInDoubt: boolean;
+  /** Whether an attempt reached the log before its predecessor. */
+  hasOvertaken: boolean;
+}
+
+/** The session in which a replica names proposals itself. */
+interface OwnSession {
+  readonly id: number;
+  next: number;
+  /** The lowest sequence number that a caller got as `retry`. Its answer must stay. */
+  kept: number;
+  /** Whether the cluster has forgotten the session. */
+  isExpired: boolean;
+}
+
+/**
+ * Sends proposals until each is answered, exactly once by sessions (thesis §6.3). Those that it names itself run in the order of
+ * the calls: each names its predecessor, and is sent again if it overtook it.
+ */
+export class Proposer {
+  readonly #options: ProposerOptions;
+  /** Both in the order of the calls. */
+  readonly #waiting = new Set<Proposal>();
+  readonly #active = new Set<Proposal>();
+  #activeBytes = 0;
+  #link: { readonly node: CallNode; readonly clocks: ClockExchange; readonly gate: LevelGate } | null = null;
+  #session: OwnSession | null = null;
+  #isOpening = false;
+  #isDue = false;
+  /** Set while nothing is sent, after a refusal. */
+  #cancelPause: Cancel | null = null;
+  /** Set while the time or the level is waited for. */
+  #cancelPoll: Cancel | null = null;
+
+  constructor(options: ProposerOptions) {
+    this.#options = options;
+  }
+
+  attach(node: CallNode): void {
+    const clocks = new ClockExchange(this.#options, node, () => this.#wake());
+    this.#link = { node, clocks, gate: new LevelGate(node, this.#options.clock) };
+    this.#wake();
+  }
+
+  /** Sends nothing more. */
+  close(): void {
+    this.#link = null;
+    this.#cancelPause?.();
+    this.#cancelPoll?.();
+  }
+
+  add(call: Call, payload: Uint8Array, id: ProposalId | null, level: number): void {
+    const calledAt = this.#options.clock.monotonicNow();
+    const isNamed = id !== null;
+    // The caller's id may have been tried before, on any member.
+    const proposal = {
+      call,
+      payload,
+      level,
+      calledAt,
+      isNamed,
+      id,
+      isSent: false,
+      isInDoubt: isNamed,
+      hasOvertaken: false,
+    };
+    call.onInterrupt = (error) => this.#giveUp(proposal, error);
+    this.#waiting.add(proposal);
+    this.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#options.clock.defer(() => {
+      this.#isDue = false;
+      this.#send();
+    });
+  }
+
+  #pause(): void {
+    if (this.#link === null) return;
+    this.#cancelPause ??= this.#options.clock.schedule(RETRY_MS, () => {
+      this.#cancelPause = null;
+      this.#send();
+    });
+  }
+
+  #poll(): void {
+    this.#cancelPoll ??= this.#options.clock.schedule(RETRY_MS, () => {
+      this.#cancelPoll = null;
+      this.#send();
+    });
+  }
+
+  #send(): void {
+    const link = this.#link;
+    if (link === null || this.#cancelPause !== null || this.#waiting.size + this.#active.size === 0) return;
+    this.#activate(link.gate);
+    if (this.#active.size === 0) return;
+    const session = this.#usableSession(link.node);
+    const stamp = link.clocks.stamp();
+    if (stamp === null) return this.#poll();
+    let floor = this.#session?.kept ?? Infinity;
+    let after = 0;
+    let isEarlierSent = false;
+    for (const proposal of this.#active) {
+      if (proposal.isNamed) {
+        if (!proposal.isSent) this.#attempt(link.node, proposal, { stamp, floor: 0, after: 0 });
+        continue;
+      }
+      if (session !== null) proposal.id ??= { session: session.id, sequence: session.next++ };
+      if (proposal.id === null) continue;
+      floor = Math.min(floor, proposal.id.sequence);
+      // An earlier attempt may be lost. Until the node says so, this one would only overtake it again.
+      if (proposal.hasOvertaken && isEarlierSent && !proposal.isSent) return;
+      if (proposal.isSent) isEarlierSent = true;
+      else this.#attempt(link.node, proposal, { stamp, floor, after });
+      after = proposal.id.sequence;
+    }
+  }
+
+  #activate(gate: LevelGate): void {
+    const { level } = this.#options.machine;
+    for (const proposal of this.#waiting) {
+      if (this.#active.size >= MAX_ACTIVE || this.#activeBytes >= MAX_ACTIVE_BYTES) return;
+      if (proposal.level > level && !gate.isCurrent(proposal.calledAt)) return this.#poll();
+      this.#waiting.delete(proposal);
+      if (proposal.level > level) {
+        proposal.call.reject(levelNotReached(proposal.level, level));
+      } else {
+        this.#active.add(proposal);
+        this.#activeBytes += proposal.payload.length;
+      }
+    }
+  }
+
+  /**
+   * The session for proposals that have no id yet. One that keeps an answer for a `retry` keeps all later ones too, so it is
+   * left after a while. The next is opened only when its proposals have ended, which preserves their order.
+   */
+  #usableSession(node: CallNode): OwnSession | null {
+    const session = this.#session;
+    if (session !== null && !isSpent(session)) return session;
+    const own = [...this.#active].filter(({ isNamed }) => !isNamed);
+    if (this.#isOpening || own.length === 0 || own.some(({ id }) => id !== null)) return null;
+    this.#isOpening = true;
+    node.propose(
+      encodeEntry(this.#options.machine.kind, { type: 'open-session', isInternal: true }),
+      (outcome) => {
+        this.#isOpening = false;
+        if (!outcome.ok) return this.#pause();
+        this.#session = { id: outcome.index, next: 1, kept: Infinity, isExpired: false };
+        this.#wake();
+      },
+    );
+    return null;
+  }
+
+  #attempt(node: CallNode, proposal: Proposal, fields: { stamp: Stamp; floor: number; after: number }): void {
+    const { session, sequence } = proposal.id as ProposalId;
+    const { stamp, floor, after } = fields;
+    const { payload } = proposal;
+    const { kind } = this.#options.machine;
+    proposal.isSent = true;
+    node.propose(
+      encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload }),
+      (outcome) => this.#settle(proposal, outcome),
+    );
+  }
+
+  #settle(proposal: Proposal, outcome: ProposalOutcome<Outcome>): void {
+    proposal.isSent = false;
+    if (proposal.call.isDone) return;
+    if (!outcome.ok) {
+      if (outcome.error.code === 'outcome_unknown') proposal.isInDoubt = true;
+      if (outcome.error.code !== 'invalid_argument') return this.#pause();
+      const error = new ReplicaError('invalid_argument', outcome.error.message, { cause: outcome.error });
+      this.#remove(proposal);
+      return proposal.call.reject(error);
+    }
+    const { result } = outcome;
+    proposal.hasOvertaken = result === 'out-of-order';
+    if (result === 'out-of-order') return this.#pause();
+    if (result === 'expired' || result === 'conflict') return this.#refused(proposal, result);
+    this.#remove(proposal);
+    try {
+      proposal.call.resolve(resultOf(result as Answer));
+    } catch (error) {
+      proposal.call.reject(error);
+    }
+  }
+
+  #refused(proposal: Proposal, reason: 'expired' | 'conflict'): void {
+    const error = refusalOf(reason, proposal.id as ProposalId);
+    if (proposal.isNamed) {
+      this.#remove(proposal);
+      return proposal.call.reject(error);
+    }
+    (this.#session as OwnSession).isExpired = true;
+    if (proposal.isInDoubt && reason === 'expired')
+      return proposal.call.reject(this.#giveUp(proposal, error));
+    // It has certainly not run under this id, so it may get another.
+    proposal.id = null;
+    proposal.isInDoubt = false;
+    this.#wake();
+  }
+
+  /** Ends the attempts, and gives `error` if the command certainly will not run. */
+  #giveUp(proposal: Proposal, error: ReplicaError): ReplicaError {
+    const { id, isSent, isInDoubt, isNamed } = proposal;
+    this.#remove(proposal);
+    if (id === null || !(isSent || isInDoubt)) return error;
+    if (!isNamed && this.#session !== null) this.#session.kept = Math.min(this.#session.kept, id.sequence);
+    const remedy =
+      error.code === 'session_expired'
+        ? 'Only the state can tell'
+        : 'propose(command, error.retry), on any member, runs it at most once and gives its result';
+    return new ReplicaError(
+      'outcome_unknown',
+      `the command may have run, or may still run (${error.message}). ${remedy}`,
+      {
+        cause: error,
+        retry: id,
+      },
+    );
+  }
+
+  #remove(proposal: Proposal): void {
+    if (this.#active.delete(proposal)) this.#activeBytes -= proposal.payload.length;
+    else this.#waiting.delete(proposal);
+    this.#wake();
+  }
+}
+
+function isSpent({ isExpired, next, kept }: OwnSession): boolean {
+  return isExpired || next - kept > SESSION_WINDOW || next > MAX_UINT32 - MAX_ACTIVE;
+}
+
+function levelNotReached(needed: number, level: number): ReplicaError {
+  return new ReplicaError(
+    'level_not_reached',
+    `the command needs level ${needed}, and the cluster is at level ${level}. It rises once every member runs a release that knows the higher one: upgrade or remove the others`,
+  );
+}
+
+function refusalOf(reason: 'expired' | 'conflict', { session, sequence }: ProposalId): ReplicaError {
+  if (reason === 'conflict')
+    return new ReplicaError(
+      'proposal_conflict',
+      `sequence ${sequence} of session ${session} was used for another command. Repeat a command unchanged, and give each new one the next sequence number`,
+    );
+  return new ReplicaError(
+    'session_expired',
+    `session ${session} is unknown, has expired, or no longer has the answer for sequence ${sequence}, so it cannot tell whether the command ran before. Use openSession() for new commands`,
+  );
+}

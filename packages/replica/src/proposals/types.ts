@@ -1,0 +1,23 @@
+import type { RaftNode } from '@seaworthy/core';
+
+import type { ProposalId } from '../errors.ts';
+import type { Outcome } from '../machine/replicated-machine.ts';
+
+/** Bounds the wait of a call. */
+export interface CallOptions {
+  /** Default 10,000. `Infinity` waits until the replica stops. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** Without `session` and `sequence`, the replica names the proposal itself; an unknown outcome has them as `retry`. */
+export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
+  /** The level that the command needs. It is refused until the cluster has reached it. Default 1. */
+  readonly level?: number;
+}
+
+/** What the calls need of the node, which must forward proposals. */
+export type CallNode = Pick<RaftNode<Outcome>, 'propose' | 'read' | 'status' | 'subscribe'>;
+
+/** Delay before the node is asked again after it has refused. */
+export const RETRY_MS = 25;

@@ -1,0 +1,29 @@
+import type { Session } from './session.ts';
+import type { Sessions } from './sessions.ts';
+
+/** Names a command of a session. The answers below `floor` are no longer needed. */
+export interface SessionKey {
+  readonly session: number;
+  readonly sequence: number;
+  readonly floor: number;
+}
+
+/**
+ * Deduplicates a session's command (thesis §6.3). Returns the remembered answer for a retry, or what `expired` gives where
+ * the answer may be forgotten. For a new command it returns the session, which must then remember the answer.
+ */
+export function deduplicate<Answer, Refusal>(
+  sessions: Sessions<Answer>,
+  { session: id, sequence, floor }: SessionKey,
+  now: number,
+  expired: (message: string) => Refusal,
+): Answer | Refusal | Session<Answer> {
+  const session = sessions.use(id, now);
+  if (session === undefined) return expired(`unknown or expired session ${id}`);
+  if (sequence < session.floor)
+    return expired(`session ${id} has already acknowledged all answers below ${session.floor}`);
+  session.raiseFloor(floor);
+  const first = session.answerTo(sequence);
+  if (first !== undefined) return first;
+  return session;
+}
