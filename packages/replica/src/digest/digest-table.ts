@@ -4,7 +4,10 @@ import type { ConvergedEvent, Digest, DivergedEvent } from './types.ts';
 export const KEPT_DIGESTS = 8;
 
 /** Where a member's difference was first seen, and where it agreed last. */
-export type Divergence = Pick<DivergedEvent, 'index' | 'agreedAt'>;
+export interface Divergence extends Pick<DivergedEvent, 'index' | 'agreedAt'> {
+  /** False if no majority agrees, so that this member may be the one that is right. */
+  readonly isOutvoted: boolean;
+}
 
 interface Row {
   /** The oldest first. */
@@ -90,13 +93,13 @@ export class DigestTable {
 
     const found: Divergence[] = [];
     for (const [member, value] of values) {
-      const divergence = this.#record(this.#rows.get(member) as Row, index, value === right);
+      const divergence = this.#record(this.#rows.get(member) as Row, index, value, right);
       if (divergence !== null) found.push(divergence);
     }
     if (found.length === 0) return null;
     const agreedAt = Math.min(...found.map((one) => one.agreedAt));
     const differing = [...values.keys()].filter((member) => values.get(member) !== right).sort();
-    const message = describeDivergence(differing, { index, agreedAt }, right !== null);
+    const message = describeDivergence(differing, { index, agreedAt, isOutvoted: right !== null });
     return {
       type: 'diverged',
       index,
@@ -108,14 +111,16 @@ export class DigestTable {
   }
 
   /** Records the verdict on a member, and returns its divergence if that is new. */
-  #record(row: Row, index: number, agrees: boolean): Divergence | null {
+  #record(row: Row, index: number, value: string, right: string | null): Divergence | null {
     if (index < row.judgedAt) return null;
     row.judgedAt = index;
+    const agrees = value === right;
     const agreedAt = row.agreed[1] < index ? row.agreed[1] : row.agreed[0];
     row.agreed = [agreedAt, agrees ? index : agreedAt];
-    if (agrees) row.divergence = null;
-    else if (row.divergence === null) return (row.divergence = { index, agreedAt });
-    return null;
+    const known = row.divergence;
+    const isOutvoted = right !== null || known?.isOutvoted === true;
+    row.divergence = agrees ? null : { index, agreedAt, ...known, isOutvoted };
+    return known === null ? row.divergence : null;
   }
 }
 
@@ -124,16 +129,11 @@ function majorityOf(values: readonly string[], count: number): string | null {
   return values.find((value) => 2 * values.filter((other) => other === value).length > count) ?? null;
 }
 
-function describeDivergence(
-  members: readonly string[],
-  { index, agreedAt }: Divergence,
-  hasMajority: boolean,
-): string {
+function describeDivergence(members: readonly string[], { index, agreedAt, isOutvoted }: Divergence): string {
   const names = members.join(', ');
-  const what = hasMajority
-    ? `the state of ${names} differs from that of the majority at index ${index}`
-    : `the states of ${names} differ at index ${index}, and no majority agrees`;
   const since = agreedAt === 0 ? 'they were not seen to agree before' : `they agreed at index ${agreedAt}`;
-  const which = hasMajority ? names : 'the members that are wrong';
-  return `${what}; ${since}. Look for what makes apply(), snapshot() or restore() differ between members, then start ${which} again with an empty data directory`;
+  const cause = 'Look for what makes apply(), snapshot() or restore() differ between members';
+  return isOutvoted
+    ? `the state of ${names} differs from that of the majority at index ${index}; ${since}. ${cause}, then start ${names} again with an empty data directory`
+    : `the states of ${names} differ at index ${index}, and no majority agrees; ${since}. ${cause}, and keep their data until you know which is right`;
 }

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+
+import type { JsonStateMachine } from '../machine/types.ts';
+import { digestOfMachine } from './digest-of-machine.ts';
+
+function digestOf(parts: Partial<JsonStateMachine>, checksum = 1): ReturnType<typeof digestOfMachine> {
+  const machine = { apply: () => null, snapshot: () => null, restore: () => undefined, ...parts };
+  return digestOfMachine(machine, { isJson: true, checksum });
+}
+
+it('hashes a JSON snapshot whatever the order of its keys, together with the results', () => {
+  const one = digestOf({ snapshot: () => ({ a: { x: 1, y: 2 }, b: [1, 2] }) });
+  expect(digestOf({ snapshot: () => ({ b: [1, 2], a: { y: 2, x: 1 } }) })).toEqual(one);
+  expect(digestOf({ snapshot: () => ({ a: { x: 1, y: 2 }, b: [2, 1] }) })).not.toEqual(one);
+  expect(digestOf({ snapshot: () => ({ a: { x: 1, y: 2 }, b: [1, 2] }) }, 2)).not.toEqual(one);
+});
+
+it("prefers the machine's own digest, and keeps it short", () => {
+  expect(digestOf({ digest: () => 8 }).value).toBe('8');
+  expect(digestOf({ digest: () => Uint8Array.of(1, 255) }).value).toBe('01ff');
+  expect(digestOf({ digest: () => 'x'.repeat(100_000) }).value).toHaveLength(32);
+});
+
+it('gives another version to a release of another level, or with another kind of digest', () => {
+  const versions = [{}, { level: 2 }, { digest: () => 1 }].map((parts) => digestOf(parts).version);
+  expect(new Set(versions).size).toBe(3);
+});
+
+it.each([
+  [() => undefined, 'undefined'],
+  [() => ({}), 'object'],
+  [() => Promise.reject(new Error('late')), 'a promise'],
+])('names a digest of the wrong type', (digest, type) => {
+  expect(() => digestOf({ digest: digest as never })).toThrow(`and returned ${type}`);
+});
