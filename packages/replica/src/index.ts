@@ -3,6 +3,11 @@
  *
  * @packageDocumentation
  */
+export { StorageError } from '@seaworthy/storage-fs';
+export { TransportError } from '@seaworthy/transport-ws';
+
+export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
+export { startReplica } from './replica/start-replica.ts';
 export { ReplicaError, type ReplicaErrorCode } from './errors.ts';
 export type { ConvergedEvent, DivergedEvent } from './digest/types.ts';
 export type {
@@ -20,5 +25,7 @@ export type {
   ProposeOptions,
   Replica,
   ReplicaEvent,
+  ReplicaMember,
   ReplicaOptions,
+  ReplicaTls,
 } from './replica/types.ts';

@@ -45,3 +45,5 @@ export { LevelMonitor } from './level/level-monitor.ts';
 export { deduplicate } from './sessions/deduplicate.ts';
 export { Session, type AnswerFormat } from './sessions/session.ts';
 export { Sessions } from './sessions/sessions.ts';
+export { openReplica, type LocalReplica } from './replica/local-replica.ts';
+export type { ReplicaSettings } from './replica/settings.ts';

@@ -35,7 +35,7 @@ export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
  */
 export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart';
 
-/** A membership error of `@seaworthy/kv-server`; switch on `code`. */
+/** A refused start or change of members; switch on `code`. */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError';
   readonly code: ChangeRefusal | StartRefusal;

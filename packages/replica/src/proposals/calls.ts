@@ -18,6 +18,8 @@ export interface CallsOptions<Machine extends AnyStateMachine> {
   readonly clock: Clock;
   /** The level that all members know. */
   readonly memberLevel: () => number;
+  /** What a member without a cluster waits for, beginning with a verb; null if that is unknown. */
+  readonly waitsFor?: () => string | null;
 }
 
 /** One try of a call that may be repeated freely. It settles the call, or calls `again`. */
@@ -36,10 +38,10 @@ export class Calls<Machine extends AnyStateMachine> {
   #node: CallNode | null = null;
   #isClosed = false;
 
-  constructor({ id, machine, clock, memberLevel }: CallsOptions<Machine>) {
+  constructor({ id, machine, clock, memberLevel, waitsFor }: CallsOptions<Machine>) {
     this.#machine = machine;
     this.#clock = clock;
-    this.#pending = new PendingCalls(clock, () => this.#whyWaiting());
+    this.#pending = new PendingCalls(clock, () => this.#whyWaiting(waitsFor?.() ?? null));
     this.#proposer = new Proposer({ id, machine, clock });
     this.#levels = new LevelMonitor({
       clock,
@@ -162,7 +164,9 @@ export class Calls<Machine extends AnyStateMachine> {
     for (const [call, attempt] of delayed) this.#try(call, attempt);
   }
 
-  #whyWaiting(): string {
+  #whyWaiting(waitsFor: string | null): string {
+    if (this.#node === null && waitsFor !== null)
+      return `this member does not belong to a cluster yet, and ${waitsFor}`;
     if (this.#node === null) return 'this member does not belong to a cluster yet; are the others running?';
     const { leader, voters } = this.#node.status();
     return leader === null

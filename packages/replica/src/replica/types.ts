@@ -1,9 +1,27 @@
-import type { NodeEvent, NodeStatus } from '@seaworthy/core';
+import type { Clock, NodeEvent, NodeStatus, Random } from '@seaworthy/core';
+import type { FileSystem } from '@seaworthy/storage-fs';
 
 import type { ConvergedEvent, DivergedEvent } from '../digest/types.ts';
 import type { ProposalId } from '../errors.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
+
+/**
+ * Mutual TLS between the members. A certificate needs the usages `serverAuth` and `clientAuth`, and its member's host in
+ * `cluster`; or `name`, if that is set.
+ */
+export type ReplicaTls = (
+  | {
+      /** Holds `tls.crt`, `tls.key`, `ca.crt`, and perhaps `ca.crl`. They are read again every ten seconds. */
+      readonly directory: string;
+    }
+  | {
+      readonly cert: string | Uint8Array;
+      readonly key: string | Uint8Array;
+      readonly ca: string | Uint8Array;
+      readonly crl?: string | Uint8Array | undefined;
+    }
+) & { readonly name?: string | undefined };
 
 /** How a replica is set up. All times are in milliseconds. */
 export interface ReplicaOptions<Machine extends AnyStateMachine> {
@@ -11,15 +29,45 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly id: string;
   /**
    * The members by name, with their addresses (`host:port`), this one included. A new cluster forms once all have been
-   * seen. A node that a running cluster does not know joins it.
+   * seen. A node that a running cluster does not know joins it. As a string: `a=host:port,b=host:port`.
    */
-  readonly cluster: Readonly<Record<string, string>>;
+  readonly cluster: Readonly<Record<string, string>> | ReadonlyMap<string, string> | string;
+  /** Made where it is missing. It belongs to this member alone. */
   readonly dataDirectory: string;
   /** In its initial state; or a function that makes one. */
   readonly stateMachine: Machine | (() => Machine);
+  /** Members and directories with another cluster id are refused. Default `default`. */
+  readonly clusterId?: string | undefined;
+  /** The address to bind (`host:port`), such as `0.0.0.0:7001`. Default: this member's address in `cluster`. */
+  readonly listen?: string | undefined;
+  /** At least 16 bytes that all members share. It proves membership, and does not encrypt. */
+  readonly secret?: string | undefined;
+  readonly tls?: ReplicaTls | undefined;
+  /** Allows an address other than loopback without `secret` or `tls`. */
+  readonly insecure?: boolean | undefined;
+  /** Between two heartbeats of the leader. Default 100. */
+  readonly heartbeatMs?: number;
+  /** A member that hears no leader for this long, up to twice as long by chance, campaigns. Default 500. */
+  readonly electionTimeoutMs?: number;
+  /** A snapshot is taken after so many entries. Default 1,000,000. */
+  readonly snapshotEveryEntries?: number;
+  /** It is also taken after so many bytes of commands. Default: 64 MiB or more, by the size of the last snapshot. */
+  readonly snapshotEveryBytes?: number;
+  /** So many entries stay in the log behind a snapshot, for members that are a little late. Default 1,000. */
+  readonly keepEntries?: number;
+  /** The size of a file of the log. Default 16 MiB. */
+  readonly segmentBytes?: number;
+  /** How often all that is stored is read again and verified; 0 for never. Default six hours. */
+  readonly scrubEveryMs?: number;
+  /** For tests. Default: the clock of this machine. */
+  readonly clock?: Clock;
+  /** For tests. Default: the random source of this machine. */
+  readonly random?: Random;
+  /** For tests. Default: the files of this machine. */
+  readonly fileSystem?: FileSystem;
   /** The least time between two comparisons of the members' states; 0 for never. Default 1,000. */
   readonly compareEveryMs?: number;
-  /** Hears every event from the first on. */
+  /** Hears every event from the first on. Without it, failures, divergence and grave warnings go to `process.emitWarning`. */
   readonly onEvent?: (event: ReplicaEvent) => void;
 }
 
@@ -34,6 +82,19 @@ export type ReplicaEvent =
   | { readonly type: 'level'; readonly level: number }
   /** Something that an operator should read, such as whom a new cluster waits for. */
   | { readonly type: 'warning'; readonly code: string; readonly message: string };
+
+/** A member as the leader sees it. */
+export interface ReplicaMember {
+  /** The name; for a member that joined later or lost its disk, the name with a suffix. */
+  readonly id: string;
+  readonly name: string;
+  /** A `learner` is catching up. A `leaving` member votes until its removal is over. */
+  readonly role: 'voter' | 'learner' | 'leaving';
+  readonly leader: boolean;
+  readonly address: string | null;
+  /** Whether it answered the leader within an election timeout. */
+  readonly active: boolean;
+}
 
 /** One member of a replicated state machine. Every method works on any member. */
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
@@ -51,6 +112,14 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   ready(options?: CallOptions): Promise<void>;
   /** Null until this member belongs to a cluster. */
   status(): NodeStatus | null;
-  /** Hands leadership over, lets the calls in flight end, and closes disk and network. Safe to call twice. */
+  /** The members. Without a leader, they are those that this member knows, and no other counts as active. */
+  members(options?: CallOptions): Promise<readonly ReplicaMember[]>;
+  /** Removes a member, by name or id, unless the others would have no majority. `options` bound the wait for a leader. */
+  removeMember(member: string, options?: CallOptions): Promise<void>;
+  /** Makes `to` the leader, or else any other voter. `options` bound the wait for a leader. */
+  transferLeadership(to?: string, options?: CallOptions): Promise<void>;
+  /** Settles when the replica has ended: resolves after `stop` or its removal, and rejects with the cause of a failure. */
+  readonly closed: Promise<void>;
+  /** Lets the calls in flight end, hands leadership over, and closes disk and network. Safe to call twice. */
   stop(): Promise<void>;
 }

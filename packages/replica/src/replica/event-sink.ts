@@ -1,0 +1,57 @@
+import { messageOf } from '../errors.ts';
+import type { ReplicaEvent } from './types.ts';
+
+/** Warnings that every cluster has while members start or restart. */
+const ROUTINE: ReadonlySet<string> = new Set([
+  'waiting',
+  'unreachable',
+  'timeout',
+  'busy',
+  'superseded',
+  'aborted',
+  'refused',
+  'unknown_node',
+  'closed',
+  'weak_lock',
+]);
+
+/** Hands events to the user's listener. Without one, those that must not go unnoticed become warnings of the process. */
+export class EventSink {
+  readonly #id: string;
+  readonly #listener: ((event: ReplicaEvent) => unknown) | undefined;
+  /** Problems that repeat are reported once for each code. */
+  readonly #reported = new Set<string>();
+
+  constructor(id: string, listener: ((event: ReplicaEvent) => void) | undefined) {
+    this.#id = id;
+    this.#listener = listener;
+  }
+
+  /** Never throws: it runs within the node's steps. */
+  readonly emit = (event: ReplicaEvent): void => {
+    if (this.#listener === undefined) return this.#warnOf(event);
+    try {
+      this.#listener(event);
+    } catch (error) {
+      this.#warnOnce('listener_failed', `onEvent threw: ${messageOf(error)}`);
+      this.#warnOf(event);
+    }
+  };
+
+  #warnOf(event: ReplicaEvent): void {
+    if (event.type === 'failed') this.#warn('failed', `has stopped: ${event.error.message}`);
+    else if (event.type === 'diverged') this.#warn('diverged', event.message);
+    else if (event.type === 'snapshot-postponed')
+      this.#warnOnce('snapshot_postponed', `takes no snapshot, and its log grows: ${event.error.message}`);
+    else if (event.type === 'warning' && !ROUTINE.has(event.code)) this.#warnOnce(event.code, event.message);
+  }
+
+  #warnOnce(code: string, message: string): void {
+    if (!this.#reported.has(code)) this.#warn(code, message);
+    this.#reported.add(code);
+  }
+
+  #warn(code: string, message: string): void {
+    process.emitWarning(`replica ${this.#id}: ${message}`, { type: 'SeaworthyWarning', code });
+  }
+}

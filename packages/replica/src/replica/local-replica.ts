@@ -1,0 +1,259 @@
+import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode } from '@seaworthy/core';
+
+import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
+import { digestOfMachine } from '../digest/digest-of-machine.ts';
+import { ReplicaError } from '../errors.ts';
+import { describe } from '../machine/check-machine.ts';
+import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
+import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
+import { Member, type MemberProgram } from '../member/member.ts';
+import type { MemberList } from '../members/member-list.ts';
+import type { Change } from '../members/peer-requests.ts';
+import { Calls } from '../proposals/calls.ts';
+import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
+import { within } from '../util/deadline.ts';
+import { REPLICA_REMEDIES } from '../util/remedies.ts';
+import { EventSink } from './event-sink.ts';
+import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
+import type { Replica, ReplicaMember } from './types.ts';
+
+/** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
+const DRAIN_MS = 2_500;
+const CLOSE_MS = 30_000;
+/** A wait for the other members is worth a warning after this long. */
+const LONG_WAIT_MS = 10_000;
+
+/** A {@link Replica} within this process. Created by {@link openReplica}. */
+export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Machine> {
+  readonly closed: Promise<void>;
+  readonly #settings: ReplicaSettings<Machine>;
+  readonly #clock: Clock;
+  readonly #events: EventSink;
+  readonly #machine: ReplicatedMachine<Machine>;
+  readonly #member: Member<Outcome>;
+  readonly #calls: Calls<Machine>;
+  readonly #digests: DigestMonitor;
+  #isOpen = false;
+  #failure: Error | null = null;
+  #stopped: Promise<void> | null = null;
+  #settleClosed: () => void = () => undefined;
+  #cancelWarning: Cancel = () => undefined;
+
+  constructor(settings: ReplicaSettings<Machine>) {
+    const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
+    const events = new EventSink(id, settings.onEvent);
+    const options = memberOptionsOf(settings, {
+      onWarning: ({ code, message }) => events.emit({ type: 'warning', code, message }),
+      onRemoved: () => this.#onRemoved(),
+    });
+    const { clock } = options;
+    const machine = new ReplicatedMachine(settings.stateMachine);
+    this.#settings = settings;
+    this.#clock = clock;
+    this.#events = events;
+    this.#machine = machine;
+    this.#member = new Member(options, this.#program());
+    this.#calls = new Calls({
+      id,
+      machine,
+      clock,
+      memberLevel: () => this.#member.commonLevel,
+      waitsFor: () => this.#member.membership?.waitsFor ?? null,
+    });
+    this.#digests = new DigestMonitor({
+      clock,
+      intervalMs: compareEveryMs,
+      checkpoint: () => machine.digestEntry(),
+      capture: () =>
+        digestOfMachine(machine.user, {
+          isJson: machine.kind === 'json',
+          checksum: machine.resultsChecksum ?? 'none',
+        }),
+      onEvent: events.emit,
+    });
+    machine.onDigest = (index) => this.#digests.onCheckpoint(index);
+    machine.onLevel = (level) => events.emit({ type: 'level', level });
+    this.closed = new Promise((resolve, reject) => {
+      this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
+    });
+    // A program need not await it: the failure is also an event.
+    this.closed.catch(() => undefined);
+  }
+
+  get stateMachine(): Machine {
+    return this.#machine.user;
+  }
+
+  get level(): number {
+    return this.#machine.level;
+  }
+
+  /** For the simulator. Null until this member belongs to a cluster. */
+  get node(): RaftNode<Outcome> | null {
+    return this.#member.node;
+  }
+
+  propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>> {
+    return this.#calls.propose(command, options);
+  }
+
+  read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value> {
+    return this.#calls.read(query, options);
+  }
+
+  openSession(options?: CallOptions): Promise<number> {
+    return this.#calls.openSession(options);
+  }
+
+  ready(options?: CallOptions): Promise<void> {
+    return this.#calls.ready(options);
+  }
+
+  status(): NodeStatus | null {
+    return this.node?.status() ?? null;
+  }
+
+  async members(options?: CallOptions): Promise<readonly ReplicaMember[]> {
+    // Without a leader, this member's own list is better than none.
+    if (this.node === null || this.#stopped !== null) await this.ready(options);
+    const { members } = (await this.#change({ type: 'list' })) as MemberList;
+    return members.map(({ id, name, role, leader, peerAddress, active }) => ({
+      id,
+      name,
+      role,
+      leader,
+      address: peerAddress,
+      active,
+    }));
+  }
+
+  async removeMember(member: string, options?: CallOptions): Promise<void> {
+    checkMember('removeMember', member);
+    await this.ready(options);
+    await this.#change({ type: 'remove', id: member });
+  }
+
+  async transferLeadership(to?: string, options?: CallOptions): Promise<void> {
+    if (to !== undefined) checkMember('transferLeadership', to);
+    await this.ready(options);
+    await this.#change({ type: 'lead', to: to ?? null });
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop();
+    return this.#stopped;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+
+  /** Opens everything, or closes again what was opened before something failed. */
+  async open(): Promise<void> {
+    await this.#member.open().catch((error: unknown) => (this.#failure ??= error as Error));
+    if (this.#failure !== null) {
+      await (this.#stopped ??= this.#close());
+      throw this.#failure;
+    }
+    this.#isOpen = true;
+    if (this.node === null)
+      this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
+  }
+
+  #program(): MemberProgram<Outcome> {
+    const machine = this.#machine;
+    return {
+      stateMachine: machine,
+      traits: {
+        release: `replica of level ${machine.newestLevel}`,
+        newestLevel: machine.newestLevel,
+        level: () => machine.level,
+        clientUrl: () => '',
+        report: () => null,
+        remedies: REPLICA_REMEDIES,
+        listAddsMembers: true,
+        adoptsLegacyData: false,
+      },
+      extendHooks: (hooks) => withDigests(hooks, this.#digests),
+      onNode: (node) => this.#onNode(node),
+      onEvent: (event) => this.#onEvent(event),
+      onRefused: (error) => this.#fail(error),
+    };
+  }
+
+  #onNode(node: RaftNode<Outcome>): void {
+    const { network, membership } = this.#member;
+    this.#cancelWarning();
+    this.#calls.attach(node);
+    if (network !== null)
+      this.#digests.attach({ node, network, identity: membership?.memberIdentity?.identity ?? '' });
+  }
+
+  #onEvent(event: NodeEvent): void {
+    if (event.type === 'failed') this.#fail(event.error);
+    else this.#events.emit(event);
+  }
+
+  #fail(error: Error): void {
+    if (this.#failure !== null) return;
+    this.#failure = error;
+    // Before that, `open` closes the replica and throws the error.
+    if (!this.#isOpen) return;
+    this.#calls.close(error);
+    this.#stopped ??= this.#close();
+    this.#events.emit({ type: 'failed', error });
+    this.#settings.onFailure?.(error);
+  }
+
+  #onRemoved(): void {
+    const message = `was removed from its cluster, and stops. To add it again, ${REPLICA_REMEDIES.addAgain}`;
+    this.#events.emit({ type: 'warning', code: 'removed', message });
+    void this.stop();
+    this.#settings.onRemoved?.();
+  }
+
+  #warnOfWait(): void {
+    const message = this.#member.membership?.waitsFor ?? null;
+    if (message !== null) this.#events.emit({ type: 'warning', code: 'still_waiting', message });
+  }
+
+  async #change(change: Change): Promise<unknown> {
+    const { membership } = this.#member;
+    if (membership === null)
+      throw new ReplicaError('invalid_argument', 'this storage or transport does not support members');
+    return await membership.change(change);
+  }
+
+  async #stop(): Promise<void> {
+    // Calls that wait for a cluster have not begun, and are not waited for.
+    await this.#calls.drain(this.node === null ? 0 : DRAIN_MS);
+    await this.#member.handOver();
+    await this.#close();
+  }
+
+  async #close(): Promise<void> {
+    this.#cancelWarning();
+    this.#calls.close(this.#failure ?? undefined);
+    await this.#member.stopTasks();
+    this.#digests.stop();
+    await within(this.#clock, CLOSE_MS, this.#member.close());
+    this.#settleClosed();
+  }
+}
+
+/** Starts a replica from settings that are not checked. The simulator uses it with its own ports. */
+export async function openReplica<Machine extends AnyStateMachine>(
+  settings: ReplicaSettings<Machine>,
+): Promise<LocalReplica<Machine>> {
+  const replica = new LocalReplica(settings);
+  await replica.open();
+  return replica;
+}
+
+function checkMember(method: string, member: unknown): void {
+  if (typeof member !== 'string')
+    throw new ReplicaError(
+      'invalid_argument',
+      `${method}() takes the name or id of a member; got ${describe(member)}`,
+    );
+}

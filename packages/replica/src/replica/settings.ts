@@ -1,0 +1,43 @@
+import { nodeId, systemClock, systemRandom } from '@seaworthy/core';
+
+import type { AnyStateMachine } from '../machine/types.ts';
+import { DEFAULT_SCRUB_EVERY_MS, type MemberOptions } from '../member/member-options.ts';
+import type { ReplicaOptions } from './types.ts';
+
+/**
+ * Begins the cluster id on disk and on the wire. So the storage refuses a directory of the key-value server or of a
+ * program on `startNode` before it changes anything, and the transport refuses their nodes.
+ */
+export const CLUSTER_ID_PREFIX = 'replica:';
+export const DEFAULT_CLUSTER_ID = 'default';
+
+/** The checked options of a replica, and what only the simulator sets. */
+export interface ReplicaSettings<Machine extends AnyStateMachine>
+  extends
+    Partial<Omit<MemberOptions, 'id' | 'dataDirectory' | 'onWarning'>>,
+    Pick<ReplicaOptions<Machine>, 'dataDirectory' | 'stateMachine' | 'onEvent' | 'compareEveryMs'> {
+  readonly nodeId: string;
+  /** Called when the replica cannot go on. */
+  readonly onFailure?: (error: Error) => void;
+}
+
+/** The options of a replica's member, with all defaults filled in. */
+export function memberOptionsOf<Machine extends AnyStateMachine>(
+  settings: ReplicaSettings<Machine>,
+  listeners: Required<Pick<MemberOptions, 'onWarning' | 'onRemoved'>>,
+): MemberOptions {
+  return {
+    listenPeers: { host: '127.0.0.1', port: 0 },
+    secret: null,
+    joinAs: 'voter',
+    waitToBeAdded: false,
+    peerDetectionMs: 0,
+    scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
+    clock: systemClock,
+    random: systemRandom,
+    ...settings,
+    ...listeners,
+    id: nodeId(settings.nodeId),
+    clusterId: CLUSTER_ID_PREFIX + (settings.clusterId ?? DEFAULT_CLUSTER_ID),
+  };
+}
