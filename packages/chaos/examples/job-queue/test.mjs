@@ -1,0 +1,64 @@
+// Runs the job queue of `@seaworthy/replica`, with its service and its client, under simulated faults: `node test.mjs`.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { simulate } from '@seaworthy/chaos/simulator';
+import { ILLEGAL } from '@seaworthy/porcupine';
+
+import { QueueClient } from '../../../replica/examples/job-queue/client.mjs';
+import { JobQueue } from '../../../replica/examples/job-queue/queue.mjs';
+import { handle } from '../../../replica/examples/job-queue/service.mjs';
+
+const VISIBILITY_MS = 500;
+
+/** `enqueue` returns the next number, and `inspect` the last. An undefined output is an unknown outcome. */
+const model = {
+  name: 'job numbers',
+  init: () => 0,
+  step(count, input, output) {
+    if (input !== 'enqueue' && input !== 'inspect') return count;
+    const next = input === 'enqueue' ? count + 1 : count;
+    return output === undefined || output === next ? next : ILLEGAL;
+  },
+};
+
+async function workload({ id, replica, random, sleep, record, shared, isRunning }) {
+  // Each attempt reaches another member, as behind a load balancer.
+  const queue = new QueueClient([(request) => handle(replica(), request)], { sleep, attempts: Infinity });
+  for (let count = 1; isRunning(); count++) {
+    const payload = `job ${count} of client ${id}`;
+    await record('enqueue', async () => Number(await queue.enqueue(payload)));
+    shared.open.add(payload);
+    await record('inspect', async () => (await queue.inspect()).enqueued);
+
+    const job = await record('claim', () => queue.claim(VISIBILITY_MS));
+    if (job === null) continue;
+    shared.claims.set(`${job.id}.${job.attempt}`, job);
+    // Some workers are too slow, so that others get their jobs.
+    await sleep(random.chance(0.2) ? 2 * VISIBILITY_MS : 20);
+    if (await record('complete', () => queue.complete(job)))
+      assert.ok(shared.open.delete(job.payload), `${job.payload} was completed twice`);
+  }
+}
+
+test('the job queue keeps its promises under faults', async (t) => {
+  const summary = await simulate({
+    stateMachine: () => new JobQueue(),
+    workload,
+    model,
+    invariants: {
+      'no job is enqueued twice': ({ jobs }) =>
+        new Set([...jobs.values()].map((job) => job.payload)).size === jobs.size,
+    },
+    shared: () => ({ open: new Set(), claims: new Map() }),
+    atEnd({ jobs }, { open, claims }) {
+      assert.deepEqual(new Set([...jobs.values()].map((job) => job.payload)), open);
+      for (const { id, attempt, visibleAt } of claims.values()) {
+        const hiddenUntil = claims.get(`${id}.${attempt - 1}`)?.visibleAt ?? 0;
+        assert.ok(visibleAt - VISIBILITY_MS >= hiddenUntil, `two workers held job ${id} at once`);
+      }
+    },
+    seeds: 10,
+  });
+  t.diagnostic(summary.text);
+});
