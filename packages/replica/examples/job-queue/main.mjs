@@ -22,7 +22,6 @@ const replica = await startReplica({
   onEvent(event) {
     if (event.type === 'role') console.log(`${id} is ${event.role} in term ${event.term}`);
     else if (event.message) console.error(`${id}: ${event.message}`);
-    else if (event.type === 'failed') throw event.error;
   },
 });
 
@@ -46,7 +45,6 @@ const server = createServer(async (request, response) => {
 await once(server.listen(firstPort + ids.indexOf(id), '127.0.0.1'), 'listening');
 console.log(`${id} listens at http://127.0.0.1:${server.address().port}`);
 
-await new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
-server.close();
-await replica.stop();
-server.closeAllConnections();
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => replica.stop());
+await replica.closed; // Rejects if the replica fails, which ends the process.
+server.close().closeAllConnections();
