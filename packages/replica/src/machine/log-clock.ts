@@ -45,6 +45,9 @@ export class LogClock {
     for (const [other, stamp] of this.#stamps) if (other !== member && stamp > highest) highest = stamp;
     // Where the other stamp is too old to confirm this one, the time goes to it and no further.
     this.#time = Math.max(this.#time, isAlone || time <= highest + MAX_LEAD_MS ? time : highest);
+    // A stamp far ahead confirms only the next one, or that of a removed member would wait for the next wrong clock.
+    for (const [other, stamp] of this.#stamps)
+      if (stamp > this.#time + MAX_LEAD_MS) this.#stamps.set(other, this.#time);
     this.#stamps.set(member, time);
     if (this.#stamps.size > MAX_MEMBERS) this.#stamps.delete(this.#stamps.keys().next().value as number);
   }

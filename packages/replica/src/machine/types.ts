@@ -4,7 +4,7 @@ import type { StateMachine } from '@seaworthy/core';
 export interface ApplyContext {
   /** The command's place in the log. It only grows, so it serves as an id or a fencing token. */
   readonly index: number;
-  /** Milliseconds since 1970, by the clock of the member that proposed the command. It never goes back. */
+  /** Milliseconds since 1970, by the clock of the member that proposed the command, as far as another confirms it. It never goes back. */
   readonly time: number;
   /** The level of the cluster. */
   readonly level: number;

@@ -87,7 +87,11 @@ export class Calls<Machine extends AnyStateMachine> {
   async openSession(options?: CallOptions): Promise<number> {
     const entry = encodeEntry(this.#machine.kind, { type: 'open-session', isInternal: false });
     return await this.#repeat(checkCallOptions('openSession', options), (node, call, again) =>
-      node.propose(entry, (outcome) => (outcome.ok ? call.resolve(outcome.index) : again())),
+      // The read stops a state machine of the wrong kind before it adds to the log.
+      node.read(({ ok }) => {
+        if (ok) node.propose(entry, (outcome) => (outcome.ok ? call.resolve(outcome.index) : again()));
+        else again();
+      }),
     );
   }
 

@@ -64,7 +64,9 @@ export class ClockExchange {
     if (now - this.#confirmedAt > VALID_MS) return null;
     const wall = this.#clock.wallNow();
     const others = now + this.#offset;
-    return this.#stampOf(wall > others + TOLERANCE_MS ? others : wall);
+    if (wall <= others + TOLERANCE_MS) return this.#stampOf(wall);
+    // Either clock may be the wrong one, so a third gets a moment to answer.
+    return now < this.#nextRequestAt ? null : this.#stampOf(others);
   }
 
   #request(now: number): void {

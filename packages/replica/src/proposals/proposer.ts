@@ -59,6 +59,7 @@ export class Proposer {
   #activeBytes = 0;
   #link: { readonly node: CallNode; readonly clocks: ClockExchange; readonly gate: LevelGate } | null = null;
   #session: OwnSession | null = null;
+  #log: 'unread' | 'reading' | 'read' = 'unread';
   #isOpening = false;
   #isDue = false;
   /** Set while nothing is sent, after a refusal. */
@@ -130,6 +131,7 @@ export class Proposer {
   #send(): void {
     const link = this.#link;
     if (link === null || this.#cancelPause !== null || this.#waiting.size + this.#active.size === 0) return;
+    if (this.#log !== 'read') return this.#catchUp(link.node);
     this.#activate(link.gate);
     if (this.#active.size === 0) return;
     const session = this.#usableSession(link.node);
@@ -152,6 +154,17 @@ export class Proposer {
       else this.#attempt(link.node, proposal, { stamp, floor, after });
       after = proposal.id.sequence;
     }
+  }
+
+  /** A state machine of the wrong kind must stop at the log before it adds to it, or its entries would stop all other members. */
+  #catchUp(node: CallNode): void {
+    if (this.#log === 'reading') return;
+    this.#log = 'reading';
+    node.read(({ ok }) => {
+      this.#log = ok ? 'read' : 'unread';
+      if (ok) this.#wake();
+      else this.#pause();
+    });
   }
 
   #activate(gate: LevelGate): void {
