@@ -13,7 +13,7 @@ const cores = availableParallelism();
 /** The files of the first tier run in this order; those that match nothing come last. */
 const ORDER = [
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
-  /\/packages\/(?:storage-fs|transport-ws|core|client|porcupine)\//,
+  /\/packages\/(?:storage-fs|transport-ws|core|replica|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
   /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples)\.test\./,
 ];

@@ -45,6 +45,7 @@ describe('lint guards the shape', () => {
     ['porcupine', '@seaworthy/core'],
     ['transport-ws', '@seaworthy/storage-fs'],
     ['storage-fs', '@seaworthy/client'],
+    ['replica', '@seaworthy/kv-server'],
     ['client', '@seaworthy/core'],
     ['kv-server', '@seaworthy/client'],
     ['kv-server', '@seaworthy/client/bench'],
@@ -78,6 +79,7 @@ describe('lint guards the shape', () => {
       'storage-fs/src/wal',
       'core/src/node',
       'transport-ws/src',
+      'replica/src/member',
       'kv-server/src/admission',
       'kv-server/src/api/shared',
     ]) {

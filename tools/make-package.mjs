@@ -7,7 +7,16 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const TARGET = join(ROOT, 'dist');
-const PACKAGES = ['core', 'porcupine', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'chaos'];
+const PACKAGES = [
+  'core',
+  'porcupine',
+  'transport-ws',
+  'storage-fs',
+  'replica',
+  'client',
+  'kv-server',
+  'chaos',
+];
 /** How the packages name each other. */
 const SPECIFIER = new RegExp(`(['"])@seaworthy/(${PACKAGES.join('|')})(/[\\w./-]+)?\\1`, 'g');
 

@@ -15,7 +15,16 @@ import { InstalledCommand } from './installed-commands.test.support.ts';
 const IN_HELP = /^ {2}([a-z][a-z-]*)/gm;
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('..', import.meta.url));
-const PACKAGES = ['core', 'porcupine', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'chaos'];
+const PACKAGES = [
+  'core',
+  'porcupine',
+  'transport-ws',
+  'storage-fs',
+  'replica',
+  'client',
+  'kv-server',
+  'chaos',
+];
 
 let project: string;
 const tarballs = new Map<string, string>();

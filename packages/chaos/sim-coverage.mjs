@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 import { PHASES } from './dist/sim/world/phase.js';
 
-const PACKAGES = ['core', 'storage-fs', 'kv-server', 'client', 'transport-ws'];
+const PACKAGES = ['core', 'storage-fs', 'replica', 'kv-server', 'client', 'transport-ws'];
 const SCRIPT = /\/packages\/([\w-]+)\/dist\/(?!.*testing\/)(.*\.js)$/;
 
 if (process.send === undefined) await measure(process.argv.slice(2));

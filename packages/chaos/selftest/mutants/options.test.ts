@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { runMutants } from './main.ts';
 import { readOptions } from './options.ts';
 
-const ALL = ['core', 'storage-fs', 'kv-server', 'client', 'transport-ws'];
+const ALL = ['core', 'storage-fs', 'replica', 'kv-server', 'client', 'transport-ws'];
 
 describe('the options', () => {
   it('have defaults', () => {
@@ -48,7 +48,7 @@ describe('the options', () => {
     [['--seed', 'x'], '--seed: expected a whole number from 0 to 4294967295, found "x"'],
     [['--each=0'], '--each: expected a whole number from 1 to 1000, found "0"'],
     [['--seeds', '1.5'], '--seeds: expected a whole number from 0'],
-    [['--package', 'chaos'], '--package: expected one of core, storage-fs, kv-server'],
+    [['--package', 'chaos'], '--package: expected one of core, storage-fs, replica, kv-server'],
     [['--only', 'a', '--seed', '2'], '--only names the mutants; leave out --seed'],
     [['--json='], '--json: expected a file'],
     [['--sead', '2'], "Unknown option '--sead'"],

@@ -54,5 +54,5 @@ export const REPLICA_REMEDIES: Remedies = {
   rejoin: 'List them in `cluster` to rejoin them, or choose another `clusterId`',
   keepData: 'list the members of its own cluster',
   reachNode: 'Check its address in `cluster`, and that the members can reach it there',
-  recover: 'start a new cluster from the state of a survivor, which `replica.stateMachine` holds',
+  recover: 'start a new cluster with empty directories, and propose the data again from a backup',
 };

@@ -1,0 +1,31 @@
+import { afterEach, expect, it, vi } from 'vitest';
+
+import { EventSink } from './event-sink.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+function warningsOf(listener?: () => void): unknown[] {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  const { emit } = new EventSink('a', listener);
+  emit({ type: 'warning', code: 'unreachable', message: 'b is down' });
+  for (const message of ['first', 'second']) emit({ type: 'warning', code: 'unauthenticated', message });
+  emit({ type: 'diverged', index: 2, agreedAt: 1, members: ['b'], digests: {}, message: 'b differs' });
+  emit({ type: 'failed', error: new Error('no disk') });
+  return warn.mock.calls.map(([message]) => message);
+}
+
+it('warns of what is grave if there is no listener', () => {
+  expect(warningsOf()).toEqual([
+    'replica a: first',
+    'replica a: b differs',
+    'replica a: has stopped: no disk',
+  ]);
+});
+
+it('leaves all to a listener', () => {
+  expect(warningsOf(() => undefined)).toEqual([]);
+});
+
+it('loses no failure to a listener that throws', () => {
+  expect(warningsOf(() => expect.unreachable())).toContain('replica a: has stopped: no disk');
+});

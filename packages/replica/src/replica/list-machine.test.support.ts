@@ -1,0 +1,16 @@
+/** A list of all commands, so that a lost or repeated one shows. */
+export class ListMachine {
+  items: number[] = [];
+
+  apply(item: number): number {
+    return this.items.push(item);
+  }
+
+  snapshot(): number[] {
+    return this.items;
+  }
+
+  restore(items: number[]): void {
+    this.items = items;
+  }
+}
