@@ -62,6 +62,13 @@ const generalRunner = {
   rules: boundaries('chaos', ['core', 'porcupine']),
 };
 
+/** The general simulator runs any program on a replica; what knows the store is in `sim-store`. */
+const generalSimulator = {
+  files: ['packages/chaos/src/sim/**/*.ts'],
+  ignores: TESTS,
+  rules: boundaries('chaos', ['core', 'transport-ws', 'storage-fs', 'replica', 'porcupine']),
+};
+
 const folders = Object.entries({ ...PAGE_MAY_IMPORT, ...TESTING_MAY_IMPORT }).flatMap(([folder, allowed]) => {
   const files = [`packages/${folder}/**/*.ts`];
   return [
@@ -184,6 +191,7 @@ export default tseslint.config(
   },
   ...perPackage,
   generalRunner,
+  generalSimulator,
   {
     // Tests of the client library against real servers.
     files: ['packages/kv-server/src/e2e/client/**/*.ts'],

@@ -19,8 +19,8 @@ async function simulateAll({ from, to, step }) {
   session.connect();
   await session.post('Profiler.enable');
   await session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true });
-  const { simulate } = await import('./dist/sim/world/simulate.js');
-  const { choosePlan } = await import('./dist/sim/world/choose-plan.js');
+  const { simulate } = await import('./dist/sim-store/simulate.js');
+  const { choosePlan } = await import('./dist/sim-store/choose-plan.js');
   const runs = [];
   for (let seed = from; seed <= to; seed += step) {
     const { verdict, violation, met } = await simulate(choosePlan(seed));

@@ -6,10 +6,10 @@ import type { KeysCheckInput } from './check/revisions/check-keys.ts';
 import type { LinkTraffic, ProcessStatus, WipeResult } from './environment/environment.ts';
 import type { WatchEvent, WatchRevision } from './history/keys.ts';
 import type { AnalyzeOptions } from './run/analyze.ts';
-import type { StoredFailure } from './sim/failure-folder.ts';
-import type { FailureReport } from './sim/run-seeds.ts';
-import type { ShrinkResult } from './sim/shrink.ts';
-import type { SeedNote } from './sim/tally.ts';
+import type { StoredFailure } from './sim-store/failure-folder.ts';
+import type { FailureReport } from './sim-store/run-seeds.ts';
+import type { ShrinkResult } from './sim-store/shrink.ts';
+import type { SeedNote } from './sim-store/tally.ts';
 import type { InvariantChecker } from './sim/world/world.ts';
 
 /** @deprecated Use {@link LinkTraffic}. */

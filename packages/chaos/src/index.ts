@@ -227,26 +227,18 @@ export {
   type SeedsProgress,
   type SeedsResults,
   type FailureReport,
-} from './sim/run-seeds.ts';
+} from './sim-store/run-seeds.ts';
 export { parseSeeds, type SeedRange } from './sim/seed-range.ts';
-export type { SeedNote } from './sim/tally.ts';
-export type { StoredFailure } from './sim/failure-folder.ts';
-export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './sim/shrink.ts';
-export { readPlan } from './sim/plan-schema.ts';
-export { choosePlan } from './sim/world/choose-plan.ts';
-export { simulate, type SimulateOptions } from './sim/world/simulate.ts';
+export type { SeedNote } from './sim-store/tally.ts';
+export type { StoredFailure } from './sim-store/failure-folder.ts';
+export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './sim-store/shrink.ts';
+export { readPlan } from './sim-store/plan-schema.ts';
+export { choosePlan } from './sim-store/choose-plan.ts';
+export { simulate, type SimulateOptions } from './sim-store/simulate.ts';
 export { ViolationError, type InvariantChecker } from './sim/world/world.ts';
 export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './sim/safety/safety-checker.ts';
-export type {
-  Exercised,
-  Fault,
-  LinkQuality,
-  Observation,
-  Plan,
-  RunResult,
-  Target as FaultTarget,
-  Violation,
-} from './sim/plan.ts';
+export type { Fault, LinkQuality, Observation, Target as FaultTarget, Violation } from './sim/plan.ts';
+export type { Exercised, Plan, RunResult } from './sim-store/plan.ts';
 
 export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
 

@@ -1,8 +1,8 @@
-import { chooseFeaturePlan } from '../../src/sim/features/choose-features.ts';
-import type { Plan } from '../../src/sim/plan.ts';
-import { chooseOrdinaryPlan } from '../../src/sim/world/choose-plan.ts';
-import { chooseTransactionLoad } from '../../src/sim/world/choose-transactions.ts';
-import { simulate } from '../../src/sim/world/simulate.ts';
+import { chooseOrdinaryPlan } from '../../src/sim-store/choose-plan.ts';
+import { chooseTransactionLoad } from '../../src/sim-store/choose-transactions.ts';
+import { chooseFeaturePlan } from '../../src/sim-store/features/choose-features.ts';
+import type { Plan } from '../../src/sim-store/plan.ts';
+import { simulate } from '../../src/sim-store/simulate.ts';
 
 /** The job of a hunting process, passed as JSON in its first argument. */
 export interface Hunt {

@@ -1,4 +1,5 @@
-import type { Fault, Plan } from '../../src/sim/plan.ts';
+import type { Plan } from '../../src/sim-store/plan.ts';
+import type { Fault } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const CHANGES = 'replica/src/members/member-changes.ts';

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { WorkerPool, type Outcome } from '../../src/sim/pool/worker-pool.ts';
-import { choosePlan } from '../../src/sim/world/choose-plan.ts';
+import { choosePlan } from '../../src/sim-store/choose-plan.ts';
+import { WorkerPool, type Outcome } from '../../src/sim-store/pool/worker-pool.ts';
 import { bundle } from '../planting/bundle.ts';
 import type { Copy } from './copy.ts';
 
-const WORKER = 'chaos/src/sim/pool/worker.ts';
+const WORKER = 'chaos/src/sim-store/pool/worker.ts';
 const PROCESSES = 2;
 /**
  * The limit for a run that normally takes a second. It catches runs that make progress, which satisfies the

@@ -1,12 +1,12 @@
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { MOMENTS, type Plan } from './plan.ts';
+import { MOMENTS, type ClusterPlan } from './plan.ts';
 
-const chance = z.number().min(0).max(1);
-const ms = z.number().min(0).max(86_400_000);
-const node = z.number().int().min(1).max(20);
+export const chance = z.number().min(0).max(1);
+export const ms = z.number().min(0).max(86_400_000);
+export const node = z.number().int().min(1).max(20);
+export const segmentBytes = z.number().int().min(4_096).max(1_073_741_824);
 const target = z.union([node, z.enum(['leader', 'follower', 'lagging', 'random', 'here', 'newcomers'])], {
   error: 'expected the number of a node, leader, follower, lagging, random, here or newcomers',
 });
@@ -86,61 +86,8 @@ const fault = z.discriminatedUnion(
   { error: 'expected a fault with a known "type"' },
 );
 
-const limits = z.strictObject({
-  segmentBytes: z.number().int().min(4_096).max(1_073_741_824),
-  sessionTtlMs: z.number().int().min(1),
-  maxSessions: z.number().int().min(1),
-  maxSessionAnswers: z.number().int().min(1),
-  spareBytes: z.number().int().min(0),
-  chunkBytes: z.number().int().min(1),
-  historyMs: z.number().int().min(0).exactOptional(),
-  historyBytes: z.number().int().min(0).exactOptional(),
-});
-
-const keysLoad = z.strictObject({
-  clients: z.number().int().min(1).max(100),
-  operationsPerSecond: z.number().positive().max(100_000),
-  keys: z.number().int().min(2).max(1_000),
-  bulk: chance,
-  compaction: chance,
-});
-
-const transactionLoad = z.strictObject({
-  model: z.enum(TRANSACTION_MODELS),
-  clients: z.number().int().min(0).max(100),
-  operationsPerSecond: z.number().positive().max(100_000),
-  keys: z.number().int().min(1).max(1_000),
-});
-
-const load = z.strictObject({
-  pipeline: z.number().int().min(1).max(1_000),
-  impatience: chance,
-  valueBytes: z.number().int().min(0).max(1_000_000),
-  operationsPerKey: z.number().int().min(1),
-});
-
-const featureEvent = z.discriminatedUnion(
-  'type',
-  [
-    z.strictObject({ type: z.enum(['backup', 'sample-backups']), atMs: ms }),
-    z.strictObject({ type: z.literal('restore'), atMs: ms, forMs: ms, node }),
-    z.strictObject({ type: z.literal('recover'), atMs: ms, forMs: ms, node, isRepeated: z.boolean() }),
-    z.strictObject({ type: z.literal('delete-locks'), atMs: ms, share: chance }),
-    z.strictObject({ type: z.enum(['revoke', 'grant']), atMs: ms }),
-    z.strictObject({ type: z.enum(['quiet', 'wipe']), atMs: ms, forMs: ms }),
-  ],
-  { error: 'expected an event with a known "type"' },
-);
-
-const features = z.strictObject({
-  nativeClients: z.number().int().min(1).max(100),
-  etcdClients: z.number().int().min(0).max(100),
-  endpoints: z.enum(['all', 'one', 'balancer']),
-  hasAccessControl: z.boolean(),
-  events: z.array(featureEvent).max(100_000),
-});
-
-const plan = z.strictObject({
+/** The schema of a stored plan; a user of the simulator extends it by its own fields. */
+export const clusterPlan = z.strictObject({
   seed: z.number().int().min(0).max(4_294_967_295),
   durationMs: z.number().min(1).max(86_400_000),
   size: z.number().int().min(1).max(9),
@@ -167,18 +114,14 @@ const plan = z.strictObject({
   changedBy: z.enum(['programs', 'operators']).exactOptional(),
   byName: z.boolean().exactOptional(),
   isOld: z.boolean().exactOptional(),
-  limits: limits.exactOptional(),
-  load: load.exactOptional(),
-  keysLoad: keysLoad.exactOptional(),
-  transactionLoad: transactionLoad.exactOptional(),
+  limits: z.strictObject({ segmentBytes }).exactOptional(),
   lulls: z.number().min(1).max(1_000).exactOptional(),
   hasConnections: z.boolean().exactOptional(),
-  features: features.exactOptional(),
-}) satisfies z.ZodType<Plan>;
+}) satisfies z.ZodType<ClusterPlan>;
 
 /** Validates a plan from outside; `source` says where it comes from. Throws `bad_arguments`, with every mistake. */
-export function readPlan(given: unknown, source: string): Plan {
-  const parsed = plan.safeParse(given);
+export function parsePlan<Plan>(schema: z.ZodType<Plan>, given: unknown, source: string): Plan {
+  const parsed = schema.safeParse(given);
   if (parsed.success) return parsed.data;
   const lines = parsed.error.issues.map(
     ({ path, message }) => `${source}: ${path.length === 0 ? '' : `${path.join('.')}: `}${message}`,

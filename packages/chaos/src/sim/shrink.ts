@@ -1,16 +1,26 @@
 import { leaveOut } from '../util/leave-out.ts';
-import type { Fault, Features, LinkQuality, Plan, RunResult, Violation } from './plan.ts';
+import type { ClusterPlan, ClusterRunResult, Fault, LinkQuality, Violation } from './plan.ts';
 
 /** Runs a plan; resolves with null if the run gave no result. */
-export type TryPlan = (plan: Plan) => Promise<RunResult | null>;
+type Run<Plan extends ClusterPlan> = (plan: Plan) => Promise<ClusterRunResult<Plan> | null>;
 
-export interface ShrinkOptions {
+/** A search for a shorter plan, as the user's step of it sees it. */
+export interface ShrinkSearch<Plan extends ClusterPlan> {
+  /** The shortest failing plan so far. */
+  readonly plan: Plan;
+  /** Whether the changed plan still violates the same property; if so, it becomes the current plan. */
+  stillFails(changes: Partial<Plan> | Partial<ClusterPlan>): Promise<boolean>;
+}
+
+export interface ShrinkPlanOptions<Plan extends ClusterPlan> {
+  /** Tries simpler values for the user's part of the plan. Called once in every pass. */
+  readonly simplify?: (search: ShrinkSearch<Plan>) => Promise<void>;
   /** The most runs to spend. Default 200. */
   readonly maxRuns?: number;
 }
 
 /** The shortest plan that was found to violate the same property. */
-export interface ShrinkResult {
+export interface ShrunkPlan<Plan extends ClusterPlan> {
   readonly plan: Plan;
   readonly violation: Violation;
   readonly traceHash: string;
@@ -31,11 +41,11 @@ const PERFECT: Pick<LinkQuality, 'loss' | 'duplication' | 'reordering'> = {
  * Hildebrandt, 2002): leaves faults out, then shortens those that remain, and takes away clients, nodes, load and time.
  * The same failure gives the same shorter plan.
  */
-export async function shrink(
-  failure: RunResult,
-  run: TryPlan,
-  options: ShrinkOptions = {},
-): Promise<ShrinkResult> {
+export async function shrinkPlan<Plan extends ClusterPlan>(
+  failure: ClusterRunResult<Plan>,
+  run: Run<Plan>,
+  options: ShrinkPlanOptions<Plan> = {},
+): Promise<ShrunkPlan<Plan>> {
   if (failure.violation === null) throw new TypeError('expected a run that violated a property');
   const search = new Shrinker(
     failure.plan,
@@ -49,7 +59,7 @@ export async function shrink(
     await search.cutAtViolation();
     await search.leaveOutFaults();
     await search.cutAtViolation();
-    await search.simplifyFeatures();
+    await options.simplify?.(search);
     await search.simplifyWorld();
     await search.shortenFaults();
   }
@@ -57,17 +67,17 @@ export async function shrink(
   return { plan, violation, traceHash, runs, complete: !search.isExhausted };
 }
 
-class Shrinker {
+class Shrinker<Plan extends ClusterPlan> implements ShrinkSearch<Plan> {
   plan: Plan;
   violation: Violation;
   traceHash: string;
   runs = 0;
-  readonly #run: TryPlan;
+  readonly #run: Run<Plan>;
   readonly #maxRuns: number;
   /** Plans already tried; later passes would otherwise repeat them. */
   readonly #tried = new Set<string>();
 
-  constructor(plan: Plan, violation: Violation, traceHash: string, run: TryPlan, maxRuns: number) {
+  constructor(plan: Plan, violation: Violation, traceHash: string, run: Run<Plan>, maxRuns: number) {
     this.plan = plan;
     this.violation = violation;
     this.traceHash = traceHash;
@@ -79,9 +89,8 @@ class Shrinker {
     return this.runs >= this.#maxRuns;
   }
 
-  /** Whether the changed plan still violates the same property; if so, it becomes the current plan. */
-  async stillFails(changes: Partial<Plan>): Promise<boolean> {
-    const candidate = { ...this.plan, ...changes };
+  async stillFails(changes: Partial<Plan> | Partial<ClusterPlan>): Promise<boolean> {
+    const candidate: Plan = { ...this.plan, ...changes };
     const key = JSON.stringify(candidate);
     if (this.isExhausted || this.#tried.has(key) || key === JSON.stringify(this.plan)) return false;
     this.#tried.add(key);
@@ -119,21 +128,6 @@ class Shrinker {
     );
   }
 
-  /** Leaves out events, the last first, and then features. */
-  async simplifyFeatures(): Promise<void> {
-    const { features } = this.plan;
-    if (features === undefined) return;
-    const present = (): Features => this.plan.features ?? features;
-    const keeps = (changes: Partial<Features>): Promise<boolean> =>
-      this.stillFails({ features: { ...present(), ...changes } });
-    for (const event of [...features.events].reverse())
-      await keeps({ events: present().events.filter((other) => other !== event) });
-    await keeps({ hasAccessControl: false });
-    await keeps({ endpoints: 'all' });
-    if (!(await keeps({ etcdClients: 0 })) && features.etcdClients > 1) await keeps({ etcdClients: 1 });
-    await keeps({ nativeClients: 1 });
-  }
-
   async simplifyWorld(): Promise<void> {
     const { link } = this.plan;
     await this.stillFails({ link: { ...link, ...PERFECT } });
@@ -143,14 +137,6 @@ class Shrinker {
     await this.#least('size');
     await this.#least('clients');
     await this.#least('keys');
-    const { keysLoad } = this.plan;
-    for (const clients of [1, 2, 4])
-      if (keysLoad !== undefined && clients < keysLoad.clients)
-        if (await this.stillFails({ keysLoad: { ...keysLoad, clients } })) break;
-    const { transactionLoad } = this.plan;
-    for (const clients of [0, 1, 2, 3])
-      if (transactionLoad !== undefined && clients < transactionLoad.clients)
-        if (await this.stillFails({ transactionLoad: { ...transactionLoad, clients } })) break;
     for (let rate = this.plan.operationsPerSecond / 2; rate >= 1; rate /= 2)
       if (!(await this.stillFails({ operationsPerSecond: rate }))) break;
   }

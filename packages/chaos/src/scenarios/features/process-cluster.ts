@@ -9,9 +9,9 @@ import { createClient } from '@seaworthy/client';
 import { freePorts } from '../../environment/free-ports.ts';
 import { NodeProcess } from '../../environment/processes/node-process.ts';
 import type { NodeCommand } from '../../environment/system.ts';
-import { attempt } from '../../sim/features/host.ts';
-import type { Rebuilds } from '../../sim/features/operator.ts';
-import type { RunContext } from '../../sim/features/run-context.ts';
+import { attempt } from '../../sim-store/features/host.ts';
+import type { Rebuilds } from '../../sim-store/features/operator.ts';
+import type { RunContext } from '../../sim-store/features/run-context.ts';
 import { packagedServer } from '../../systems/seaworthy/server.ts';
 
 const NAMES = ['n1', 'n2', 'n3'] as const;

@@ -6,11 +6,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import { Host } from '../../sim/features/host.ts';
-import type { RunContext } from '../../sim/features/run-context.ts';
-import { Scenario } from '../../sim/features/scenario.ts';
-import type { Exercised, FeatureEvent, Features, Violation } from '../../sim/plan.ts';
-import { nothingExercised } from '../../sim/tally.ts';
+import { Host } from '../../sim-store/features/host.ts';
+import type { RunContext } from '../../sim-store/features/run-context.ts';
+import { Scenario } from '../../sim-store/features/scenario.ts';
+import type { Exercised, FeatureEvent, Features } from '../../sim-store/plan.ts';
+import { nothingExercised } from '../../sim-store/tally.ts';
+import type { Violation } from '../../sim/plan.ts';
 import { Balancer } from '../operators/balancer.ts';
 import { ProcessCluster } from './process-cluster.ts';
 

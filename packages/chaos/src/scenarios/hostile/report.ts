@@ -1,4 +1,4 @@
-import { grouped } from '../../sim/report/summary.ts';
+import { grouped } from '../../sim-store/report/summary.ts';
 import type { HostileAnswer } from './job.ts';
 import { isTimely } from './judge.ts';
 import type { LatencyStats, HostileResults, ServerResult, StepResult } from './results.ts';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { messageOf } from '../../errors.ts';
-import { WorkerProcess } from '../../sim/pool/worker-process.ts';
+import { WorkerProcess } from '../../sim-store/pool/worker-process.ts';
 import type { HostileAnswer, HostileJob } from './job.ts';
 
 const WORKER = fileURLToPath(

@@ -5,7 +5,7 @@ import { constants, setPriority } from 'node:os';
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import { messageOf } from '../../errors.ts';
-import { serveParent } from '../../sim/pool/serve-jobs.ts';
+import { serveParent } from '../../sim-store/pool/serve-jobs.ts';
 import type { HostileAnswer, HostileJob } from './job.ts';
 import { KINDS } from './kinds/index.ts';
 import { Tally } from './tally.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import { choosePlan } from '../world/choose-plan.ts';
-import { simulate } from '../world/simulate.ts';
+import { choosePlan } from '../../sim-store/choose-plan.ts';
+import { simulate } from '../../sim-store/simulate.ts';
 import { SAFETY_PROPERTIES } from './safety-checker.ts';
 import { joint, voters, WatchedCluster } from './watched-cluster.test.support.ts';
 

@@ -1,6 +1,6 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Fault, Plan, Target } from '../plan.ts';
+import type { Fault, ClusterPlan, Target } from '../plan.ts';
 import { chooseOperation, OPERATIONS, type Operation } from './choose-operations.ts';
 
 type Kind =
@@ -36,7 +36,7 @@ const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
 /** Generates the faults and operator actions of a run. The latter are drawn from `operatorRandom`. */
 export function chooseFaults(
   random: SeededRandom,
-  plan: Plan,
+  plan: ClusterPlan,
   operatorRandom: SeededRandom,
 ): readonly Fault[] {
   const enabled = KINDS.filter(() => random.chance(0.4)).filter(
@@ -67,7 +67,7 @@ export function chooseFaults(
 }
 
 /** Upgrades the nodes one by one in random order, or sometimes all at once. */
-function chooseUpgrades(operatorRandom: SeededRandom, plan: Plan): readonly Fault[] {
+function chooseUpgrades(operatorRandom: SeededRandom, plan: ClusterPlan): readonly Fault[] {
   if (plan.isOld !== true) return [];
   const everyMs = operatorRandom.pick([0, 500, 5_000]);
   const waiting = Array.from({ length: plan.size + plan.spares }, (_, position) => position + 1);
@@ -80,7 +80,7 @@ function chooseUpgrades(operatorRandom: SeededRandom, plan: Plan): readonly Faul
 /** Generates operator actions, starting as early as the bootstrap. */
 function chooseOperations(
   operatorRandom: SeededRandom,
-  plan: Plan,
+  plan: ClusterPlan,
   operations: readonly Operation[],
 ): readonly Fault[] {
   if (operations.length === 0) return [];
@@ -97,7 +97,7 @@ function chooseOperations(
 
 function chooseFault(
   random: SeededRandom,
-  plan: Plan,
+  plan: ClusterPlan,
   kind: Kind,
   atMs: number,
   fragile: number,
@@ -153,7 +153,7 @@ function chooseFault(
   }
 }
 
-function chooseMembership(random: SeededRandom, plan: Plan, atMs: number): Fault {
+function chooseMembership(random: SeededRandom, plan: ClusterPlan, atMs: number): Fault {
   const any = (): number => 1 + random.below(plan.size + plan.spares);
   const some = (most: number): number[] => Array.from({ length: random.below(most + 1) }, any);
   const remove = random.chance(0.6) ? [random.pick<Target>(['leader', 'follower', any()])] : [];

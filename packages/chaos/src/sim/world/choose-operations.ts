@@ -1,6 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Fault, Plan, Target } from '../plan.ts';
+import type { Fault, ClusterPlan, Target } from '../plan.ts';
 import { outgrownExpect } from './launch-options.ts';
 
 /** What operators do, by mistake and on purpose. */
@@ -11,7 +11,7 @@ export type Operation = (typeof OPERATIONS)[number];
 /** Chooses what operators do at `atMs`; two changes of the members may come at once. */
 export function chooseOperation(
   random: SeededRandom,
-  plan: Plan,
+  plan: ClusterPlan,
   operation: Operation,
   atMs: number,
 ): readonly Fault[] {
@@ -49,7 +49,7 @@ export function chooseOperation(
  * while the nodes with data are down, partitioned, or slow to read. The empty nodes are enough to bootstrap a
  * second cluster, and must not.
  */
-export function chooseOutages(plan: Plan): readonly Fault[] {
+export function chooseOutages(plan: ClusterPlan): readonly Fault[] {
   const expect = outgrownExpect(plan);
   if (expect === null) return [];
   const random = new SeededRandom(plan.seed ^ 0xd25);
@@ -72,7 +72,7 @@ export function chooseOutages(plan: Plan): readonly Fault[] {
   }
 }
 
-function chooseChange(random: SeededRandom, plan: Plan, atMs: number, target: () => Target): Fault {
+function chooseChange(random: SeededRandom, plan: ClusterPlan, atMs: number, target: () => Target): Fault {
   // A removed node can join again later.
   if (random.chance(0.5)) {
     const invited = random.chance(0.4);

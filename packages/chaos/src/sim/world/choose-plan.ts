@@ -1,35 +1,26 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import { chooseFeaturePlan } from '../features/choose-features.ts';
-import type { LinkQuality, Plan } from '../plan.ts';
+import type { ClusterPlan, LinkQuality } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
-import { addStress } from './choose-stress.ts';
-import { chooseTransactionLoad } from './choose-transactions.ts';
+import { addStress, type ChooseOwn } from './choose-stress.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 
-/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`. */
-export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
-  const featurePlan = Object.keys(overrides).length === 0 ? chooseFeaturePlan(seed) : null;
-  if (featurePlan !== null) return featurePlan;
-  const transactionLoad = overrides.faults === undefined ? chooseTransactionLoad(seed) : undefined;
-  return {
-    ...chooseOrdinaryPlan(seed, overrides),
-    ...(transactionLoad && { transactionLoad }),
-    ...overrides,
-  };
-}
-
 /**
- * Draws a plan without `features` and `transactionLoad`. Which kinds of fault happen at all is drawn first, so that
+ * Draws a cluster and its faults from a seed. Which kinds of fault happen at all is drawn first, so that
  * runs differ in character and not only in detail ("swarm testing", Groce et al., ISSTA 2012).
+ * `chooseOwn` is not called if `overrides` has `faults`.
  */
-export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
+export function chooseClusterPlan(
+  seed: number,
+  overrides: Partial<ClusterPlan> = {},
+  chooseOwn: ChooseOwn = () => ({}),
+): ClusterPlan {
   const random = new SeededRandom(seed);
   const size = overrides.size ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
   const durationMs = overrides.durationMs ?? 60_000;
   const spares = random.pick([0, 0, 1, 2]);
-  const base: Plan = {
+  const base: ClusterPlan = {
     seed,
     durationMs,
     size,
@@ -54,12 +45,16 @@ export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan
   const operatorRandom = new SeededRandom(seed ^ 0x0b5);
   const operated = chooseOperators(operatorRandom, plan, overrides);
   return {
-    ...addStress({ ...operated, faults: chooseFaults(random, operated, operatorRandom) }),
+    ...addStress({ ...operated, faults: chooseFaults(random, operated, operatorRandom) }, chooseOwn),
     ...overrides,
   };
 }
 
-function chooseOperators(operatorRandom: SeededRandom, plan: Plan, overrides: Partial<Plan>): Plan {
+function chooseOperators(
+  operatorRandom: SeededRandom,
+  plan: ClusterPlan,
+  overrides: Partial<ClusterPlan>,
+): ClusterPlan {
   const changedBy = operatorRandom.pick(['programs', 'operators'] as const);
   const byName = operatorRandom.chance(0.3);
   const spares = changedBy === 'operators' ? Math.max(1, plan.spares) : plan.spares;

@@ -1,6 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Fault, Moment, Plan } from '../plan.ts';
+import type { Fault, Moment, ClusterPlan } from '../plan.ts';
 
 /** The trigger points that a node without peers reaches. */
 const SINGLE_NODE_MOMENTS: readonly Moment[] = ['write', 'sync', 'rename'];
@@ -11,7 +11,7 @@ const STEERED_PER_RUN = 2;
  * to such a cluster, and a run that exercised nothing has no verdict. So faults that need a peer are replaced
  * until a peer may have joined, and one crash is always added.
  */
-export function singleNodeFaults(plan: Plan, faults: readonly Fault[]): readonly Fault[] {
+export function singleNodeFaults(plan: ClusterPlan, faults: readonly Fault[]): readonly Fault[] {
   const random = new SeededRandom(plan.seed ^ 0xa10e);
   const growsAtMs = Math.min(...faults.filter(addsMember).map(({ atMs }) => atMs));
   const anyTime = (): number => 2_000 + random.below(Math.max(1, plan.durationMs - 8_000));

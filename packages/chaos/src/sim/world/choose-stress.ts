@@ -1,15 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import {
-  MOMENTS,
-  type Fault,
-  type KeysLoad,
-  type Limits,
-  type Load,
-  type Moment,
-  type Plan,
-  type Target,
-} from '../plan.ts';
+import { MOMENTS, type ClusterPlan, type Fault, type Moment, type Target } from '../plan.ts';
 import { chooseOutages } from './choose-operations.ts';
 import { singleNodeFaults } from './choose-single-node.ts';
 import { INSTANT } from './instant.ts';
@@ -21,17 +12,16 @@ const STEERED_PER_RUN = 4;
 /** Timing for a wide-area network. */
 const SLOW = { heartbeatMs: 250, electionTimeoutMs: 1_250 } as const;
 
+/** Draws the user's part of a plan. */
+export type ChooseOwn = (random: SeededRandom, plan: ClusterPlan) => object;
+
 /**
- * Makes a plan harsher: tight limits, clients that pipeline and cancel calls, and faults that overlap or wait
- * for a trigger point. Uses its own random sources, so that the rest of the plan is unaffected.
+ * Makes a plan harsher: faults that overlap or wait for a trigger point, and what `chooseOwn` adds. Uses its own
+ * random source, so that the rest of the plan is unaffected.
  */
-export function addStress(plan: Plan): Plan {
+export function addStress(plan: ClusterPlan, chooseOwn: ChooseOwn): ClusterPlan {
   const random = new SeededRandom(plan.seed ^ 0x70e6);
-  const keys = new SeededRandom(plan.seed ^ 0x6b65);
-  const keysLoad = chooseKeysLoad(keys);
-  const history = chooseHistory(keys, keysLoad);
-  const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history } : null;
-  const load = random.chance(0.5) ? chooseLoad(random, plan.link.reordering > 0) : null;
+  const own = chooseOwn(random, plan);
   const met = plan.faults.flatMap((fault) => combineFault(random, plan, fault));
   const faults =
     plan.size === 1 ? singleNodeFaults(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
@@ -43,61 +33,15 @@ export function addStress(plan: Plan): Plan {
   return {
     ...plan,
     ...pace,
-    ...(limits && { limits }),
-    ...(load && { load }),
-    keysLoad,
+    ...own,
     lulls,
     ...(hasConnections && { hasConnections }),
     faults,
   };
 }
 
-function chooseLimits(random: SeededRandom): Limits {
-  return {
-    segmentBytes: random.pick([4_096, 8_192, 65_536]),
-    sessionTtlMs: random.pick([500, 3_000, 900_000]),
-    maxSessions: random.pick([2, 4_096]),
-    maxSessionAnswers: random.pick([2, 16_384]),
-    spareBytes: random.pick([0, 20_000]),
-    chunkBytes: random.pick([64, 4_096]),
-  };
-}
-
-/** Called with its own random source, so that the rest of the plan is unaffected. */
-function chooseKeysLoad(random: SeededRandom): KeysLoad {
-  return {
-    clients: random.pick([5, 7, 10]),
-    operationsPerSecond: random.pick([8, 20]),
-    keys: random.pick([3, 8]),
-    bulk: random.pick([0, 0, 0, 0.01]),
-    compaction: random.pick([0, 0.03]),
-  };
-}
-
-/**
- * Retains so little history that watches sometimes fail as compacted. The changes of one transaction must
- * still fit.
- */
-function chooseHistory(random: SeededRandom, { bulk }: KeysLoad): Pick<Limits, 'historyMs' | 'historyBytes'> {
-  const historyBytes = bulk > 0 ? 60_000 : 4_000;
-  return random.pick([{}, {}, { historyBytes }, { historyMs: 2_000 }]);
-}
-
-/**
- * No very long values on a link that reorders: each of their many messages would be retransmitted repeatedly.
- */
-function chooseLoad(random: SeededRandom, isUnordered: boolean): Load {
-  return {
-    pipeline: random.pick([1, 4, 8]),
-    impatience: random.pick([0, 0.05]),
-    valueBytes: random.pick([0, 400, isUnordered ? 400 : 6_000]),
-    // Each call with an unknown outcome doubles the checker's search space.
-    operationsPerKey: random.pick([6, 12]),
-  };
-}
-
 /** Sometimes ties a fault to a trigger point, or adds a second fault right after it. */
-function combineFault(random: SeededRandom, plan: Plan, fault: Fault): readonly Fault[] {
+function combineFault(random: SeededRandom, plan: ClusterPlan, fault: Fault): readonly Fault[] {
   const wild = fault.type === 'clock-rate' && plan.leaseDrift === null && random.chance(0.5);
   const plain = wild ? { ...fault, rate: random.pick([0.5, 0.8, 1.25, 2]) } : fault;
   // Operator actions keep their own times.
@@ -113,7 +57,7 @@ function combineFault(random: SeededRandom, plan: Plan, fault: Fault): readonly 
 const COMBINABLE: ReadonlySet<Fault['type']> = new Set([...INSTANT, 'transfer', 'snapshot']);
 
 /** Each seed takes the next few pairs of a fault and a moment, so that every pair comes as often as every other. */
-function steer(random: SeededRandom, plan: Plan): readonly Fault[] {
+function steer(random: SeededRandom, plan: ClusterPlan): readonly Fault[] {
   const pairs = STEERED.length * MOMENTS.length;
   return Array.from({ length: STEERED_PER_RUN }, (_, position) => {
     const pair = (plan.seed * STEERED_PER_RUN + position) % pairs;

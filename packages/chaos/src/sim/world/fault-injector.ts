@@ -171,7 +171,7 @@ export class FaultInjector {
         return;
       case 'snapshot':
         this.#with(fault.node, (node) =>
-          node.loop.dispatch('operator', () => void node.server?.node?.takeSnapshot()),
+          node.loop.dispatch('operator', () => void node.process?.node?.takeSnapshot()),
         );
         return;
       case 'membership':
@@ -305,7 +305,7 @@ export class FaultInjector {
   #transfer(to: Parameters<World['find']>[0]): void {
     const leader = this.#world.leader;
     const heir = this.#world.find(to);
-    const raft = leader?.server?.node;
+    const raft = leader?.process?.node;
     if (leader === undefined || heir === undefined || raft === null || raft === undefined) return;
     leader.loop.dispatch('operator', () => void raft.transferLeadership(heir.id));
   }
@@ -313,7 +313,7 @@ export class FaultInjector {
   #changeMembers({ add, addLearners, remove }: Fault & { readonly type: 'membership' }): void {
     const world = this.#world;
     const leader = world.leader;
-    const raft = leader?.server?.node;
+    const raft = leader?.process?.node;
     if (leader === undefined || raft === null || raft === undefined) return;
     const changes: MembershipChange[] = [];
     const change = (type: MembershipChange['type'], node: SimulatedNode | undefined): void => {

@@ -1,4 +1,3 @@
-import type { Clients } from './clients.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -8,11 +7,34 @@ import type { World } from './world.ts';
 const RECOVERY_TIMEOUTS = 20;
 const CATCH_UP_TIMEOUTS = 60;
 
+/** The clients of a run, as the liveness phase uses them. */
+export interface FinishingClients {
+  /** The number of operations in flight. */
+  readonly open: number;
+  /** Starts no further operation. */
+  stop(): void;
+  /** Tries a write until one succeeds. */
+  probe(done: () => void): void;
+}
+
+/** Something more that a healed cluster must be able to do. */
+export interface FinalStep {
+  /** Returns the condition under which the step is complete. */
+  readonly begin: () => () => boolean;
+  /** The message of the violation if it does not complete in time. */
+  readonly failure: string;
+}
+
 /**
- * The liveness phase: heals all faults, then requires a leader, a write by a new client, the same state on
- * every member, and every key to be readable.
+ * The liveness phase: heals all faults, then requires a leader, a write by a new client, each of `steps`, and the
+ * same state on every member.
  */
-export async function finish(world: World, faults: FaultInjector, clients: Clients): Promise<void> {
+export async function finish(
+  world: World,
+  faults: FaultInjector,
+  clients: FinishingClients,
+  steps: readonly FinalStep[] = [],
+): Promise<void> {
   const { electionTimeoutMs } = world.plan;
   clients.stop();
   faults.healAll();
@@ -23,14 +45,9 @@ export async function finish(world: World, faults: FaultInjector, clients: Clien
       'liveness',
       `no write succeeded within ${RECOVERY_TIMEOUTS} election timeouts of healing`,
     );
-  let read = false;
-  clients.readAll(() => (read = true));
-  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => read && clients.open === 0)))
-    return world.violate('liveness', 'not every key could be read after healing');
-  let isDrained = false;
-  clients.drain(() => (isDrained = true));
-  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => isDrained)))
-    return world.violate('liveness', 'leases did not end, or a watch did not catch up, after healing');
+  for (const { begin, failure } of steps)
+    if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, begin())))
+      return world.violate('liveness', failure);
   await converge(world, () => faults.whyUnsettled());
 }
 
@@ -56,24 +73,24 @@ async function within(world: World, ms: number, condition: () => boolean): Promi
 
 /** Members of the leader's configuration, save those whose disks are beyond repair. */
 function members(world: World): SimulatedNode[] {
-  const configuration = world.leader?.server?.node?.status().configuration;
+  const configuration = world.leader?.process?.node?.status().configuration;
   if (configuration === undefined) return [];
   const ids: readonly string[] = membersOf(configuration);
   return world.nodes.filter(({ id, state }) => ids.includes(id) && state !== 'lost');
 }
 
 function haveCaughtUp(world: World): boolean {
-  const status = world.leader?.server?.node?.status();
+  const status = world.leader?.process?.node?.status();
   if (status === undefined || status.configuration.outgoing.length > 0) return false;
-  const applied = members(world).map((node) => node.server?.node?.status().applied);
+  const applied = members(world).map((node) => node.process?.node?.status().applied);
   return applied.every((index) => index === status.last);
 }
 
 function compareStates(world: World): void {
   const hashes = new Map<string, string>();
-  for (const { id, server } of members(world)) {
-    const hash = server?.status(true)?.stateHash;
-    if (hash !== undefined) hashes.set(hash, `${hashes.get(hash) ?? ''} ${id}`);
+  for (const node of members(world)) {
+    const hash = node.digest();
+    if (hash !== undefined) hashes.set(hash, `${hashes.get(hash) ?? ''} ${node.id}`);
   }
   if (hashes.size > 1)
     world.violate(
@@ -84,8 +101,8 @@ function compareStates(world: World): void {
 
 function describe(world: World): string {
   return world.nodes
-    .map(({ id, state, server }) => {
-      const status = server?.node?.status();
+    .map(({ id, state, process }) => {
+      const status = process?.node?.status();
       return status === undefined
         ? `${id} ${state}`
         : `${id} ${status.role} applied ${status.applied} of ${status.last}`;

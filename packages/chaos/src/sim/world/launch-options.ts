@@ -1,7 +1,6 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
-import { INITIAL_SETTINGS, type Address, type KvServerOptions } from '@seaworthy/kv-server';
 
-import type { Limits, Plan } from '../plan.ts';
+import type { ClusterPlan } from '../plan.ts';
 
 /** The bootstrap flags with which a server is started. A node's host name is its name. */
 export type LaunchMode =
@@ -16,6 +15,20 @@ export type LaunchMode =
   /** A program will add the node by `changeMembership`. */
   | { readonly type: 'waits'; readonly members: readonly NodeId[] };
 
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A {@link LaunchMode} as the options of a member. */
+export interface LaunchOptions {
+  readonly members?: ReadonlyMap<string, Address>;
+  readonly discover?: { readonly expect: number; readonly find: () => Promise<readonly string[]> };
+  readonly join?: readonly string[];
+  readonly joinAs?: 'voter' | 'learner';
+  readonly waitToBeAdded?: boolean;
+}
+
 const PORT = 1;
 
 /**
@@ -23,7 +36,7 @@ const PORT = 1;
  * minority of the nodes, so that as many disks can be emptied without losing the cluster. Null if the plan
  * has no such name.
  */
-export function outgrownExpect({ size, changedBy, byName, isOld }: Plan): number | null {
+export function outgrownExpect({ size, changedBy, byName, isOld }: ClusterPlan): number | null {
   const hasName = changedBy === 'operators' && byName === true && isOld !== true;
   return hasName && size >= 3 ? Math.floor((size - 1) / 2) : null;
 }
@@ -32,7 +45,7 @@ export function addressOf(host: string): string {
   return `${host}:${PORT}`;
 }
 
-export function launchOptions(launch: LaunchMode, name: NodeId): Partial<KvServerOptions> {
+export function launchOptions(launch: LaunchMode, name: NodeId): LaunchOptions {
   switch (launch.type) {
     case 'listed':
       return { members: listOf(launch.members) };
@@ -64,11 +77,25 @@ export function hostsTo(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, position) => nodeId(`n${position + 1}`));
 }
 
-/** The limits of a plan as server options. */
-export function limitOptions({ spareBytes, chunkBytes, ...limits }: Limits): Partial<KvServerOptions> {
-  const { segmentBytes: _segmentBytes, ...settings } = limits;
+type Timing = 'heartbeatMs' | 'electionTimeoutMs' | 'forwardProposals';
+type Sizes = 'snapshotEveryEntries' | 'keepEntries' | 'maxAppendBytes' | 'maxLogMemoryBytes';
+
+/** Raft's settings in a plan, as the options of a member. */
+export interface RaftOptions extends Pick<ClusterPlan, Timing | Sizes> {
+  readonly leases?: { readonly maxClockDrift: number };
+}
+
+export function raftOptions(plan: ClusterPlan): RaftOptions {
+  const { heartbeatMs, electionTimeoutMs, snapshotEveryEntries, keepEntries } = plan;
+  const { forwardProposals, maxAppendBytes, maxLogMemoryBytes, leaseDrift } = plan;
   return {
-    settings: { ...INITIAL_SETTINGS, ...settings },
-    layout: { spareBytes, chunkBytes },
+    heartbeatMs,
+    electionTimeoutMs,
+    snapshotEveryEntries,
+    keepEntries,
+    forwardProposals,
+    maxAppendBytes,
+    maxLogMemoryBytes,
+    ...(leaseDrift === null ? {} : { leases: { maxClockDrift: leaseDrift } }),
   };
 }

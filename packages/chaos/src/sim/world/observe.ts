@@ -8,7 +8,7 @@ import type { SimulatedNode } from './simulated-node.ts';
  * `before`, the previous observation, is returned and nothing is allocated.
  */
 export function observe(node: SimulatedNode, before: Observation | undefined): Observation | null {
-  const inspection = node.server?.node?.inspect();
+  const inspection = node.process?.node?.inspect();
   if (inspection === undefined) return null;
   const { view, applied } = inspection;
   const isAsBefore =

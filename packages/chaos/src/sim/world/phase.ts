@@ -9,7 +9,7 @@ export type Phase = (typeof PHASES)[number];
 
 /** The rarest phase that the cluster is in now. */
 export function phaseOf(nodes: readonly SimulatedNode[]): Phase {
-  const views = nodes.flatMap((node) => node.server?.node?.inspect().view ?? []);
+  const views = nodes.flatMap((node) => node.process?.node?.inspect().view ?? []);
   const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
   if (views.some(({ lost }) => lost !== null)) return 'repair';
   if (leader === undefined || views.some(({ role }) => role === 'candidate')) return 'election';

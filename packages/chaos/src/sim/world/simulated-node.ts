@@ -1,28 +1,21 @@
-import type { NodeId, NodeEvent, NodeInspection, PeerFacts, StepWatch } from '@seaworthy/core';
-import {
-  MembershipError,
-  startServer,
-  type KvServer,
-  type KvServerOptions,
-  type NativeApi,
-} from '@seaworthy/kv-server';
+import type { NodeId, NodeEvent, NodeInspection, PeerFacts, StepWatch, Transport } from '@seaworthy/core';
 import { SeededRandom, StepModel } from '@seaworthy/core/testing';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+import type { PeerHooks } from '@seaworthy/transport-ws';
 import type { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
-import type { Limits, Moment } from '../plan.ts';
+import type { Moment, ClusterPlan } from '../plan.ts';
 import type { KnownConfiguration } from './disk-quorum.ts';
 import { EventLoop } from './event-loop.ts';
-import { addressOf, launchOptions, limitOptions, type LaunchMode } from './launch-options.ts';
+import { addressOf, launchOptions, raftOptions, type LaunchMode } from './launch-options.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
 import { PausableTransport } from './pausable-transport.ts';
+import type { ProcessContext, Program, Refusal, SimulatedProcess } from './program.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** Small, so that a run of a minute goes through many of them. */
 const SEGMENT_BYTES = 32 * 1024;
-/** Where the server listens for clients, if it listens. */
-export const CLIENT_PORT = 2;
 /** The trigger point that each disk operation reaches. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
 export const DIRECTORY = '/data';
@@ -35,59 +28,47 @@ const SUPERVISOR_MS = 1_000;
  */
 export type NodeState = 'down' | 'starting' | 'up' | 'stopping' | 'lost' | 'refused';
 
-export interface SimulatedNodeOptions {
+export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
   readonly number: number;
   readonly host: NodeId;
   /** The server's node name. Default: the host name. */
   readonly name?: NodeId;
   readonly launch: LaunchMode | null;
-  /** Whether the server may repair a damaged disk from its peers. */
-  readonly repair: boolean;
-  /** Whether the server ends when its cluster removes it, as the daemon does. */
-  readonly endsWhenRemoved: boolean;
+  readonly program: Program<Process>;
+  readonly plan: ClusterPlan;
   readonly scheduler: Scheduler;
   readonly network: MemoryNetwork;
   readonly random: SeededRandom;
-  readonly heartbeatMs: number;
-  readonly electionTimeoutMs: number;
-  readonly snapshotEveryEntries: number;
-  readonly keepEntries: number;
-  readonly maxAppendBytes: number;
-  readonly maxLogMemoryBytes: number;
-  readonly maxClockDrift: number | null;
-  readonly forwardProposals: boolean;
   /** Whether the server opens its real listeners and peer connections, over simulated TCP. */
   readonly hasConnections: boolean;
-  /** Null for the usual ones. */
-  readonly limits: Limits | null;
   /** Called when the node reaches a trigger point that a fault may wait for. */
-  readonly onMoment: (node: SimulatedNode, moment: Moment) => void;
+  readonly onMoment: (moment: Moment) => void;
   /** Called when the node violates a property. */
   readonly onViolation: (property: string, message: string) => void;
   /** Called after everything that happened to the node. */
-  readonly onStep: (node: SimulatedNode) => void;
-  readonly onEvent: (node: SimulatedNode, event: NodeEvent) => void;
+  readonly onStep: () => void;
+  readonly onEvent: (event: NodeEvent) => void;
   /** Called with the server's warnings. */
-  readonly onWarning: (node: SimulatedNode, message: string) => void;
+  readonly onWarning: (message: string) => void;
   /** The process failed, or did not start, although no injected fault explains it. */
-  readonly onUnexpected: (node: SimulatedNode, error: Error) => void;
+  readonly onUnexpected: (error: Error) => void;
   /** The server exited with a membership error; null: the cluster has removed it. */
-  readonly onRefused: (node: SimulatedNode, error: MembershipError | null) => void;
+  readonly onRefused: (error: Refusal | null) => void;
   /** The disk is damaged beyond repair. */
-  readonly onLost: (node: SimulatedNode) => void;
+  readonly onLost: () => void;
   /**
    * Called right before the process ends, which may be in the middle of a step whose messages were already
    * sent.
    */
-  readonly onEnding: (node: SimulatedNode) => void;
+  readonly onEnding: () => void;
   /** Connections of clients end with the process. */
-  readonly onDown: (node: SimulatedNode) => void;
+  readonly onDown: () => void;
   /** The server started without the data that its damaged disk lost. */
-  readonly onRepaired: (node: SimulatedNode) => void;
+  readonly onRepaired: () => void;
 }
 
 /** A computer with its disk and clocks, and the server that runs on it now and then. */
-export class SimulatedNode {
+export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> {
   readonly number: number;
   readonly host: NodeId;
   readonly computer: ComputerClock;
@@ -97,12 +78,11 @@ export class SimulatedNode {
   #launched: LaunchMode | null = null;
   readonly #name: NodeId;
   #disk: SimulatedFileSystem;
-  readonly #options: SimulatedNodeOptions;
+  readonly #options: SimulatedNodeOptions<Process>;
   #loop: EventLoop;
   #transport: PausableTransport | null = null;
   #id: NodeId;
-  #server: KvServer | null = null;
-  #native: NativeApi | null = null;
+  #process: Process | null = null;
   #state: NodeState = 'down';
   #incarnation = 0;
   /** How much slower than usual the disk is. */
@@ -127,7 +107,7 @@ export class SimulatedNode {
   /** How far the log was durable, and in which term, when the process last ended. */
   #before: { readonly durable: number; readonly term: number } = { durable: 0, term: 0 };
 
-  constructor(options: SimulatedNodeOptions) {
+  constructor(options: SimulatedNodeOptions<Process>) {
     const { number, host, name = host, launch, scheduler, random } = options;
     this.#options = options;
     this.number = number;
@@ -144,7 +124,7 @@ export class SimulatedNode {
   /** The id of the member whose data is on the disk, as last reported. */
   get id(): NodeId {
     // A server uses its name as its id until it has read its member id from disk.
-    const reported = this.#transport?.id ?? this.#server?.node?.id ?? this.#name;
+    const reported = this.#transport?.id ?? this.#process?.node?.id ?? this.#name;
     return reported === this.#name ? this.#id : reported;
   }
 
@@ -156,7 +136,7 @@ export class SimulatedNode {
 
   /** The configuration that the member uses, or used last. */
   get configuration(): KnownConfiguration | null {
-    const view = this.#server?.node?.inspect().view;
+    const view = this.#process?.node?.inspect().view;
     if (view === undefined) return this.#configuration;
     const { configuration, configurationIndex: index, commit } = view;
     return { configuration, index, isCommitted: index <= commit };
@@ -192,12 +172,14 @@ export class SimulatedNode {
   }
 
   /** The running server, or null. */
-  get server(): KvServer | null {
-    return this.#state === 'up' || this.#state === 'stopping' ? this.#server : null;
+  get process(): Process | null {
+    return this.#state === 'up' || this.#state === 'stopping' ? this.#process : null;
   }
 
-  get native(): NativeApi | null {
-    return this.server === null ? null : this.#native;
+  /** Equal on members that hold the same state; undefined if there is none. */
+  digest(): string | undefined {
+    const { process } = this;
+    return process === null ? undefined : this.#options.program.digest(process);
   }
 
   start(): void {
@@ -211,25 +193,25 @@ export class SimulatedNode {
     this.#hasEnded = false;
     this.#incarnation++;
     this.#isRepaired = false;
-    const { scheduler, random, onStep, onRepaired } = this.#options;
-    const loop = new EventLoop(scheduler, () => onStep(this));
+    const { program, scheduler, random, onStep, onRepaired } = this.#options;
+    const loop = new EventLoop(scheduler, () => onStep());
     this.#loop = loop;
     const clock = new ProcessClock(this.computer, loop);
     const chance = new SeededRandom(random.uint32());
-    const begin = (): Promise<KvServer> => this.#startServer(launch, loop, clock, chance);
+    const begin = (): Promise<Process> => program.start(this.#context(launch, loop, clock, chance));
     // A listener belongs to the current event loop, and several nodes may start at once: each starts in a
     // task of its own loop.
     const started = this.#options.hasConnections
       ? new Promise<void>((resolve) => loop.schedule('start', 0, resolve)).then(begin)
       : begin();
     started.then(
-      (server) => {
+      (process) => {
         if (loop.isClosed) return;
-        this.#server = server;
+        this.#process = process;
         this.#state = 'up';
-        if (this.#isRepaired) onRepaired(this);
+        if (this.#isRepaired) onRepaired();
         else if (this.#hasLostLogTail()) this.#markLost();
-        onStep(this);
+        onStep();
       },
       (error: unknown) => {
         if (!loop.isClosed) this.#onFailure(error as Error);
@@ -237,32 +219,15 @@ export class SimulatedNode {
     );
   }
 
-  #startServer(
-    launch: LaunchMode,
-    loop: EventLoop,
-    clock: ProcessClock,
-    random: SeededRandom,
-  ): Promise<KvServer> {
-    const options = this.#options;
-    const { endsWhenRemoved, heartbeatMs, electionTimeoutMs, snapshotEveryEntries, keepEntries } = options;
-    const { maxClockDrift, forwardProposals, maxAppendBytes, maxLogMemoryBytes, limits } = options;
-    const { host } = this;
-    const [name, address] = [this.#name, { host, port: 1 }];
-    return startServer({
+  #context(launch: LaunchMode, loop: EventLoop, clock: ProcessClock, random: SeededRandom): ProcessContext {
+    const { plan, hasConnections, onEvent, onWarning } = this.#options;
+    const [name, { host }] = [this.#name, this];
+    const options: ProcessContext['options'] = {
       nodeId: name,
       ...launchOptions(launch, name),
+      ...raftOptions(plan),
       dataDirectory: DIRECTORY,
-      listenPeers: address,
-      advertiseClients: `http://${host}:${options.hasConnections ? CLIENT_PORT : 1}`,
-      heartbeatMs,
-      electionTimeoutMs,
-      snapshotEveryEntries,
-      keepEntries,
-      forwardProposals,
-      maxAppendBytes,
-      maxLogMemoryBytes,
-      ...(maxClockDrift === null ? {} : { leases: { maxClockDrift } }),
-      ...(limits === null ? {} : limitOptions(limits)),
+      listenPeers: { host, port: 1 },
       watchSteps: (begin) => this.#follow(begin),
       clock,
       random,
@@ -270,49 +235,35 @@ export class SimulatedNode {
         const { note, ...storage } = await this.#openStorage(name, clock, random);
         return this.isOldRelease ? storage : { ...storage, note };
       },
-      ...(options.hasConnections
-        ? { listenClients: { host, port: CLIENT_PORT } }
-        : this.#inMemoryListeners(name, loop)),
       // The process may have ended within the step that emitted this event.
       onEvent: (event) => {
-        if (!loop.isClosed) options.onEvent(this, event);
-      },
-      onWarning: ({ component, message }) => {
-        if (component === 'server') options.onWarning(this, message);
+        if (!loop.isClosed) onEvent(event);
       },
       onFailure: (error) => {
         if (!loop.isClosed) this.#onFailure(error);
       },
-      ...(endsWhenRemoved ? { onRemoved: () => this.#onRemoved(loop) } : {}),
-    });
+      // As the daemon does, a process ends when its cluster removes it.
+      ...(plan.changedBy === 'operators' ? { onRemoved: () => this.#onRemoved(loop) } : {}),
+    };
+    const inMemory = (hooks: PeerHooks | null): Transport => this.#createTransport(launch, loop, hooks);
+    return {
+      name,
+      host,
+      launch,
+      loop,
+      options,
+      onWarning,
+      createTransport: hasConnections ? null : inMemory,
+    };
   }
 
-  /** Options that replace the server's sockets by in-memory messages. */
-  #inMemoryListeners(name: NodeId, loop: EventLoop): Pick<KvServerOptions, 'createTransport' | 'openApis'> {
+  #createTransport(launch: LaunchMode, loop: EventLoop, hooks: PeerHooks | null): Transport {
     const { network, onMoment } = this.#options;
-    const { host } = this;
-    const launch = this.#launched;
-    return {
-      createTransport: (hooks) => {
-        const transport = new PausableTransport({
-          id: name,
-          host,
-          address: addressOf(host),
-          hooks,
-          peers: this.isOldRelease && launch !== null && 'members' in launch ? launch.members : [],
-          network,
-          loop,
-          onMoment: (moment) => onMoment(this, moment),
-        });
-        this.#transport = transport;
-        return this.isOldRelease ? transport.released : transport;
-      },
-      openApis: (native) => {
-        this.#native = native;
-        const address = { host, port: 1 };
-        return Promise.resolve({ address, close: () => Promise.resolve(), closeNow: () => undefined });
-      },
-    };
+    const [id, { host }] = [this.#name, this];
+    const peers = this.isOldRelease && 'members' in launch ? launch.members : [];
+    const address = addressOf(host);
+    this.#transport = new PausableTransport({ id, host, address, hooks, peers, network, loop, onMoment });
+    return this.isOldRelease ? this.#transport.released : this.#transport;
   }
 
   async #openStorage(name: NodeId, clock: ProcessClock, random: SeededRandom): Promise<Storage> {
@@ -323,7 +274,7 @@ export class SimulatedNode {
       fileSystem: this.disk,
       random,
       clock,
-      repair: this.#options.repair,
+      repair: this.#options.plan.size > 1,
       onWarning: ({ code, message }) => {
         if (code !== 'log_damaged' && code !== 'snapshot_damaged') return;
         this.#isRepaired = true;
@@ -333,14 +284,14 @@ export class SimulatedNode {
             `${this.id} found damage on a disk without an injected fault: ${message}`,
           );
       },
-      segmentBytes: this.#options.limits?.segmentBytes ?? SEGMENT_BYTES,
+      segmentBytes: this.#options.plan.limits?.segmentBytes ?? SEGMENT_BYTES,
     });
   }
 
   /** Checks every step of the Raft core against a model of the allowed transitions. */
   #follow(begin: NodeInspection): StepWatch {
-    const { maxClockDrift, onViolation } = this.#options;
-    const model = new StepModel({ ...begin, hasLeases: maxClockDrift !== null });
+    const { plan, onViolation } = this.#options;
+    const model = new StepModel({ ...begin, hasLeases: plan.leaseDrift !== null });
     return (input, effects, view) => {
       try {
         model.look(input, effects, view);
@@ -355,13 +306,13 @@ export class SimulatedNode {
    * before entries that were acknowledged, and the node would vote as if it had never had them.
    */
   #hasLostLogTail(): boolean {
-    const { last = 0, term = 0 } = this.#server?.node?.status() ?? {};
+    const { last = 0, term = 0 } = this.#process?.node?.status() ?? {};
     return this.damaged && (last < this.#before.durable || term < this.#before.term);
   }
 
   #markLost(): void {
     this.#end('lost');
-    this.#options.onLost(this);
+    this.#options.onLost();
   }
 
   /** The operators have corrected the cause of a refusal; the node can be started again. */
@@ -397,7 +348,7 @@ export class SimulatedNode {
    */
   crash(survival: { readonly random: SeededRandom; readonly chance: number } | null): void {
     if (this.#state === 'lost' || this.#state === 'refused') return;
-    this.#before = this.#server?.node?.inspect().view ?? this.#before;
+    this.#before = this.#process?.node?.inspect().view ?? this.#before;
     this.#end();
     if (survival === null) this.disk.restart();
     else this.disk.crash(survival);
@@ -405,13 +356,13 @@ export class SimulatedNode {
 
   /** Stops the process as an operator would. */
   stop(): void {
-    const server = this.server;
+    const process = this.process;
     const loop = this.#loop;
-    if (server === null || this.#isPaused || this.#state === 'stopping') return;
+    if (process === null || this.#isPaused || this.#state === 'stopping') return;
     // A shutdown does not wait for a slow disk for ever, and may end with the lock still held.
     this.#hasEnded = true;
     this.#state = 'stopping';
-    void server.stop().then(() => {
+    void process.stop().then(() => {
       if (!loop.isClosed) this.#end();
     });
   }
@@ -440,44 +391,44 @@ export class SimulatedNode {
 
   #end(becomes: 'down' | 'lost' | 'refused' = 'down'): void {
     // A disk that is beyond repair is not checked any more.
-    if (becomes !== 'lost') this.#options.onEnding(this);
+    if (becomes !== 'lost') this.#options.onEnding();
     this.#isPaused = false;
     this.#loop.close();
     this.#state = becomes;
     this.#configuration = this.configuration;
     this.#id = this.id;
-    this.#server = null;
+    this.#process = null;
     void this.#transport?.close();
     this.#transport = null;
-    this.#options.onDown(this);
+    this.#options.onDown();
   }
 
   #onRemoved(loop: EventLoop): void {
-    const server = this.#server;
-    if (loop.isClosed || server === null) return;
+    const process = this.#process;
+    if (loop.isClosed || process === null) return;
     this.#hasEnded = true;
     this.#state = 'stopping';
-    void server.stop().then(() => {
+    void process.stop().then(() => {
       if (!loop.isClosed) this.#refuse(null);
     });
   }
 
-  #refuse(error: MembershipError | null): void {
+  #refuse(error: Refusal | null): void {
     this.#end('refused');
-    this.#options.onRefused(this, error);
+    this.#options.onRefused(error);
   }
 
   #onFailure(error: Error): void {
     this.#hasEnded = true;
     // A damaged disk may have lost the last acknowledged entry, which only the leader can detect.
-    if (error instanceof MembershipError)
+    if (isRefusal(error))
       return error.code === 'outdated' && this.damaged && !this.isSuspect
         ? this.#markLost()
         : this.#refuse(error);
     const expected = this.damaged || this.#expectsFailure;
     this.#end();
     if (!expected) {
-      this.#options.onUnexpected(this, error);
+      this.#options.onUnexpected(error);
       return;
     }
     if (this.damaged) {
@@ -492,11 +443,15 @@ export class SimulatedNode {
   #delay(operation: string): Promise<void> {
     const loop = this.#loop;
     const moment = MOMENT_OF[operation];
-    if (moment !== undefined && !loop.isClosed) this.#options.onMoment(this, moment);
+    if (moment !== undefined && !loop.isClosed) this.#options.onMoment(moment);
     if (loop.isClosed) return new Promise(() => undefined);
     const slow = operation === 'datasync' || operation === 'syncDirectory';
     if (!slow && this.diskFactor === 1) return Promise.resolve();
     const usual = slow ? 0.2 + this.#options.random.fraction() : 0.05;
     return new Promise((resolve) => loop.schedule('disk', usual * this.diskFactor, resolve));
   }
+}
+
+function isRefusal(error: Error): error is Refusal {
+  return error.name === 'MembershipError';
 }

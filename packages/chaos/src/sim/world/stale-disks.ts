@@ -86,7 +86,7 @@ export class StaleDisks {
     if (node.state !== 'down') return;
     if (this.#isFullyConnected(node) && this.#operators.canSpare(node)) {
       this.#operators.recordMistake(`an old copy of its disk is put back on ${node.id}`);
-      const { peers = [], commit = 0 } = this.#world.leader?.server?.node?.inspect().view ?? {};
+      const { peers = [], commit = 0 } = this.#world.leader?.process?.node?.inspect().view ?? {};
       const match = peers.find(({ id }) => id === node.id)?.match ?? 0;
       this.#examined.set(node, { start, committed: Math.min(match, commit), newest: node.disk });
       this.#newest.set(node, node.disk);
@@ -146,7 +146,7 @@ export class StaleDisks {
   #find(copy: SimulatedNode): void {
     const node = this.#copies.get(copy);
     if (node === undefined) return;
-    if (copy.server?.node?.id !== undefined && node.state === 'up')
+    if (copy.process?.node?.id !== undefined && node.state === 'up')
       return this.#world.violate('unnoticed', `${node.id} takes part twice, and neither server was refused`);
     this.#operators.kill(copy);
     this.#copies.delete(copy);
@@ -171,7 +171,7 @@ export class StaleDisks {
     const members: readonly string[] = membersOf(configuration.configuration);
     const here = nodes.filter((node) => node !== away && members.includes(node.id));
     const follows = (node: SimulatedNode): boolean =>
-      node.state === 'up' && !node.isPaused && node.server?.node?.status().leader === leader.id;
+      node.state === 'up' && !node.isPaused && node.process?.node?.status().leader === leader.id;
     return here.length === members.length - (away === undefined ? 0 : 1) && here.every(follows);
   }
 }

@@ -4,22 +4,22 @@ import type { Target } from '../plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 /** The state from which a target is resolved. */
-interface TargetContext {
-  readonly nodes: readonly SimulatedNode[];
+interface TargetContext<Node extends SimulatedNode> {
+  readonly nodes: readonly Node[];
   readonly random: SeededRandom;
   /** The node that reached the current fault's trigger point. */
-  readonly triggerNode: SimulatedNode | null;
+  readonly triggerNode: Node | null;
 }
 
 /** Resolves `target` to a node. */
-export function findNode(
+export function findNode<Node extends SimulatedNode>(
   target: Target,
-  { nodes, random, triggerNode }: TargetContext,
-): SimulatedNode | undefined {
+  { nodes, random, triggerNode }: TargetContext<Node>,
+): Node | undefined {
   if (typeof target === 'number') return nodes[target - 1];
   const up = nodes.filter((node) => node.state === 'up');
   const status = (node: SimulatedNode): { role: string; term: number; last: number } | undefined =>
-    node.server?.node?.status();
+    node.process?.node?.status();
   const leaders = up.filter((node) => status(node)?.role === 'leader');
   leaders.sort((a, b) => (status(b)?.term ?? 0) - (status(a)?.term ?? 0));
   const others = up.filter((node) => node !== leaders[0]);
@@ -40,12 +40,12 @@ export function findNode(
 }
 
 /** Resolves `target` to nodes; only `newcomers` can mean several. */
-export function findNodes(target: Target, context: TargetContext): readonly SimulatedNode[] {
+export function findNodes(target: Target, context: TargetContext<SimulatedNode>): readonly SimulatedNode[] {
   return target === 'newcomers' ? addedNodesOf(context.nodes) : [findNode(target, context) ?? []].flat();
 }
 
 /** The nodes that a pending joint configuration makes voters. */
-function addedNodesOf(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
+function addedNodesOf<Node extends SimulatedNode>(nodes: readonly Node[]): readonly Node[] {
   const known = nodes.flatMap(({ configuration }) => configuration ?? []);
   const [newest] = known.sort((a, b) => b.index - a.index);
   const { voters = [], outgoing = [] } = newest?.configuration ?? {};

@@ -1,25 +1,21 @@
-import { createHash } from 'node:crypto';
-
-import type { SocketHandlers } from '@seaworthy/client';
 import { nodeId, type NodeEvent, type NodeId } from '@seaworthy/core';
-import type { MembershipError } from '@seaworthy/kv-server';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
-import type { Observation, Plan, Target, Violation } from '../plan.ts';
-import { nothingExercised, type Counts } from '../tally.ts';
+import { CLUSTER_EXERCISED, zeroCounts, type Counts } from '../exercised.ts';
+import type { ClusterExercised, ClusterPlan, Observation, Target, Violation } from '../plan.ts';
 import { Connections } from './connections.ts';
-import type { SendCommand } from './direct-client.ts';
 import { EventLoop } from './event-loop.ts';
 import { FaultTriggers } from './fault-triggers.ts';
 import { hostsTo, type LaunchMode } from './launch-options.ts';
 import { LoadThrottle } from './load-throttle.ts';
 import { hasSameMembers } from './members.ts';
 import { describe, observe } from './observe.ts';
+import type { Program, Refusal, SimulatedProcess } from './program.ts';
 import { yieldToNode, Scheduler, settlePromises } from './scheduler.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
-import { Connection } from './simulated-sockets.ts';
 import { findNode } from './targets.ts';
+import { TraceHash } from './trace-hash.ts';
 
 /** What is checked after every step. */
 export interface InvariantChecker {
@@ -44,8 +40,11 @@ export class ViolationError extends Error {
   }
 }
 
-export interface WorldOptions {
+export interface WorldOptions<Process extends SimulatedProcess, Plan extends ClusterPlan> {
   readonly plan: Plan;
+  readonly program: Program<Process>;
+  /** Default: as the plan says. */
+  readonly hasConnections?: boolean;
   readonly checker: InvariantChecker;
   readonly trace?: ((line: string) => void) | undefined;
   /** Called now and then, when virtual time has passed. */
@@ -54,18 +53,16 @@ export interface WorldOptions {
 
 /** The simulation yields to Node's event loop every so many steps. */
 const YIELD_EVERY_STEPS = 5_000;
-/** So much of the trace goes into its hash at a time: a call for every line would cost more than the line. */
-const HASHED_CHARACTERS = 16 * 1024;
 
-interface OpenConnection {
-  readonly node: number;
-  readonly connection: Connection;
+/** Hears when a step has changed a node's observable state. */
+export interface ChangeListener<Process extends SimulatedProcess> {
+  changed(node: SimulatedNode<Process>): void;
 }
 
 /** Receives the node events that operators react to. */
 export interface NodeListener {
   /** The server exited with a membership error, or was removed (null). */
-  refused(node: SimulatedNode, error: MembershipError | null): void;
+  refused(node: SimulatedNode, error: Refusal | null): void;
   /** The node's disk is damaged beyond repair. */
   lost(node: SimulatedNode): void;
   /** The peers accepted the node, although its disk is suspect. */
@@ -76,18 +73,20 @@ export interface NodeListener {
  * Deterministic simulation of a cluster with its network, disks and clocks, in virtual time. Every event goes
  * through one scheduler, and all randomness comes from the seed, so a plan replays exactly.
  */
-export class World {
+export class World<
+  Process extends SimulatedProcess = SimulatedProcess,
+  Plan extends ClusterPlan = ClusterPlan,
+> {
   readonly plan: Plan;
   readonly scheduler = new Scheduler();
   readonly random: SeededRandom;
   readonly network: MemoryNetwork;
-  readonly nodes: readonly SimulatedNode[];
+  readonly nodes: readonly SimulatedNode<Process>[];
   /** The nodes that bootstrap the cluster. */
   readonly founders: readonly NodeId[];
   /** The operators, if the plan has any. */
   nodeListener: NodeListener | null = null;
-  /** Called when a step has changed a node's observable state. */
-  onChanged: (node: SimulatedNode) => void = () => undefined;
+  changeListener: ChangeListener<Process> | null = null;
   /** The chance that an answer to a client is lost. */
   clientLoss: number;
   readonly triggers: FaultTriggers;
@@ -97,29 +96,36 @@ export class World {
   /** The directed links that a partition has cut, as pairs of host names. */
   readonly cuts = new Set<string>();
   /** The node that reached the current fault's trigger point. */
-  triggerNode: SimulatedNode | null = null;
+  triggerNode: SimulatedNode<Process> | null = null;
   /** Each kind of fault with each phase of the protocol in which it came. */
   readonly faultPhases = new Set<string>();
-  readonly exercised: Counts = nothingExercised();
+  readonly exercised: Counts<ClusterExercised> = zeroCounts(CLUSTER_EXERCISED);
+  readonly #program: Program<Process>;
   #checker: InvariantChecker;
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
   #yieldedAtMs = 0;
-  readonly #hash = createHash('sha256');
-  /** The end of the trace, which is not in the hash yet. */
-  #unhashed = '';
-  readonly #connections = new Set<OpenConnection>();
+  readonly #hash = new TraceHash();
   /** The latest observation of each node. */
-  readonly #seen = new Map<SimulatedNode, Observation>();
+  readonly #seen = new Map<SimulatedNode<Process>, Observation>();
   /** The latest trace line of each node. */
-  readonly #traced = new Map<SimulatedNode, string>();
+  readonly #traced = new Map<SimulatedNode<Process>, string>();
   /** The nodes that ran in the current step. */
-  readonly #touched: SimulatedNode[] = [];
+  readonly #touched: SimulatedNode<Process>[] = [];
   #copies = 0;
   #violation: Violation | null = null;
   #steps = 0;
 
-  constructor({ plan, checker: watch, trace, onProgress }: WorldOptions) {
+  constructor(options: WorldOptions<Process, Plan>) {
+    const {
+      plan,
+      program,
+      checker: watch,
+      trace,
+      onProgress,
+      hasConnections = plan.hasConnections,
+    } = options;
+    this.#program = program;
     this.plan = plan;
     this.clientLoss = plan.link.loss;
     this.#checker = watch;
@@ -129,7 +135,7 @@ export class World {
     const { scheduler } = this;
     this.triggers = new FaultTriggers(scheduler);
     this.throttle = new LoadThrottle(scheduler, plan.lulls ?? 1);
-    this.connections = plan.hasConnections === true || plan.features !== undefined ? this.#connect() : null;
+    this.connections = hasConnections === true ? this.#connect() : null;
     const clock = {
       monotonicNow: () => scheduler.nowMs,
       wallNow: () => scheduler.nowMs,
@@ -162,7 +168,7 @@ export class World {
       this.nodes.find((node) => node.loop === loop)?.host;
     return new Connections({
       scheduler: this.scheduler,
-      delayMs: () => this.#clientDelayMs(),
+      delayMs: () => this.clientDelayMs(),
       isCut: (from, to) => this.cuts.size > 0 && this.cuts.has(`${hostOf(from)} ${hostOf(to)}`),
     });
   }
@@ -178,7 +184,7 @@ export class World {
   }
 
   /** Starts a second server on a copy of what is on a disk now, with the same command, on another computer. */
-  startCopy(original: SimulatedNode): SimulatedNode {
+  startCopy(original: SimulatedNode<Process>): SimulatedNode<Process> {
     const host = nodeId(`${original.host}-${++this.#copies}`);
     const copy = this.#makeNode({ number: 0, host, name: original.host, launch: original.launch });
     copy.replaceDisk(original.disk);
@@ -188,45 +194,37 @@ export class World {
     return copy;
   }
 
-  #makeNode(who: Pick<SimulatedNodeOptions, 'number' | 'host' | 'name' | 'launch'>): SimulatedNode {
-    const { heartbeatMs, electionTimeoutMs, snapshotEveryEntries, keepEntries } = this.plan;
-    const { maxAppendBytes, maxLogMemoryBytes } = this.plan;
-    return new SimulatedNode({
+  #makeNode(
+    who: Pick<SimulatedNodeOptions<Process>, 'number' | 'host' | 'name' | 'launch'>,
+  ): SimulatedNode<Process> {
+    const node: SimulatedNode<Process> = new SimulatedNode({
       ...who,
-      repair: this.plan.size > 1,
-      endsWhenRemoved: this.plan.changedBy === 'operators',
+      program: this.#program,
+      plan: this.plan,
       scheduler: this.scheduler,
       network: this.network,
       random: new SeededRandom(this.random.uint32()),
-      heartbeatMs,
-      electionTimeoutMs,
-      snapshotEveryEntries,
-      keepEntries,
-      maxAppendBytes,
-      maxLogMemoryBytes,
-      maxClockDrift: this.plan.leaseDrift,
-      limits: this.plan.limits ?? null,
-      forwardProposals: this.plan.forwardProposals,
       hasConnections: this.connections !== null,
-      onStep: (node) => void (this.#touched.includes(node) || this.#touched.push(node)),
-      onEvent: (node, event) => this.#onEvent(node, event),
-      onMoment: (node, moment) => this.triggers.fire(moment, node),
+      onStep: () => void (this.#touched.includes(node) || this.#touched.push(node)),
+      onEvent: (event) => this.#onEvent(node, event),
+      onMoment: (moment) => this.triggers.fire(moment, node),
       onViolation: (property, message) => this.violate(property, message),
-      onWarning: (node, message) => this.note(`${node.id} says that it ${message}`),
-      onUnexpected: (node, error) => {
+      onWarning: (message) => this.note(`${node.id} says that it ${message}`),
+      onUnexpected: (error) => {
         this.violate('crash', `${node.id} ended by itself: ${error.message}`);
         // Only a run that is traced has stacks; both must have the same hash.
         this.#trace?.(error.stack ?? '');
       },
-      onRefused: (node, error) => this.#onRefused(node, error),
-      onLost: (node) => this.nodeListener?.lost(node),
-      onEnding: (node) => this.#observe(node),
-      onDown: (node) => this.#onDown(node),
-      onRepaired: ({ id }) => {
+      onRefused: (error) => this.#onRefused(node, error),
+      onLost: () => this.nodeListener?.lost(node),
+      onEnding: () => this.#observe(node),
+      onDown: () => this.onDown(node),
+      onRepaired: () => {
         this.exercised.repairs++;
-        this.#checker.lost(id);
+        this.#checker.lost(node.id);
       },
     });
+    return node;
   }
 
   get violation(): Violation | null {
@@ -238,17 +236,17 @@ export class World {
   }
 
   get traceHash(): string {
-    return this.#hash.copy().update(this.#unhashed).digest('hex');
+    return this.#hash.digest();
+  }
+
+  get isTraced(): boolean {
+    return this.#trace !== undefined;
   }
 
   /** Appends a line to the trace. */
   note(line: string): void {
     const stamped = `${this.scheduler.nowMs.toFixed(3)} ${line}`;
-    this.#unhashed += `${stamped}\n`;
-    if (this.#unhashed.length >= HASHED_CHARACTERS) {
-      this.#hash.update(this.#unhashed);
-      this.#unhashed = '';
-    }
+    this.#hash.add(stamped);
     this.#trace?.(stamped);
   }
 
@@ -304,11 +302,11 @@ export class World {
   }
 
   /** Resolves `target` to a node. */
-  find(target: Target): SimulatedNode | undefined {
+  find(target: Target): SimulatedNode<Process> | undefined {
     return findNode(target, this);
   }
 
-  get leader(): SimulatedNode | undefined {
+  get leader(): SimulatedNode<Process> | undefined {
     return this.find('leader');
   }
 
@@ -317,76 +315,20 @@ export class World {
     return new EventLoop(this.scheduler);
   }
 
-  /** Connects a client to the node that `url` names. */
-  connect(client: number, loop: EventLoop, url: string, handlers: SocketHandlers): Connection {
-    const number = Number(/n(\d+)/.exec(url)?.[1]);
-    const node = this.nodes[number - 1] as SimulatedNode;
-    const connection: Connection = new Connection(
-      { delayMs: () => this.#clientDelayMs(), reaches: () => !this.#breaks(entry) },
-      client,
-      number,
-      { near: loop, far: node.loop, nowMs: () => this.scheduler.nowMs },
-      handlers,
-    );
-    const entry: OpenConnection = { node: number, connection };
-    this.#connections.add(entry);
-    this.scheduler.schedule(this.#clientDelayMs(), () => {
-      const { native } = node;
-      if (native === null) connection.break(`${node.id} refuses connections`);
-      else node.loop.dispatch(`client ${client}`, () => native.accept(connection.clientSocket));
-    });
-    return connection;
-  }
-
-  /** Sends commands straight to a node's service, bypassing its network APIs. */
-  senderTo(node: SimulatedNode): SendCommand {
-    return (command, settle) => {
-      this.scheduler.schedule(this.#clientDelayMs(), () => {
-        const { server, loop } = node;
-        if (server === null) {
-          this.scheduler.schedule(this.#clientDelayMs(), () => settle(null));
-          return;
-        }
-        loop.dispatch('operator', () =>
-          server.service.execute(
-            command,
-            (reply) => {
-              if (loop.isClosed || this.random.chance(this.clientLoss)) return;
-              this.scheduler.schedule(this.#clientDelayMs(), () => settle(reply));
-            },
-            { caller: 'trusted' },
-          ),
-        );
-      });
-    };
-  }
-
-  #clientDelayMs(): number {
+  /** Draws the delay of one message between a client and a node. */
+  clientDelayMs(): number {
     return 0.1 + this.random.fraction();
   }
 
-  /** Randomly breaks a client's connection. Returns whether it is broken. */
-  #breaks(entry: OpenConnection): boolean {
-    if (!this.#connections.has(entry)) return true;
-    if (!this.random.chance(this.clientLoss / 10)) return false;
-    this.#connections.delete(entry);
-    entry.connection.break('the connection broke');
-    return true;
-  }
-
   /** Without operators there are no mistakes, so every refusal is a violation. */
-  #onRefused(node: SimulatedNode, error: MembershipError | null): void {
+  #onRefused(node: SimulatedNode<Process>, error: Refusal | null): void {
     if (this.nodeListener !== null) this.nodeListener.refused(node, error);
     else this.violate('false-refusal', `${node.id} exited without an operator mistake: ${String(error)}`);
   }
 
-  #onDown(node: SimulatedNode): void {
+  /** Called when a process has ended; its connections end with it. */
+  protected onDown(node: SimulatedNode<Process>): void {
     this.connections?.end(node.loop);
-    for (const entry of [...this.#connections]) {
-      if (entry.node !== node.number) continue;
-      this.#connections.delete(entry);
-      entry.connection.break(`${node.id} is gone`);
-    }
   }
 
   /** Observes the nodes that ran in this step, after its promises have settled. */
@@ -395,7 +337,7 @@ export class World {
     while (this.#touched.length > 0) this.#touched.pop();
   }
 
-  #observe(node: SimulatedNode): void {
+  #observe(node: SimulatedNode<Process>): void {
     if (this.#violation !== null) return;
     const before = this.#seen.get(node);
     const observation = observe(node, before);
@@ -405,14 +347,14 @@ export class World {
       const line = describe(observation);
       if (line !== this.#traced.get(node)) this.note(line);
       this.#traced.set(node, line);
-      this.onChanged(node);
+      this.changeListener?.changed(node);
     }
     this.#check(() => this.#checker.observe([observation]));
   }
 
   /** A node with a suspect disk counts as accepted, and is checked again, as soon as it has a leader. */
-  #isAdmitted(node: SimulatedNode, observation: Observation): boolean {
-    if ((node.server?.node?.status().leader ?? null) === null) return false;
+  #isAdmitted(node: SimulatedNode<Process>, observation: Observation): boolean {
+    if ((node.process?.node?.status().leader ?? null) === null) return false;
     this.note(`${node.id} takes part with the disk that it has`);
     node.awaitsAdmission = false;
     this.nodeListener?.admitted(node);
@@ -429,11 +371,11 @@ export class World {
     }
   }
 
-  #voted(node: SimulatedNode, term: number, candidate: string): void {
+  #voted(node: SimulatedNode<Process>, term: number, candidate: string): void {
     this.#check(() => this.#checker.voted(node.id, term, candidate));
   }
 
-  #onEvent(node: SimulatedNode, event: NodeEvent): void {
+  #onEvent(node: SimulatedNode<Process>, event: NodeEvent): void {
     switch (event.type) {
       case 'progress':
         return;

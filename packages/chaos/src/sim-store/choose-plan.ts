@@ -1,0 +1,23 @@
+import { chooseClusterPlan } from '../sim/world/choose-plan.ts';
+import { chooseLoads } from './choose-loads.ts';
+import { chooseTransactionLoad } from './choose-transactions.ts';
+import { chooseFeaturePlan } from './features/choose-features.ts';
+import type { Plan } from './plan.ts';
+
+/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`. */
+export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
+  const featurePlan = Object.keys(overrides).length === 0 ? chooseFeaturePlan(seed) : null;
+  if (featurePlan !== null) return featurePlan;
+  const transactionLoad = overrides.faults === undefined ? chooseTransactionLoad(seed) : undefined;
+  return {
+    ...chooseOrdinaryPlan(seed, overrides),
+    ...(transactionLoad && { transactionLoad }),
+    ...overrides,
+  };
+}
+
+/** Draws a plan without `features` and `transactionLoad`. */
+export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
+  // The general plan has no `limits` of its own: they are drawn by `chooseLoads` or given, and so are the store's.
+  return chooseClusterPlan(seed, overrides, chooseLoads) as Plan;
+}

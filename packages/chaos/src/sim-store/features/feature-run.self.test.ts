@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+
+import { choosePlan, chooseOrdinaryPlan } from '../choose-plan.ts';
+import { readPlan } from '../plan-schema.ts';
+import type { Plan } from '../plan.ts';
+import { simulate } from '../simulate.ts';
+import { chooseFeaturePlan } from './choose-features.ts';
+
+const PLANS: readonly Plan[] = Array.from(
+  { length: 1_000 },
+  (_, seed) => chooseFeaturePlan(seed) ?? [],
+).flat();
+
+/** The cheapest generated plan of a kind. */
+function shortest(fits: (plan: Plan) => boolean): Plan {
+  const [plan] = PLANS.filter(fits).sort((a, b) => a.size * a.durationMs - b.size * b.durationMs);
+  return plan ?? expect.unreachable();
+}
+
+function has({ features }: Plan, type: string): boolean {
+  return features?.events.some((event) => event.type === type) ?? false;
+}
+
+describe('plans with features', () => {
+  it('are those of about one seed in eight, and leave the other seeds as they are', () => {
+    expect(PLANS.length).toBeGreaterThan(100);
+    expect(PLANS.length).toBeLessThan(150);
+    for (let seed = 0; seed < 50; seed++) {
+      const { transactionLoad: _, ...plan } = choosePlan(seed);
+      expect(plan).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
+    }
+  });
+
+  it('are not generated when overrides are given', () => {
+    for (const { seed } of PLANS) expect(choosePlan(seed, { size: 3 }).features).toBeUndefined();
+  });
+
+  it('can be written and read back', () => {
+    for (const plan of PLANS) expect(readPlan(JSON.parse(JSON.stringify(plan)), 'plan')).toEqual(plan);
+  });
+
+  it('have every kind of event, and hours of quiet', () => {
+    const events = PLANS.flatMap(({ features }) => features?.events ?? []);
+    expect(new Set(events.map(({ type }) => type))).toEqual(
+      new Set([
+        'backup',
+        'sample-backups',
+        'restore',
+        'recover',
+        'wipe',
+        'delete-locks',
+        'revoke',
+        'grant',
+        'quiet',
+      ]),
+    );
+    expect(events.some((event) => event.type === 'quiet' && event.forMs > 2 * 3_600_000)).toBe(true);
+  });
+});
+
+describe('a run with features', { timeout: 300_000 }, () => {
+  it('keeps its properties across a restore and a recovery, with the same trace each time', async () => {
+    const plan = shortest((each) => has(each, 'restore') && has(each, 'recover') && has(each, 'revoke'));
+    const result = await simulate(plan);
+    expect(result.violation).toBeNull();
+    expect(result.exercised.rebuilds).toBeGreaterThanOrEqual(2);
+    expect(result.exercised.etcdOperations).toBeGreaterThan(0);
+    expect(result.exercised.losses).toBeGreaterThan(0);
+    expect(await simulate(plan, { trace: () => undefined })).toEqual(result);
+  });
+
+  it('keeps them when the store was quiet for longer than it keeps history', async () => {
+    const { violation, exercised } = await simulate(shortest((each) => has(each, 'quiet')));
+    expect(violation).toBeNull();
+    expect(exercised.quietMinutes).toBeGreaterThan(5);
+  });
+});

@@ -1,0 +1,22 @@
+import { ManualPage } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+
+import { SAFETY_PROPERTIES } from '../sim/safety/safety-checker.ts';
+import { choosePlan } from './choose-plan.ts';
+import { FEATURE_PROPERTIES } from './features/properties.ts';
+
+describe('the manual on simulations', () => {
+  it('says of every property what it means', () => {
+    const rows = ManualPage.read('internals/simulator-properties.md').rows();
+    for (const [name, meaning] of Object.entries({ ...SAFETY_PROPERTIES, ...FEATURE_PROPERTIES }))
+      expect(rows).toContainEqual([`\`${name}\``, meaning]);
+  });
+
+  it('names every fault', () => {
+    const types = new Set<string>();
+    for (let seed = 0; seed < 200; seed++) for (const { type } of choosePlan(seed).faults) types.add(type);
+    expect(types.size).toBeGreaterThan(12);
+    const named = ManualPage.read('internals/simulator-plans.md').section('Faults').names();
+    for (const type of types) expect(named).toContain(type);
+  });
+});

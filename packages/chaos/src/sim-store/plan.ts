@@ -1,0 +1,127 @@
+import type { TransactionModel } from '@seaworthy/porcupine';
+
+import type { ClusterExercised, ClusterPlan, ClusterRunResult } from '../sim/plan.ts';
+
+/** Server limits, small enough to be reached within a run. */
+export interface Limits {
+  readonly segmentBytes: number;
+  readonly sessionTtlMs: number;
+  readonly maxSessions: number;
+  readonly maxSessionAnswers: number;
+  /** See `StateLayout` of the server. */
+  readonly spareBytes: number;
+  readonly chunkBytes: number;
+  /** How much history the store retains. Default: the whole run. */
+  readonly historyMs?: number;
+  readonly historyBytes?: number;
+}
+
+/** How ordered keys are used, with transactions, ranges, watches, leases and locks. */
+export interface KeysLoad {
+  readonly clients: number;
+  readonly operationsPerSecond: number;
+  /** The number of keys that transactions choose from. */
+  readonly keys: number;
+  /** Chance that a transaction puts hundreds of keys. */
+  readonly bulk: number;
+  /** Chance that a transaction compacts history. */
+  readonly compaction: number;
+}
+
+/** Transactions of the client library, as plans and as functions, which must be strict serializable. */
+export interface TransactionLoad {
+  readonly model: TransactionModel;
+  readonly clients: number;
+  readonly operationsPerSecond: number;
+  /** The number of keys in use at a time. */
+  readonly keys: number;
+}
+
+/** How the clients behave. */
+export interface Load {
+  /** Calls that each client of the library has open at a time, in bursts. */
+  readonly pipeline: number;
+  /** Chance that a client cancels a call before its response arrives. */
+  readonly impatience: number;
+  /** The size of every eighth value, in bytes. */
+  readonly valueBytes: number;
+  /** A key is replaced by a fresh one after so many operations. */
+  readonly operationsPerKey: number;
+}
+
+/** Something that the operator does in a plan with {@link Features}, or a quiet time. */
+export type FeatureEvent =
+  | { readonly type: 'backup'; readonly atMs: number }
+  /** Requests a current backup and a possibly stale one from every node. Neither is kept. */
+  | { readonly type: 'sample-backups'; readonly atMs: number }
+  /** All nodes are lost. After `forMs`, they form a new, empty cluster. Nothing happens with access control, as the users would be lost. */
+  | { readonly type: 'wipe'; readonly atMs: number; readonly forMs: number }
+  /** All nodes are lost. After `forMs`, `node` is restored from the latest backup, and the others join it. */
+  | { readonly type: 'restore'; readonly atMs: number; readonly forMs: number; readonly node: number }
+  /** All disks but that of `node` are lost. After `forMs` it is recovered, and the others join it. */
+  | {
+      readonly type: 'recover';
+      readonly atMs: number;
+      readonly forMs: number;
+      readonly node: number;
+      /** Whether the previous recovery's copy of the disk is used again. */
+      readonly isRepeated: boolean;
+    }
+  /** Deletes the keys of lock holders and waiters, each with probability `share`. */
+  | { readonly type: 'delete-locks'; readonly atMs: number; readonly share: number }
+  /** Some watchers lose their right to read, or get it back. */
+  | { readonly type: 'revoke' | 'grant'; readonly atMs: number }
+  /** No client changes a key. */
+  | { readonly type: 'quiet'; readonly atMs: number; readonly forMs: number };
+
+/** Features that are used together. Each client writes, reads, takes leases and locks, and has a watcher beside it. */
+export interface Features {
+  readonly nativeClients: number;
+  readonly etcdClients: number;
+  /**
+   * The endpoints of clients: all nodes; all nodes, but only one for each native watcher; or a load balancer.
+   */
+  readonly endpoints: 'all' | 'one' | 'balancer';
+  /** Whether clients are users with rights on prefixes only. */
+  readonly hasAccessControl: boolean;
+  /** In the order of their times. */
+  readonly events: readonly FeatureEvent[];
+}
+
+/** A {@link ClusterPlan} with the store's limits and clients. */
+export interface Plan extends ClusterPlan {
+  /** Default: the server's defaults, with segments of 32 KiB. */
+  readonly limits?: Limits;
+  /** Default: one call at a time, small values. */
+  readonly load?: Load;
+  /** Default: ordered keys are not used. */
+  readonly keysLoad?: KeysLoad;
+  /** Default: no such transactions. */
+  readonly transactionLoad?: TransactionLoad;
+  /**
+   * A feature scenario, whose clients and checks replace those of `clients`, `operationsPerSecond`, `load`,
+   * `keysLoad` and `transactionLoad`. It always uses simulated connections. Default: none.
+   */
+  readonly features?: Features;
+}
+
+/** Coverage counters of a run of the store. */
+export interface Exercised extends ClusterExercised {
+  /** Operations on ordered keys that were answered. */
+  readonly keysOperations: number;
+  /** Committed transactions whose isolation was checked. */
+  readonly transactions: number;
+  readonly leaseEnds: number;
+  /** Operations through etcd's API that were answered. */
+  readonly etcdOperations: number;
+  /** Restores and recoveries of a whole cluster. */
+  readonly rebuilds: number;
+  /** Leases and locks whose holders were notified of their loss. */
+  readonly losses: number;
+  readonly quietMinutes: number;
+}
+
+/** The result of one run of the store. */
+export interface RunResult extends ClusterRunResult<Plan> {
+  readonly exercised: Exercised;
+}

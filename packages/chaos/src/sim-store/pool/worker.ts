@@ -1,0 +1,4 @@
+import { simulate } from '../simulate.ts';
+import { serveJobs } from './serve-jobs.ts';
+
+serveJobs(simulate);

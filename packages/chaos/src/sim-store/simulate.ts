@@ -1,0 +1,136 @@
+import { checkHistory, kv, readHistory } from '@seaworthy/porcupine';
+
+import { checkKeys } from '../check/revisions/check-keys.ts';
+import { isOfKeys } from '../history/event.ts';
+import { Recorder } from '../history/recorder.ts';
+import { whyInconclusive } from '../sim/exercised.ts';
+import type { ClusterRunResult } from '../sim/plan.ts';
+import { SafetyChecker } from '../sim/safety/safety-checker.ts';
+import { finish, type FinalStep } from '../sim/world/finish.ts';
+import { play } from '../sim/world/play.ts';
+import type { InvariantChecker } from '../sim/world/world.ts';
+import { Clients } from './clients/clients.ts';
+import { NodeWatchers } from './clients/node-watchers.ts';
+import { FeatureRun } from './features/feature-run.ts';
+import { installInstantScrypt } from './instant-scrypt.ts';
+import type { Features, Plan, RunResult } from './plan.ts';
+import { StoreWorld } from './store-world.ts';
+
+export interface SimulateOptions {
+  /** Called with every line of the trace. */
+  readonly trace?: (line: string) => void;
+  readonly watch?: InvariantChecker;
+  /** Called now and then, when virtual time has passed. */
+  readonly onProgress?: () => void;
+}
+
+/**
+ * The checker's budget, in readings of its clock, after which the verdict is unknown. It measures effort, not
+ * time.
+ */
+const CHECKER_EFFORT = 20_000;
+const CHECKER_BYTES = 256 * 1024 * 1024;
+
+/** Runs a plan to its end or to its first violation. */
+export async function simulate(plan: Plan, options: SimulateOptions = {}): Promise<RunResult> {
+  const { watch = new SafetyChecker(), trace, onProgress } = options;
+  const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
+  const result = await (plan.features === undefined
+    ? playClients(world)
+    : playFeatures(world, plan.features));
+  return { ...result, exercised: { ...world.exercised } };
+}
+
+function playClients(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
+  const recorder = new Recorder(null, () => BigInt(Math.round(world.scheduler.nowMs * 1e6)));
+  const clients = new Clients(world, recorder);
+  const watchers = new NodeWatchers(world, recorder);
+  return play(world, {
+    start: () => {
+      clients.start();
+      if (world.plan.keysLoad !== undefined) watchers.start();
+    },
+    finish: (faults) => finish(world, faults, clients, finalSteps(clients)),
+    judge: () => {
+      watchers.end();
+      const unknown = world.violation === null ? judge(world, recorder, watchers) : null;
+      // Last, so that this property names only what the other checks have missed.
+      if (world.violation === null) clients.judgeTransactions();
+      return unknown;
+    },
+    close: () => clients.close(),
+  });
+}
+
+function finalSteps(clients: Clients): readonly FinalStep[] {
+  return [
+    {
+      begin: () => {
+        let isRead = false;
+        clients.readAll(() => (isRead = true));
+        return () => isRead && clients.open === 0;
+      },
+      failure: 'not every key could be read after healing',
+    },
+    {
+      begin: () => {
+        let isDrained = false;
+        clients.drain(() => (isDrained = true));
+        return () => isDrained;
+      },
+      failure: 'leases did not end, or a watch did not catch up, after healing',
+    },
+  ];
+}
+
+async function playFeatures(world: StoreWorld, features: Features): Promise<ClusterRunResult<Plan>> {
+  const run = new FeatureRun(world, features, () => world.replaceChecker(new SafetyChecker()));
+  const restoreScrypt = installInstantScrypt();
+  try {
+    return await play(world, run);
+  } finally {
+    restoreScrypt();
+  }
+}
+
+/** Checks the history. Says why there is no verdict, if there is none. */
+function judge(world: StoreWorld, recorder: Recorder, watchers: NodeWatchers): string | null {
+  const why = checkOrderedKeys(world, recorder, watchers);
+  if (world.violation !== null) return null;
+  let clockReadings = 0;
+  const history = readHistory(
+    recorder.events.filter((event) => !isOfKeys(event)),
+    kv,
+  );
+  const result = checkHistory(history, kv, {
+    timeLimit: CHECKER_EFFORT,
+    explainTimeLimit: CHECKER_EFFORT,
+    memoryLimit: CHECKER_BYTES,
+    now: () => clockReadings++,
+  });
+  if (result.verdict === 'invalid') {
+    const sentences = result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? []);
+    world.violate('linearizability', sentences.join('; '));
+    return null;
+  }
+  if (result.verdict === 'unknown') return `the history could not be judged (${result.reason ?? ''})`;
+  return why ?? whyInconclusive(world.exercised);
+}
+
+/** Checks what happened to ordered keys. */
+function checkOrderedKeys(
+  world: StoreWorld,
+  { events }: Recorder,
+  { watchLogs: tellings }: NodeWatchers,
+): string | null {
+  const { faults, durationMs, limits } = world.plan;
+  const rates = faults.map((fault) => (fault.type === 'clock-rate' ? fault.rate : 1));
+  const clocks = { rate: Math.max(1, ...rates), faults: [], healedAt: durationMs * 1e6 };
+  const isForgetful = limits?.historyMs !== undefined || limits?.historyBytes !== undefined;
+  const results = checkKeys({ history: events, tellings, clocks, isForgetful });
+  if (results === null) return null;
+  world.exercised.leaseEnds += results.leaseEnds;
+  const [first] = results.violations;
+  if (first !== undefined) world.violate(first.check, first.sentence);
+  return first === undefined ? (results.reason ?? null) : null;
+}

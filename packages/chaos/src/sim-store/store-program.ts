@@ -1,0 +1,69 @@
+import {
+  INITIAL_SETTINGS,
+  startServer,
+  type KvServer,
+  type KvServerOptions,
+  type NativeApi,
+} from '@seaworthy/kv-server';
+
+import type { ProcessContext, Program } from '../sim/world/program.ts';
+import type { SimulatedNode } from '../sim/world/simulated-node.ts';
+import type { Limits } from './plan.ts';
+
+/** Where the server listens for clients, if it listens. */
+export const CLIENT_PORT = 2;
+
+export type StoreNode = SimulatedNode<KvServer>;
+
+/** The store's server, as the program of simulated nodes. */
+export class StoreProgram implements Program<KvServer> {
+  readonly #limits: Limits | undefined;
+  /** The native API of the latest server on each host, if it has no listeners. */
+  readonly #natives = new Map<string, NativeApi>();
+
+  constructor(limits: Limits | undefined) {
+    this.#limits = limits;
+  }
+
+  start({ host, options, createTransport, onWarning }: ProcessContext): Promise<KvServer> {
+    return startServer({
+      ...options,
+      advertiseClients: `http://${host}:${createTransport === null ? CLIENT_PORT : 1}`,
+      ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
+      ...(createTransport === null
+        ? { listenClients: { host, port: CLIENT_PORT } }
+        : { createTransport, ...this.#withoutListeners(host) }),
+      onWarning: ({ component, message }) => {
+        if (component === 'server') onWarning(message);
+      },
+    });
+  }
+
+  digest(server: KvServer): string | undefined {
+    return server.status(true)?.stateHash;
+  }
+
+  /** Where in-memory connections to `node` end; null while it does not run. */
+  nativeOf({ host, process }: StoreNode): NativeApi | null {
+    return process === null ? null : (this.#natives.get(host) ?? null);
+  }
+
+  #withoutListeners(host: string): Pick<KvServerOptions, 'openApis'> {
+    return {
+      openApis: (native) => {
+        this.#natives.set(host, native);
+        const address = { host, port: 1 };
+        return Promise.resolve({ address, close: () => Promise.resolve(), closeNow: () => undefined });
+      },
+    };
+  }
+}
+
+/** The limits of a plan as server options. */
+function limitOptions({ spareBytes, chunkBytes, ...limits }: Limits): Partial<KvServerOptions> {
+  const { segmentBytes: _segmentBytes, ...settings } = limits;
+  return {
+    settings: { ...INITIAL_SETTINGS, ...settings },
+    layout: { spareBytes, chunkBytes },
+  };
+}

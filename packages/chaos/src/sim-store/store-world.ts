@@ -1,0 +1,91 @@
+import type { SocketHandlers } from '@seaworthy/client';
+import type { KvServer } from '@seaworthy/kv-server';
+
+import type { EventLoop } from '../sim/world/event-loop.ts';
+import { World, type WorldOptions } from '../sim/world/world.ts';
+import type { SendCommand } from './clients/direct-client.ts';
+import { Connection } from './clients/simulated-sockets.ts';
+import type { Plan } from './plan.ts';
+import { StoreProgram, type StoreNode } from './store-program.ts';
+import { nothingExercised } from './tally.ts';
+
+interface OpenConnection {
+  readonly node: number;
+  readonly connection: Connection;
+}
+
+/** A world whose nodes run the store's server, with the in-memory connections of its clients. */
+export class StoreWorld extends World<KvServer, Plan> {
+  override readonly exercised = nothingExercised();
+  readonly #program: StoreProgram;
+  readonly #connections = new Set<OpenConnection>();
+
+  constructor(options: Omit<WorldOptions<KvServer, Plan>, 'program' | 'hasConnections'>) {
+    const { limits, hasConnections, features } = options.plan;
+    const program = new StoreProgram(limits);
+    super({ ...options, program, hasConnections: hasConnections === true || features !== undefined });
+    this.#program = program;
+  }
+
+  /** Connects a client to the node that `url` names. */
+  connect(client: number, loop: EventLoop, url: string, handlers: SocketHandlers): Connection {
+    const number = Number(/n(\d+)/.exec(url)?.[1]);
+    const node = this.nodes[number - 1] as StoreNode;
+    const connection: Connection = new Connection(
+      { delayMs: () => this.clientDelayMs(), reaches: () => !this.#breaks(entry) },
+      client,
+      number,
+      { near: loop, far: node.loop, nowMs: () => this.scheduler.nowMs },
+      handlers,
+    );
+    const entry: OpenConnection = { node: number, connection };
+    this.#connections.add(entry);
+    this.scheduler.schedule(this.clientDelayMs(), () => {
+      const native = this.#program.nativeOf(node);
+      if (native === null) connection.break(`${node.id} refuses connections`);
+      else node.loop.dispatch(`client ${client}`, () => native.accept(connection.clientSocket));
+    });
+    return connection;
+  }
+
+  /** Sends commands straight to a node's service, bypassing its network APIs. */
+  senderTo(node: StoreNode): SendCommand {
+    return (command, settle) => {
+      this.scheduler.schedule(this.clientDelayMs(), () => {
+        const { process: server, loop } = node;
+        if (server === null) {
+          this.scheduler.schedule(this.clientDelayMs(), () => settle(null));
+          return;
+        }
+        loop.dispatch('operator', () =>
+          server.service.execute(
+            command,
+            (reply) => {
+              if (loop.isClosed || this.random.chance(this.clientLoss)) return;
+              this.scheduler.schedule(this.clientDelayMs(), () => settle(reply));
+            },
+            { caller: 'trusted' },
+          ),
+        );
+      });
+    };
+  }
+
+  /** Randomly breaks a client's connection. Returns whether it is broken. */
+  #breaks(entry: OpenConnection): boolean {
+    if (!this.#connections.has(entry)) return true;
+    if (!this.random.chance(this.clientLoss / 10)) return false;
+    this.#connections.delete(entry);
+    entry.connection.break('the connection broke');
+    return true;
+  }
+
+  protected override onDown(node: StoreNode): void {
+    super.onDown(node);
+    for (const entry of [...this.#connections]) {
+      if (entry.node !== node.number) continue;
+      this.#connections.delete(entry);
+      entry.connection.break(`${node.id} is gone`);
+    }
+  }
+}

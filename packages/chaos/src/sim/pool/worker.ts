@@ -1,4 +1,0 @@
-import { simulate } from '../world/simulate.ts';
-import { serveJobs } from './serve-jobs.ts';
-
-serveJobs(simulate);

@@ -1,0 +1,23 @@
+import { createHash } from 'node:crypto';
+
+/** So much of the trace goes into its hash at a time: a call for every line would cost more than the line. */
+const HASHED_CHARACTERS = 16 * 1024;
+
+/** The hash of a trace, line by line. */
+export class TraceHash {
+  readonly #hash = createHash('sha256');
+  /** The end of the trace, which is not in the hash yet. */
+  #unhashed = '';
+
+  add(line: string): void {
+    this.#unhashed += `${line}\n`;
+    if (this.#unhashed.length < HASHED_CHARACTERS) return;
+    this.#hash.update(this.#unhashed);
+    this.#unhashed = '';
+  }
+
+  /** The hash of the lines so far. */
+  digest(): string {
+    return this.#hash.copy().update(this.#unhashed).digest('hex');
+  }
+}
