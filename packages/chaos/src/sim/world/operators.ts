@@ -1,12 +1,12 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import type { MembershipError } from '@seaworthy/replica/internal';
 import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
 import { canLose } from './disk-quorum.ts';
 import { addressOf, hostsIn, outgrownExpect, type LaunchMode } from './launch-options.ts';
 import { membersOf } from './members.ts';
-import type { Refusal } from './program.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { StaleDisks, type OperatorActions } from './stale-disks.ts';
 import type { World } from './world.ts';
@@ -166,7 +166,7 @@ export class Operators implements OperatorActions {
   }
 
   /** A server exited with a membership error, or was removed (null). The operators follow its message. */
-  refused(node: SimulatedNode, error: Refusal | null): void {
+  refused(node: SimulatedNode, error: MembershipError | null): void {
     const world = this.#world;
     world.exercised.refusals++;
     world.note(`${node.id} ends: ${error === null ? 'removed' : `${error.code}: ${error.message}`}`);
@@ -184,7 +184,7 @@ export class Operators implements OperatorActions {
   }
 
   /** The remedy for a refusal; null if no operator action explains the refusal. */
-  #remedyFor(node: SimulatedNode, error: Refusal | null): Remedy | null {
+  #remedyFor(node: SimulatedNode, error: MembershipError | null): Remedy | null {
     const { removable, usual } = this.#hostPlan(node);
     switch (error?.code) {
       case undefined:

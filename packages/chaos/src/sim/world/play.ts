@@ -1,7 +1,6 @@
 import type { ClusterPlan, ClusterRunResult } from '../plan.ts';
 import { FaultInjector } from './fault-injector.ts';
 import type { SimulatedProcess } from './program.ts';
-import { yieldToNode } from './scheduler.ts';
 import type { World } from './world.ts';
 
 /** The clients of a run and the checks of their results. */
@@ -37,7 +36,7 @@ export async function play<Plan extends ClusterPlan>(
     Error.stackTraceLimit = stackTraceLimit;
     world.endTrace();
     load.close();
-    await yieldToNode();
+    await world.yieldToNode();
     await uninstall?.();
   }
 }

@@ -61,8 +61,3 @@ export interface ProcessOptions extends LaunchOptions, RaftOptions {
   /** The cluster has removed the member; the node then stops the process. */
   readonly onRemoved?: () => void;
 }
-
-/** A `MembershipError`. */
-export interface Refusal extends Error {
-  readonly code: string;
-}

@@ -1,3 +1,7 @@
+// Named imports keep the real functions while a test runner's fake timers replace the global ones.
+import { nextTick } from 'node:process';
+import { setImmediate } from 'node:timers';
+
 import type { Cancel } from '@seaworthy/core';
 
 interface Event {
@@ -105,7 +109,7 @@ function isBefore(one: Event, other: Event): boolean {
  * itself runs in a promise callback.
  */
 export function settlePromises(): Promise<void> {
-  return new Promise((resolve) => process.nextTick(resolve));
+  return new Promise((resolve) => nextTick(resolve));
 }
 
 /** Yields to Node's event loop, for signals and the like. */

@@ -1,5 +1,6 @@
 import type { NodeId, NodeEvent, NodeInspection, PeerFacts, StepWatch, Transport } from '@seaworthy/core';
 import { SeededRandom, StepModel } from '@seaworthy/core/testing';
+import { MembershipError } from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import type { PeerHooks } from '@seaworthy/transport-ws';
@@ -11,7 +12,7 @@ import { EventLoop } from './event-loop.ts';
 import { addressOf, launchOptions, raftOptions, type LaunchMode } from './launch-options.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
 import { PausableTransport } from './pausable-transport.ts';
-import type { ProcessContext, Program, Refusal, SimulatedProcess } from './program.ts';
+import type { ProcessContext, Program, SimulatedProcess } from './program.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** Small, so that a run of a minute goes through many of them. */
@@ -53,7 +54,7 @@ export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
   /** The process failed, or did not start, although no injected fault explains it. */
   readonly onUnexpected: (error: Error) => void;
   /** The server exited with a membership error; null: the cluster has removed it. */
-  readonly onRefused: (error: Refusal | null) => void;
+  readonly onRefused: (error: MembershipError | null) => void;
   /** The disk is damaged beyond repair. */
   readonly onLost: () => void;
   /**
@@ -413,7 +414,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     });
   }
 
-  #refuse(error: Refusal | null): void {
+  #refuse(error: MembershipError | null): void {
     this.#end('refused');
     this.#options.onRefused(error);
   }
@@ -421,7 +422,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   #onFailure(error: Error): void {
     this.#hasEnded = true;
     // A damaged disk may have lost the last acknowledged entry, which only the leader can detect.
-    if (isRefusal(error))
+    if (error instanceof MembershipError)
       return error.code === 'outdated' && this.damaged && !this.isSuspect
         ? this.#markLost()
         : this.#refuse(error);
@@ -450,8 +451,4 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     const usual = slow ? 0.2 + this.#options.random.fraction() : 0.05;
     return new Promise((resolve) => loop.schedule('disk', usual * this.diskFactor, resolve));
   }
-}
-
-function isRefusal(error: Error): error is Refusal {
-  return error.name === 'MembershipError';
 }

@@ -1,5 +1,6 @@
 import { nodeId, type NodeEvent, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import type { MembershipError } from '@seaworthy/replica/internal';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import { CLUSTER_EXERCISED, zeroCounts, type Counts } from '../exercised.ts';
@@ -11,7 +12,7 @@ import { hostsTo, type LaunchMode } from './launch-options.ts';
 import { LoadThrottle } from './load-throttle.ts';
 import { hasSameMembers } from './members.ts';
 import { describe, observe } from './observe.ts';
-import type { Program, Refusal, SimulatedProcess } from './program.ts';
+import type { Program, SimulatedProcess } from './program.ts';
 import { yieldToNode, Scheduler, settlePromises } from './scheduler.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
 import { findNode } from './targets.ts';
@@ -49,6 +50,8 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
   readonly trace?: ((line: string) => void) | undefined;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: (() => void) | undefined;
+  /** Gives Node's event loop a tick, in which code outside the simulation may run. Default: `yieldToNode`. */
+  readonly yieldToNode?: () => Promise<void>;
 }
 
 /** The simulation yields to Node's event loop every so many steps. */
@@ -62,7 +65,7 @@ export interface ChangeListener<Process extends SimulatedProcess> {
 /** Receives the node events that operators react to. */
 export interface NodeListener {
   /** The server exited with a membership error, or was removed (null). */
-  refused(node: SimulatedNode, error: Refusal | null): void;
+  refused(node: SimulatedNode, error: MembershipError | null): void;
   /** The node's disk is damaged beyond repair. */
   lost(node: SimulatedNode): void;
   /** The peers accepted the node, although its disk is suspect. */
@@ -100,6 +103,7 @@ export class World<
   /** Each kind of fault with each phase of the protocol in which it came. */
   readonly faultPhases = new Set<string>();
   readonly exercised: Counts<ClusterExercised> = zeroCounts(CLUSTER_EXERCISED);
+  readonly yieldToNode: () => Promise<void>;
   readonly #program: Program<Process>;
   #checker: InvariantChecker;
   #trace: ((line: string) => void) | undefined;
@@ -126,6 +130,7 @@ export class World<
       hasConnections = plan.hasConnections,
     } = options;
     this.#program = program;
+    this.yieldToNode = options.yieldToNode ?? yieldToNode;
     this.plan = plan;
     this.clientLoss = plan.link.loss;
     this.#checker = watch;
@@ -286,12 +291,12 @@ export class World<
     const { nowMs } = this.scheduler;
     if (nowMs > this.#yieldedAtMs) this.#onProgress?.();
     this.#yieldedAtMs = nowMs;
-    await yieldToNode();
+    await this.yieldToNode();
   }
 
   /** Node's streams need a real event loop tick to settle; promises alone do not. */
   #settleAll(): Promise<void> {
-    return this.connections === null ? settlePromises() : yieldToNode();
+    return this.connections === null ? settlePromises() : this.yieldToNode();
   }
 
   async #settle(): Promise<void> {
@@ -321,7 +326,7 @@ export class World<
   }
 
   /** Without operators there are no mistakes, so every refusal is a violation. */
-  #onRefused(node: SimulatedNode<Process>, error: Refusal | null): void {
+  #onRefused(node: SimulatedNode<Process>, error: MembershipError | null): void {
     if (this.nodeListener !== null) this.nodeListener.refused(node, error);
     else this.violate('false-refusal', `${node.id} exited without an operator mistake: ${String(error)}`);
   }
