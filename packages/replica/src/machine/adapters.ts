@@ -53,9 +53,10 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
       const parts: Uint8Array[] = [];
       for await (const chunk of chunks) parts.push(chunk);
       const snapshot = decode(Buffer.concat(parts));
+      const untrusted: { restore(snapshot: unknown): unknown } = machine;
       let returned: unknown;
       try {
-        returned = (machine.restore as (snapshot: unknown) => unknown)(snapshot);
+        returned = untrusted.restore(snapshot);
       } catch (cause) {
         throw restoreFailed(cause);
       }

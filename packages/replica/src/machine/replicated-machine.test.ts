@@ -9,7 +9,6 @@ import type { AnyStateMachine } from './types.ts';
 
 const json = { apply: (): unknown => 1, snapshot: (): unknown => ({}), restore: (): unknown => undefined };
 const binary = { ...json, apply: (): unknown => [1], snapshot: (): unknown => Uint8Array.of(7, 8) };
-// eslint-disable-next-line @typescript-eslint/require-await -- the mistake under test
 const asynchronous = async (): Promise<number> => 1;
 
 /** A machine with the session 1. */

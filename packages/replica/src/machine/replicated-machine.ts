@@ -13,7 +13,7 @@ import type { MachineKind } from './format.ts';
 import { MAX_ANSWER_BYTES, MAX_COMMAND_BYTES, MAX_SESSIONS, SESSION_WINDOW } from './limits.ts';
 import { LogClock, type Stamp } from './log-clock.ts';
 import { readSnapshot, writeSnapshot, type ReplicaState } from './snapshot.ts';
-import type { AnyStateMachine, BinaryStateMachine, JsonStateMachine } from './types.ts';
+import type { AnyStateMachine, BinaryStateMachine } from './types.ts';
 
 /** What became of an entry: the answer to a command, or why it did not run now; null for the other entries. */
 export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | null;
@@ -50,9 +50,7 @@ export class ReplicatedMachine<
     this.kind = checkMachine(this.user);
     this.newestLevel = this.user.level ?? 1;
     this.#adapter =
-      this.kind === 'json'
-        ? jsonAdapter(this.user as JsonStateMachine)
-        : binaryAdapter(this.user as BinaryStateMachine);
+      this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);
   }
 
   /** The level of the cluster, as far as the log is applied. */

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import { encodeEntry } from '../machine/entries.ts';
 import { MAX_SESSIONS, SESSION_WINDOW } from '../machine/limits.ts';
@@ -129,15 +129,11 @@ describe('the calls of a replica', () => {
     const at = cluster.members.indexOf(follower);
     await cluster.restart(at, { apply: () => [0], snapshot: () => new Uint8Array(0), restore: () => 0 });
     const { calls, node } = cluster.at(at);
-    // It hears of the leader, and so can forward, before it applies the log.
-    const tries: Promise<unknown>[] = [];
-    node.subscribe(({ type }) => {
-      if (type !== 'role') return;
-      tries.push(calls.propose(Uint8Array.of(1)).catch(String), calls.openSession().catch(String));
-      cluster.clock.runDeferred();
-    });
+    const propose = vi.spyOn(node, 'propose');
+    const session = calls.openSession().catch(String);
     expect((await cluster.failure(calls.propose(Uint8Array.of(1)))).message).toContain('keeps its kind');
-    await Promise.all(tries);
+    expect(await session).toContain('keeps its kind');
+    expect(propose).not.toHaveBeenCalled();
     expect(await cluster.run(leader.calls.propose(2))).toMatchObject({ count: 2 });
   });
 });
@@ -145,6 +141,9 @@ describe('the calls of a replica', () => {
 describe('the level', () => {
   it('is there for the first command of a new cluster', async () => {
     const cluster = await TestCluster.start({ levels: [2, 2, 2] });
+    cluster.knowsLevels = false;
+    await cluster.byRole();
+    cluster.clock.schedule(500, () => (cluster.knowsLevels = true));
     const results = Promise.all(cluster.members.map(({ calls }) => calls.propose(1, { level: 2 })));
     expect((await cluster.run(results)).map(({ level }) => level)).toEqual([2, 2, 2]);
   });

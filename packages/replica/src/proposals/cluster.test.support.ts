@@ -49,6 +49,8 @@ export class TestCluster {
   readonly members: TestMember[] = [];
   /** What is added to the wall clock of each member. */
   readonly skews = [0, 0, 0];
+  /** Whether the leader has heard the levels of the others. */
+  knowsLevels = true;
   readonly #voters: NodeId[];
   #seed: number;
 
@@ -97,7 +99,8 @@ export class TestCluster {
       keepEntriesForSlow: 5,
       onEvent: (event) => events.push(event),
     });
-    const memberLevel = (): number => Math.min(...this.members.map((member) => member.machine.newestLevel));
+    const memberLevel = (): number =>
+      this.knowsLevels ? Math.min(...this.members.map((member) => member.machine.newestLevel)) : 1;
     const calls = new Calls({ id, machine, clock, memberLevel });
     calls.attach(node);
     this.members[at] = { id, calls, machine, node, log, snapshots, events };
