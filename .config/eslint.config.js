@@ -64,7 +64,7 @@ const generalRunner = {
 
 /** The general simulator runs any program on a replica; what knows the store is in `sim-store`. */
 const generalSimulator = {
-  files: ['packages/chaos/src/sim/**/*.ts'],
+  files: ['packages/chaos/src/{sim,simulator}/**/*.ts'],
   ignores: TESTS,
   rules: boundaries('chaos', ['core', 'transport-ws', 'storage-fs', 'replica', 'porcupine']),
 };

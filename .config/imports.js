@@ -85,7 +85,7 @@ export const LAYERS = {
     'report',
     'check',
     ['nemesis', 'workload'],
-    ['checkers', 'generators', 'clients'],
+    ['checkers', 'generators', 'clients', 'simulator'],
     ['environment', 'history', 'sim'],
     'util',
     ['errors.ts', 'version.ts'],

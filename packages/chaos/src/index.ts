@@ -235,6 +235,8 @@ export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './s
 export { readPlan } from './sim-store/plan-schema.ts';
 export { choosePlan } from './sim-store/choose-plan.ts';
 export { simulate, type SimulateOptions } from './sim-store/simulate.ts';
+export { SimulationError, type SimulationProperty } from './simulator/simulation-error.ts';
+export type { SimulatedClient, SimulationOptions, SimulationSummary } from './simulator/types.ts';
 export { ViolationError, type InvariantChecker } from './sim/world/world.ts';
 export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './sim/safety/safety-checker.ts';
 export type { Fault, LinkQuality, Observation, Target as FaultTarget, Violation } from './sim/plan.ts';

@@ -1,4 +1,5 @@
 import { checkHistory, kv, readHistory } from '@seaworthy/porcupine';
+import type { AnyStateMachine } from '@seaworthy/replica';
 
 import { checkKeys } from '../check/revisions/check-keys.ts';
 import { isOfKeys } from '../history/event.ts';
@@ -9,6 +10,8 @@ import { SafetyChecker } from '../sim/safety/safety-checker.ts';
 import { finish, type FinalStep } from '../sim/world/finish.ts';
 import { play } from '../sim/world/play.ts';
 import type { InvariantChecker } from '../sim/world/world.ts';
+import { simulate as simulateMachine } from '../simulator/simulate.ts';
+import type { SimulationOptions, SimulationSummary } from '../simulator/types.ts';
 import { Clients } from './clients/clients.ts';
 import { NodeWatchers } from './clients/node-watchers.ts';
 import { FeatureRun } from './features/feature-run.ts';
@@ -31,8 +34,20 @@ export interface SimulateOptions {
 const CHECKER_EFFORT = 20_000;
 const CHECKER_BYTES = 256 * 1024 * 1024;
 
-/** Runs a plan to its end or to its first violation. */
-export async function simulate(plan: Plan, options: SimulateOptions = {}): Promise<RunResult> {
+/** Tests a state machine of your own, as `simulate` of `@seaworthy/chaos/simulator` does. */
+export function simulate<Machine extends AnyStateMachine, Shared = undefined>(
+  options: SimulationOptions<Machine, Shared>,
+): Promise<SimulationSummary>;
+/** Runs a plan of the store to its end or to its first violation. */
+export function simulate(plan: Plan, options?: SimulateOptions): Promise<RunResult>;
+export function simulate(
+  given: Plan | SimulationOptions<AnyStateMachine>,
+  options: SimulateOptions = {},
+): Promise<RunResult | SimulationSummary> {
+  return 'stateMachine' in given ? simulateMachine(given) : simulatePlan(given, options);
+}
+
+async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunResult> {
   const { watch = new SafetyChecker(), trace, onProgress } = options;
   const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
   const result = await (plan.features === undefined

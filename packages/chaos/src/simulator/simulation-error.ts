@@ -11,6 +11,7 @@ export type SimulationProperty =
   | 'assertion'
   | 'at-end'
   | 'linearizability'
+  | 'model'
   | 'workload'
   | 'nothing-exercised'
   | 'liveness'

@@ -35,7 +35,7 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
    * What a client does. It is called again and again, for each client, until the faults are over. An error of a replica
    * that it does not catch ends only that round; any other error, such as a failed assertion, fails the simulation.
    */
-  readonly workload: (client: SimulatedClient<Machine, Shared>) => Promise<void> | void;
+  readonly workload: (client: SimulatedClient<Machine, Shared>) => unknown;
   /** What must hold after every command, by name. An invariant fails by returning false or by throwing. */
   readonly invariants?: Readonly<Record<string, (stateMachine: Machine) => boolean | void>>;
   /** Makes what the clients of one run share, such as a list of what was acknowledged. */
@@ -46,13 +46,15 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
    * A model of `@seaworthy/porcupine`, by which the history must be linearizable. A proposal is an operation with its
    * command as input and its result as output; see {@link SimulatedClient.record} for others.
    */
-  readonly model?: Model<unknown, never, unknown>;
+  readonly model?: Model<unknown, unknown, unknown>;
   /** How many seeds to run, from 1, or which. Default: 10, or as many as fit `timeLimitMs` if that is given. */
   readonly seeds?: number | readonly number[];
   /** Real milliseconds after which no further seed is begun. */
   readonly timeLimitMs?: number;
   /** The most clients of a run. Default 3. */
   readonly clients?: number;
+  /** The virtual time for which a run has faults and begins rounds. Default 8,000. */
+  readonly durationMs?: number;
   /** The previous release of the state machine. Members begin with it, and are upgraded one by one. */
   readonly upgradeFrom?: () => AnyStateMachine;
   /** Names of fields that are not replicated state, such as caches and metrics. They are not compared. */

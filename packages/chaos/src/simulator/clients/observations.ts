@@ -1,0 +1,21 @@
+import { History } from './history.ts';
+
+/** A call of a client, for the report of a failure. */
+export interface CallNote {
+  readonly atMs: number;
+  text: string;
+}
+
+/** What the clients of one run did and saw. */
+export class Observations {
+  readonly history = new History();
+  readonly calls: CallNote[] = [];
+  /** Likely causes of a failure, by kind. */
+  readonly hints = new Map<'retry' | 'peek', string>();
+  reads = 0;
+  unknownOutcomes = 0;
+  /** The most rounds that a client has begun. */
+  rounds = 0;
+  /** The last error of a replica that ended a round. */
+  lastError: string | null = null;
+}

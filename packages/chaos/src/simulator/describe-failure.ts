@@ -1,0 +1,41 @@
+import { count, describeCluster, describeFault } from '../sim/describe.ts';
+import type { Violation } from '../sim/plan.ts';
+import type { MachineRun } from './run-plan.ts';
+
+const SHOWN_CALLS = 20;
+/** Properties that a mistake of the clients can violate. */
+const OF_CLIENTS: ReadonlySet<string> = new Set(['invariant', 'assertion', 'at-end', 'linearizability']);
+
+/** The message of a `SimulationError`: what is wrong, likely causes, how to replay it, and what led to it. */
+export function describeFailure(
+  { plan, seen }: MachineRun,
+  violation: Violation,
+  isFromPlan: boolean,
+): string {
+  const { property, message, atMs } = violation;
+  const hints = OF_CLIENTS.has(property)
+    ? [...seen.hints.values()].map((hint) => `Likely cause: ${hint}`)
+    : [];
+  const calls = seen.calls.slice(-SHOWN_CALLS);
+  const faults = plan.faults.filter((fault) => fault.atMs <= atMs);
+  const lines = [
+    ...faults.map((fault) => ({ atMs: fault.atMs, line: describeFault(fault) })),
+    ...calls.map((call) => ({ atMs: call.atMs, line: `${seconds(call.atMs)}  ${call.text}` })),
+  ].sort((a, b) => a.atMs - b.atMs);
+  const left = seen.calls.length - calls.length;
+  return [
+    message,
+    ...hints,
+    '',
+    isFromPlan
+      ? `Found in the given plan, of seed ${plan.seed} (${property}).`
+      : `Found with seed ${plan.seed} (${property}). Replay it with seeds: [${plan.seed}], or the shrunk run with plan: error.plan.`,
+    `The shortest run found: ${describeCluster({ ...plan, faults })}${left > 0 ? `; ${count(left, 'earlier call')} not shown` : ''}.`,
+    ...lines.map(({ line }) => line),
+    `${seconds(atMs)}  the failure is noticed`,
+  ].join('\n');
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(3).padStart(8)} s`;
+}

@@ -1,0 +1,143 @@
+import type { RaftNode } from '@seaworthy/core';
+import type { AnyStateMachine, Replica } from '@seaworthy/replica';
+import { openReplica } from '@seaworthy/replica/internal';
+
+import { SafetyChecker } from '../sim/safety/safety-checker.ts';
+import type { ProcessContext, Program, SimulatedProcess } from '../sim/world/program.ts';
+import { yieldToNode } from '../sim/world/scheduler.ts';
+import type { SimulatedNode } from '../sim/world/simulated-node.ts';
+import { World } from '../sim/world/world.ts';
+import { Guards } from './guards/guards.ts';
+import { GuardedMachine, type MachineContext } from './machine/guarded-machine.ts';
+import { MemberMachine } from './machine/member-machine.ts';
+import { Reference } from './machine/reference.ts';
+import type { Settings } from './options.ts';
+import type { MachinePlan } from './plan.ts';
+
+/** One start of a member. */
+export interface ReplicaProcess extends SimulatedProcess {
+  readonly replica: Replica<AnyStateMachine>;
+  readonly machine: MemberMachine;
+  /** The newest level that it knows, if it runs the previous release. */
+  readonly oldLevel: number | null;
+  /** Called when the process has ended. */
+  readonly onEnd: Set<() => void>;
+}
+
+/** Often enough that a run has several comparisons of digests. */
+const COMPARE_EVERY_MS = 2_000;
+const UPGRADE_DOWN_MS = 100;
+
+/** The world in which every node runs a replica of the user's state machine. */
+export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
+  readonly guards: Guards;
+  /** The error that showed the violation, if one did. */
+  cause: unknown;
+  restores = 0;
+  /** Set once the guards are off for good. */
+  isOver = false;
+  readonly #settings: Settings;
+  readonly #context: MachineContext;
+  readonly #processes = new Map<string, ReplicaProcess>();
+  /** The hosts that run the previous release. */
+  readonly #old = new Set<string>();
+  #reference: Reference | null = null;
+
+  constructor(plan: MachinePlan, settings: Settings) {
+    const program: Program<ReplicaProcess> = {
+      start: (context) => this.#start(context),
+      // Compared with the reference instead of each other, which names the difference.
+      digest: ({ machine }) => void machine.checkFinal(),
+    };
+    const pause = async (): Promise<void> => {
+      this.guards.remove();
+      await yieldToNode();
+      if (!this.isOver) this.guards.install();
+    };
+    super({ plan, program, checker: new SafetyChecker(), trace: settings.trace, yieldToNode: pause });
+    this.#settings = settings;
+    const violate = this.fail.bind(this);
+    this.guards = new Guards({
+      isEnabled: settings.guards ?? true,
+      nowMs: () => this.scheduler.nowMs,
+      violate,
+    });
+    this.#context = { guards: this.guards, ignoredFields: new Set(settings.ignoreFields), violate };
+    if (settings.upgradeFrom !== undefined) this.#scheduleUpgrades();
+  }
+
+  /** Made at its first use, under the guards. Throws if the state machine does, after reporting that. */
+  get reference(): Reference {
+    const { stateMachine: make, invariants = {} } = this.#settings;
+    return (this.#reference ??= new Reference({ ...this.#context, make, invariants }));
+  }
+
+  /** The commands that were applied. */
+  get commands(): number {
+    return this.#reference?.commands ?? 0;
+  }
+
+  fail(property: string, message: string, cause?: unknown): void {
+    if (this.violation === null) this.cause = cause;
+    this.violate(property, message);
+  }
+
+  protected override onDown(node: SimulatedNode<ReplicaProcess>): void {
+    super.onDown(node);
+    const ended = this.#processes.get(node.host);
+    this.#processes.delete(node.host);
+    for (const run of [...(ended?.onEnd ?? [])]) run();
+  }
+
+  async #start({ host, loop, options, createTransport }: ProcessContext): Promise<ReplicaProcess> {
+    const { stateMachine, upgradeFrom = stateMachine } = this.#settings;
+    const isOld = this.#old.has(host);
+    const machine = new MemberMachine({
+      name: host,
+      machine: new GuardedMachine(isOld ? upgradeFrom : stateMachine, this.#context),
+      isOld,
+      reference: this.reference,
+      violate: this.#context.violate,
+      onRestore: () => void this.restores++,
+    });
+    const replica = await openReplica({
+      ...options,
+      ...(createTransport !== null && { createTransport }),
+      stateMachine: machine.adapter(),
+      compareEveryMs: COMPARE_EVERY_MS,
+      onEvent: (event) => {
+        if (event.type === 'diverged')
+          this.fail('divergence', `The members' digests differ: ${event.message}`);
+        else if (event.type !== 'converged' && event.type !== 'level' && event.type !== 'warning')
+          options.onEvent(event);
+      },
+    });
+    const started: ReplicaProcess = {
+      get node(): RaftNode<unknown> | null {
+        return replica.node;
+      },
+      stop: () => replica.stop(),
+      replica,
+      machine,
+      oldLevel: isOld ? (replica.stateMachine.level ?? 1) : null,
+      onEnd: new Set(),
+    };
+    if (!loop.isClosed) this.#processes.set(host, started);
+    return started;
+  }
+
+  /** A rolling upgrade, in the middle of the run. */
+  #scheduleUpgrades(): void {
+    const { nodes, plan, scheduler } = this;
+    for (const node of nodes) {
+      this.#old.add(node.host);
+      scheduler.schedule(plan.durationMs * (0.2 + (0.4 * node.number) / nodes.length), () => {
+        this.note(`${node.host} is upgraded`);
+        this.#old.delete(node.host);
+        if (node.loop.isClosed) return;
+        node.crash(null);
+        scheduler.schedule(UPGRADE_DOWN_MS, () => node.start());
+      });
+    }
+  }
+}

@@ -1,0 +1,134 @@
+import type { Entry } from '@seaworthy/core';
+import type { AnyStateMachine, ApplyContext, JsonStateMachine } from '@seaworthy/replica';
+
+import {
+  compareStates,
+  describeCommand,
+  type Command,
+  type GuardedMachine,
+  type State,
+  type Violate,
+} from './guarded-machine.ts';
+import type { Reference } from './reference.ts';
+
+export interface MemberMachineOptions {
+  readonly name: string;
+  readonly machine: GuardedMachine;
+  /** Whether it is of the previous release, whose results are compared, but not its state. */
+  readonly isOld: boolean;
+  readonly reference: Reference;
+  readonly violate: Violate;
+  readonly onRestore: () => void;
+}
+
+/** The state machine of one process. Checks it against the reference after every command, and for changes by others. */
+export class MemberMachine {
+  readonly #options: MemberMachineOptions;
+  /** The state that `apply` left; null if it has not been looked at since a restore. */
+  #state: State | null = null;
+  /** Whether a client has had the state machine in hand since `#state` was checked. */
+  #isExposed = false;
+  #hasRestored = false;
+  #isRestoring = false;
+
+  constructor(options: MemberMachineOptions) {
+    this.#options = options;
+  }
+
+  /** What `startReplica` is given in place of the user's state machine. */
+  adapter(): AnyStateMachine {
+    const { machine } = this.#options;
+    const user = machine.user as JsonStateMachine;
+    return {
+      ...(user.level === undefined ? {} : { level: user.level }),
+      ...(user.validate === undefined ? {} : { validate: (command: unknown) => user.validate?.(command) }),
+      ...(user.digest === undefined ? {} : { digest: () => machine.digest() as string }),
+      apply: machine.isBinary
+        ? (entries: unknown) => this.#apply(entries as readonly Entry[])
+        : (command: unknown, context: ApplyContext) =>
+            this.#apply([
+              { index: context.index, json: JSON.stringify(command), context: { ...context } },
+            ])[0],
+      snapshot: () => {
+        this.#checkExposed();
+        return machine.snapshot();
+      },
+      restore: (snapshot: unknown) => this.#restore(snapshot),
+    };
+  }
+
+  /** The user's state machine, for a client that looks at it without `read`. */
+  expose(): AnyStateMachine {
+    const { machine } = this.#options;
+    if (this.#isRestoring) return machine.user;
+    this.#state ??= machine.state();
+    this.#isExposed = true;
+    return machine.user;
+  }
+
+  query<Value>(query: (stateMachine: never) => Value): Value {
+    this.#checkExposed();
+    const user = this.expose();
+    try {
+      return query(user as never);
+    } finally {
+      this.#checkExposed('A query of read()');
+      // The query may have returned a part of the state.
+      this.#isExposed = true;
+    }
+  }
+
+  /** Call when the member has applied the whole log. */
+  checkFinal(): void {
+    const { machine, reference, isOld } = this.#options;
+    this.#checkExposed();
+    if (!isOld) reference.compareFinal(this.#who(), machine.state());
+  }
+
+  #apply(commands: readonly Command[]): readonly unknown[] {
+    const { machine, reference, isOld, name } = this.#options;
+    const last = commands.at(-1);
+    if (last === undefined) return [];
+    this.#checkExposed();
+    for (const command of commands) reference.follow(command);
+    const before = isOld ? null : (this.#state ?? machine.state());
+    const results = machine.apply(commands);
+    this.#state = isOld ? null : machine.state();
+    reference.compare('divergence', this.#who(), { commands, results, before, after: this.#state });
+    if (!isOld) reference.checkInvariants(machine, () => `on ${name} after ${describeCommand(last)}`);
+    return results;
+  }
+
+  #restore(snapshot: unknown): unknown {
+    const { machine, onRestore } = this.#options;
+    this.#state = null;
+    this.#isExposed = false;
+    this.#hasRestored = true;
+    onRestore();
+    const returned = machine.restore(snapshot);
+    if (!(returned instanceof Promise)) return returned;
+    this.#isRestoring = true;
+    return returned.finally(() => (this.#isRestoring = false));
+  }
+
+  #checkExposed(culprit = 'A client'): void {
+    const { machine, name, violate } = this.#options;
+    if (!this.#isExposed || this.#state === null) return;
+    this.#isExposed = false;
+    const found = compareStates(this.#state, machine.state());
+    if (found === null) return;
+    violate(
+      'changed-outside-apply',
+      `${culprit} changed the state of ${name}: ${found.path} was ${found.one}, and is ${found.other}. Only apply() may change it; propose a command. If that field is not replicated state, name it in ignoreFields.`,
+    );
+  }
+
+  #who(): string {
+    const { name, isOld } = this.#options;
+    const notes = [
+      ...(isOld ? ['runs the previous release'] : []),
+      ...(this.#hasRestored ? ['has restored a snapshot'] : []),
+    ];
+    return `The replica ${name}${notes.length === 0 ? '' : `, which ${notes.join(' and ')},`}`;
+  }
+}

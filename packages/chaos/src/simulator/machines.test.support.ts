@@ -1,0 +1,77 @@
+import type { Entry } from '@seaworthy/core';
+import { defineModel, ILLEGAL } from '@seaworthy/porcupine';
+import type { AnyStateMachine } from '@seaworthy/replica';
+
+import { simulate, SimulationError, type SimulatedClient, type SimulationOptions } from './index.ts';
+
+export class Counter {
+  value = 0;
+
+  apply(amount: number): number {
+    return (this.value += amount);
+  }
+
+  snapshot(): { value: number } {
+    return { value: this.value };
+  }
+
+  restore({ value }: { value: number }): void {
+    this.value = value;
+  }
+}
+
+/** Adds the first byte of each command. Its snapshot comes at once, or in parts. */
+export class ByteCounter {
+  #value = 0;
+  readonly #hasParts: boolean;
+
+  constructor(hasParts: boolean) {
+    this.#hasParts = hasParts;
+  }
+
+  get value(): number {
+    return this.#value;
+  }
+
+  apply(commands: readonly Entry[]): number[] {
+    return commands.map(({ data }) => (this.#value += data[0] ?? 0));
+  }
+
+  snapshot(): Uint8Array | AsyncIterable<Uint8Array> {
+    const bytes = Buffer.from(String(this.#value));
+    return this.#hasParts ? partsOf(() => bytes) : bytes;
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    let text = '';
+    for await (const chunk of chunks) text += Buffer.from(chunk).toString();
+    this.#value = Number(text);
+  }
+}
+
+export async function* partsOf(bytes: () => Uint8Array): AsyncIterable<Uint8Array> {
+  yield await Promise.resolve(bytes());
+}
+
+/** A read is an addition of 0. */
+export const counterModel = defineModel<number, number | Uint8Array, number>({
+  name: 'counter',
+  init: () => 0,
+  step: (state, input, output) => {
+    const next = state + (typeof input === 'number' ? input : (input[0] ?? 0));
+    return output === undefined || output === next ? next : ILLEGAL;
+  },
+});
+
+export async function addOne({ replica }: SimulatedClient<Counter>): Promise<void> {
+  await replica().propose(1);
+}
+
+/** The error of a simulation that must fail. Its runs are short, unless `options` say otherwise. */
+export async function failureOf<Machine extends AnyStateMachine, Shared = undefined>(
+  options: SimulationOptions<Machine, Shared>,
+): Promise<SimulationError> {
+  const outcome = await simulate({ durationMs: 3_000, ...options }).catch((error: unknown) => error);
+  if (outcome instanceof SimulationError) return outcome;
+  throw new Error('expected the simulation to fail', { cause: outcome });
+}

@@ -1,0 +1,215 @@
+import assert from 'node:assert';
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { ReplicaError } from '@seaworthy/replica';
+import { describe, expect, it } from 'vitest';
+
+import { simulate, type SimulatedClient } from './index.ts';
+import { addOne, ByteCounter, Counter, counterModel, failureOf, partsOf } from './machines.test.support.ts';
+
+const counter = { stateMachine: () => new Counter(), workload: addOne };
+const HERE = String.raw`\S*mistakes\.self\.test\.ts:\d+`;
+
+/** A counter that also does `extra` for each command. */
+function doing(extra: () => unknown): () => Counter {
+  return () =>
+    new (class extends Counter {
+      override apply(amount: number): number {
+        extra();
+        return super.apply(amount);
+      }
+    })();
+}
+
+describe('a state machine', () => {
+  it.each<[string, () => unknown]>([
+    ['Date.now()', () => Date.now()],
+    ['new Date()', () => new Date()],
+    ['performance.now()', () => performance.now()],
+    ['process.hrtime.bigint()', () => process.hrtime.bigint()],
+    ['Math.random()', () => Math.random()],
+    ['crypto.randomUUID()', () => randomUUID()],
+    ['crypto.getRandomValues()', () => crypto.getRandomValues(new Uint8Array(1))],
+    ['setTimeout()', () => setTimeout(() => undefined, 1)],
+    ['date.getHours()', () => new Date(0).getHours()],
+    ['new Date() with a local time', () => new Date('2020-01-01T00:00')],
+    ['string.localeCompare()', () => 'a'.localeCompare('b')],
+  ])('that calls %s is reported with its line', async (name, extra) => {
+    const { property, message } = await failureOf({ ...counter, stateMachine: doing(extra), clients: 1 });
+    expect(property).toBe('nondeterminism');
+    expect(message).toContain(`apply() calls ${name} at `);
+    expect(message).toMatch(new RegExp(HERE));
+  });
+
+  it('may use UTC and a named locale, and anything without guards', async () => {
+    const harmless = (): unknown => [
+      new Date('2020-01-01T00:00Z').getUTCHours(),
+      'a'.localeCompare('b', 'en'),
+    ];
+    const short = { ...counter, seeds: 1, durationMs: 2_000 };
+    await simulate({ ...short, stateMachine: doing(harmless) });
+    await simulate({ ...short, stateMachine: doing(() => performance.now()), guards: false });
+  });
+
+  it('that throws is reported with the command', async () => {
+    const { message, cause } = await failureOf({ ...counter, stateMachine: doing(() => assert.fail('no')) });
+    expect(message).toMatch(new RegExp(`apply\\(\\) threw at ${HERE} for the command 1 at index \\d+: no`));
+    expect(cause).toBeInstanceOf(assert.AssertionError);
+  });
+
+  it('whose snapshot forgets a field is reported with its path, unless that is ignored', async () => {
+    class Forgetful extends Counter {
+      readonly seen = new Map<number, boolean>();
+      override apply(amount: number): number {
+        this.seen.set(amount, true);
+        return super.apply(amount);
+      }
+    }
+    const options = { stateMachine: () => new Forgetful(), workload: addOne, seeds: 1, durationMs: 2_000 };
+    expect((await failureOf(options)).message).toContain(
+      'stateMachine.seen.get(1) is true, but nothing once',
+    );
+    await simulate({ ...options, ignoreFields: ['seen'] });
+  });
+
+  it('whose snapshot forgets a private field is reported', async () => {
+    class Forgetful extends Counter {
+      #calls = 0;
+      override apply(): number {
+        return ++this.#calls;
+      }
+    }
+    const { message } = await failureOf({ ...counter, stateMachine: (): Counter => new Forgetful() });
+    expect(message).toMatch(/the result is 1 instead of 2\. .* #private field/);
+  });
+
+  it('whose order of iteration changes through a snapshot is reported only if that matters', async () => {
+    const machine = (matters: boolean) => () => ({
+      items: new Map<string, number>(),
+      apply(key: number): unknown {
+        this.items.set(String(key), key);
+        return matters ? [...this.items.keys()][0] : this.items.size;
+      },
+      snapshot(): object {
+        return Object.fromEntries(this.items);
+      },
+      restore(items: Record<string, number>): void {
+        this.items = new Map(Object.entries(items));
+      },
+    });
+    const workload = async ({
+      replica,
+      random,
+    }: SimulatedClient<ReturnType<ReturnType<typeof machine>>>): Promise<void> =>
+      void (await replica().propose(random.below(100)));
+    const { message } = await failureOf({ stateMachine: machine(true), workload });
+    expect(message).toContain('The order of iteration changes through a snapshot: stateMachine.items');
+    await simulate({ stateMachine: machine(false), workload, seeds: 1, durationMs: 3_000 });
+  });
+
+  it('whose restore adds to what is there is reported', async () => {
+    class Merging extends Counter {
+      override restore({ value }: { value: number }): void {
+        this.value += value;
+      }
+    }
+    const { message } = await failureOf({ ...counter, stateMachine: () => new Merging() });
+    expect(message).toContain('restore() must replace the whole state');
+  });
+
+  it('whose snapshot looks at the state only when it is read is reported', async () => {
+    class Late extends ByteCounter {
+      override snapshot(): AsyncIterable<Uint8Array> {
+        return partsOf(() => Buffer.from(String(this.value)));
+      }
+    }
+    const { property } = await failureOf({
+      stateMachine: () => new Late(true),
+      workload: async ({ replica }) => void (await replica().propose(Uint8Array.of(1))),
+    });
+    expect(property).toBe('snapshot');
+  });
+
+  it('whose new release answers an old command differently is reported', async () => {
+    class Doubling extends Counter {
+      override apply(amount: number): number {
+        return super.apply(2 * amount);
+      }
+    }
+    const { message } = await failureOf({
+      ...counter,
+      stateMachine: () => new Doubling(),
+      upgradeFrom: () => new Counter(),
+    });
+    expect(message).toMatch(/runs the previous release.* the result is 1 instead of 2/);
+  });
+});
+
+describe('a workload', () => {
+  it('that changes the state in a query is reported', async () => {
+    const { message } = await failureOf({
+      ...counter,
+      workload: async ({ replica }) => void (await replica().read((machine) => machine.value++)),
+    });
+    expect(message).toMatch(
+      /^A query of read\(\) changed the state of n\d: stateMachine.value was 0, and is 1/,
+    );
+  });
+
+  it('that retries without a session is reported, with that cause', async () => {
+    const { property, message } = await failureOf({
+      stateMachine: () => new Counter(),
+      shared: () => ({ asked: 0 }),
+      workload: async ({ replica, shared }) => {
+        shared.asked++;
+        await replica()
+          .propose(1)
+          .catch((error: ReplicaError) => (error.retry ? replica().propose(1) : 0));
+      },
+      atEnd: ({ value }, { asked }) => value <= asked,
+    });
+    expect(property).toBe('at-end');
+    expect(message).toMatch(/Likely cause: After an unknown outcome, client \d proposed 1 again/);
+  });
+
+  it('that reads the local copy is reported, with that cause', async () => {
+    const { property, message } = await failureOf({
+      ...counter,
+      model: counterModel,
+      workload: async ({ replica, record }) => {
+        await replica().propose(1);
+        await record(0, () => replica().stateMachine.value);
+      },
+    });
+    expect(property).toBe('linearizability');
+    expect(message).toMatch(
+      new RegExp(`Likely cause: The workload looks at replica.stateMachine at ${HERE}`),
+    );
+  });
+
+  it.each<[string, (client: SimulatedClient<Counter>) => Promise<void> | void, RegExp]>([
+    ['fails an assertion', () => assert.fail('no'), new RegExp(`client \\d threw at ${HERE}: no`)],
+    ['uses Math.random', () => void Math.random(), /calls Math.random\(\) at .* Use the `random`/],
+    ['uses a real timer', () => delay(1), /calls setTimeout\(\) at .* Use the `sleep`/],
+    ['reads a file', async () => void (await readFile(new URL(import.meta.url))), /outside the simulation/],
+    ['proposes nothing', () => undefined, /^No command was applied/],
+    [
+      'never ends',
+      async ({ sleep }) => {
+        for (;;) await sleep(500);
+      },
+      /has not ended/,
+    ],
+    [
+      'never yields',
+      async ({ isRunning }) => {
+        while (isRunning()) await Promise.resolve();
+      },
+      /loops without waiting/,
+    ],
+  ])('that %s is reported', async (_, workload, expected) => {
+    expect((await failureOf({ ...counter, workload, seeds: 1 })).message).toMatch(expected);
+  });
+});
