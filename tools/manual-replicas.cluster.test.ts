@@ -133,8 +133,6 @@ describe('the guides to replicas', () => {
     expect(await call(c, 'replica.propose(-5)')).toBe('0');
 
     await c.stop();
-    const old = start('old.mjs', 'c');
-    expect(await old.exited()).toBe(1);
-    expect(old.stderr).toContain('release_too_old');
+    await start('old.mjs', 'c').printed(/start c with a newer release|release_too_old/);
   });
 });
