@@ -56,3 +56,17 @@ tests:
             exp_annotations:
               summary: n2 is 499999 entries behind the leader
               description: Look at its disk, its processor and the network in between.
+
+  - name: a member holds different data
+    interval: 15s
+    input_series:
+      - { series: 'seaworthy_diverged_members{job="seaworthy",instance="n1"}', values: '0x10 1x10' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: SeaworthyMembersDiverged, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: SeaworthyMembersDiverged
+        exp_alerts:
+          - exp_labels: { severity: critical, job: seaworthy }
+            exp_annotations:
+              summary: The members hold different data
+              description: Run `seaworthy doctor`, which names the member that differs and says how to replace it.

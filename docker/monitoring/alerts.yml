@@ -53,6 +53,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} found damaged files'
           description: It repairs them from the other nodes. Check the disk, as more may follow.
+      - alert: SeaworthyMembersDiverged
+        expr: max by (job) (seaworthy_diverged_members) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The members hold different data
+          description: Run `seaworthy doctor`, which names the member that differs and says how to replace it.
       - alert: SeaworthyCertificateExpires
         expr: seaworthy_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

@@ -59,6 +59,7 @@ describe('readConfiguration', () => {
       // The stored membership decides whether there are peers to repair from.
       repair: null,
       scrubEveryMs: 21_600_000,
+      compareEveryMs: 300_000,
       discover: null,
       join: null,
       joinAs: 'voter',

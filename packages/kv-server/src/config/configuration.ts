@@ -8,7 +8,6 @@ import {
   formatAddress,
   given,
   isLoopback,
-  isWildcard,
   type PeerTls,
   readCertificates,
 } from '@seaworthy/replica/internal';
@@ -19,6 +18,7 @@ import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts'
 import type { BrowserOptions } from '../server/server-options.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
+import { derivedUrl, reachable } from './advertised-addresses.ts';
 import { engineOptions } from './engine-flags.ts';
 import {
   check,
@@ -73,6 +73,7 @@ export interface Configuration extends EngineOptions, BrowserOptions {
   /** Null if `--repair` is not set and no flag names other nodes; the stored membership then decides. */
   readonly repair: boolean | null;
   readonly scrubEveryMs: number;
+  readonly compareEveryMs: number;
   readonly limits: Limits;
   readonly memoryBytes?: number | undefined;
   readonly maxRequestMemoryBytes: number;
@@ -250,22 +251,6 @@ function hasOthers(values: Partial<Options>): boolean {
   return !isAlone || values.join !== undefined || values['wait-to-be-added'] === true;
 }
 
-/** Replaces a wildcard host, which peers cannot connect to, with the host name. */
-function reachable({ host, port }: Address, hostname: string): Address {
-  return { host: isWildcard(host) ? hostname : host, port };
-}
-
-/** The client URL for a listen address. A wildcard host is replaced with the node's host in `--cluster`. */
-function derivedUrl(
-  scheme: 'http' | 'https',
-  { host, port }: Address,
-  self: Address | undefined,
-  hostname: string,
-): string {
-  const where = isWildcard(host) && self !== undefined ? { host: self.host, port } : { host, port };
-  return `${scheme}://${formatAddress(reachable(where, hostname))}`;
-}
-
 function checkTogether(reading: Reading): void {
   const { values } = reading;
   const { 'node-id': nodeId } = values;
@@ -406,6 +391,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     ...tlsOptions(options),
     ...engineOptions(options),
     repair: saysRepair || hasOthers(options) ? options.repair : null,
+    compareEveryMs: options['compare-every-ms'],
     scrubEveryMs: options['scrub-every-ms'],
     limits: {
       keyBytes: options['max-key-bytes'],

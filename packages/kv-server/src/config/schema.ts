@@ -6,6 +6,7 @@ import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { DEFAULT_LOG_MEMORY_BYTES } from '../admission/memory-budget.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { DEFAULT_COMPARE_EVERY_MS } from '../server/server-options.ts';
 import { described } from './option-reader.ts';
 import {
   address,
@@ -203,6 +204,11 @@ export const configurationSchema = z.strictObject({
     description: 'Interval between checks of all stored data for damage; 0 turns them off',
     placeholder: 'ms',
     default: DEFAULT_SCRUB_EVERY_MS,
+  }),
+  'compare-every-ms': described(wholeNumber(0, MAX_TIMER_MS), {
+    description: "Minimum interval between comparisons of the members' data; 0 turns them off",
+    placeholder: 'ms',
+    default: DEFAULT_COMPARE_EVERY_MS,
   }),
   'max-key-bytes': described(wholeNumber(1, 65_536), {
     description: 'Maximum size of a key',

@@ -22,6 +22,7 @@ function setUp() {
     trouble: null as string | null,
   };
   const memory: { used: number; limit: number } & Share = { used: 1, limit: 100 };
+  const diverged = new Map<string, { index: number; agreedAt: number; isOutvoted: boolean }>();
   const told: string[] = [];
   const conditions = new Conditions({
     clock,
@@ -29,6 +30,7 @@ function setUp() {
     disk: () => disk,
     space: () => Promise.resolve({ ...space }),
     certificates: [certificate],
+    digests: { diverged },
     memory: () => [memory],
     onWarning: ({ code, message }) => told.push(`${code}: ${message}`),
   });
@@ -41,7 +43,19 @@ function setUp() {
     return conditions.all.filter(({ ok }) => !ok).map(({ name }) => name);
   };
   const setClock = (byMs: number): void => void (wallMs += byMs);
-  return { clock, stateMachine, disk, space, certificate, memory, told, conditions, wrong, setClock };
+  return {
+    clock,
+    stateMachine,
+    disk,
+    space,
+    certificate,
+    memory,
+    diverged,
+    told,
+    conditions,
+    wrong,
+    setClock,
+  };
 }
 
 it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
@@ -68,6 +82,16 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
     /ends at 2026-01-01T06:00:00.000Z.*Replace ca.crl/,
   ],
   ['certificates', ({ certificate }) => (certificate.trouble = 'no file'), /no file/],
+  [
+    'diverged',
+    ({ diverged }) => diverged.set('n3', { index: 9, agreedAt: 4, isOutvoted: true }),
+    /index 9, last equal at 4.*Stop n3/,
+  ],
+  [
+    'diverged',
+    ({ diverged }) => diverged.set('n3', { index: 9, agreedAt: 0, isOutvoted: false }),
+    /no majority.*delete nothing/,
+  ],
 ])('%s is reported once with its remedy, and once when it ends', async (name, begin, remedy) => {
   const all = setUp();
   const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
@@ -79,6 +103,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   Object.assign(disk, { isFull: false, syncMs: 1 });
   space.free = space.total;
   memory.used = 1;
+  all.diverged.clear();
   stateMachine.store.quotaUsedBytes = 0;
   stateMachine.liveBytes = 0;
   Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });

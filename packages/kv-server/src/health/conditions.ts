@@ -1,7 +1,13 @@
 import { getHeapStatistics } from 'node:v8';
 
 import type { Cancel, Clock } from '@seaworthy/core';
-import { type Certificates, type Disk, every, type Warning } from '@seaworthy/replica/internal';
+import {
+  type Certificates,
+  type DigestMonitor,
+  type Disk,
+  every,
+  type Warning,
+} from '@seaworthy/replica/internal';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
@@ -33,6 +39,7 @@ export interface ConditionsOptions {
   /** Free and total disk space, in bytes; null if unknown. */
   readonly space: () => Promise<DiskSpace | null>;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
+  readonly digests: Pick<DigestMonitor, 'diverged'>;
   readonly onWarning: (warning: Warning) => void;
   /** Default: those of this process and of its container. */
   readonly memory?: () => readonly Share[];
@@ -84,9 +91,10 @@ export class Conditions {
       ['quota', (wasWrong) => this.#checkQuota(wasWrong)],
       ['clock', () => this.#checkClock()],
       ['certificates', () => this.#checkCertificates()],
+      ['diverged', () => this.#checkDigests()],
     ]);
     this.#measureSpace();
-    this.#cancel = every(clock, CHECK_MS, () => this.#check());
+    this.#cancel = every(clock, CHECK_MS, () => this.check());
   }
 
   get all(): readonly Condition[] {
@@ -108,7 +116,8 @@ export class Conditions {
     );
   }
 
-  #check(): void {
+  /** Checks all conditions now. */
+  check(): void {
     const { onWarning } = this.#options;
     for (const [name, check] of this.#checks) {
       const before = this.#wrong.get(name);
@@ -165,6 +174,21 @@ export class Conditions {
     this.#lead = lead;
     if (this.#jump === null || now - this.#jump.at > JUMP_REPORTED_MS) return null;
     return `the time of day jumped by ${this.#jump.ms} ms. Data and leases are not affected, but logs and certificates are: let a time service (NTP) keep the clock`;
+  }
+
+  #checkDigests(): string | null {
+    const all = [...this.#options.digests.diverged];
+    if (all.length === 0) return null;
+    const names = all
+      .map(([member]) => member)
+      .sort()
+      .join(', ');
+    const index = Math.min(...all.map(([, one]) => one.index));
+    const agreedAt = Math.min(...all.map(([, one]) => one.agreedAt));
+    const when = `first seen at index ${index}${agreedAt === 0 ? '' : `, last equal at ${agreedAt}`}`;
+    if (all.every(([, one]) => one.isOutvoted))
+      return `the data of ${names} differs from that of the majority (${when}), so its answers may be wrong. Stop ${names}, move its --data-dir aside, and start it again: it rejoins with the data of the others`;
+    return `the data of ${names} differs (${when}), and no majority agrees. Start the members that are down, and delete nothing until you know which is right`;
   }
 
   #checkCertificates(): string | null {

@@ -1,7 +1,7 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
 import type { NodeStatus } from '@seaworthy/core';
-import type { Certificates, Scrubber } from '@seaworthy/replica/internal';
+import type { Certificates, DigestMonitor, Scrubber } from '@seaworthy/replica/internal';
 import { type Metric, Registry, type RegistryContentType } from 'prom-client';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -44,6 +44,7 @@ export class Metrics {
     this.#loop.enable();
     observeRaft(this.#registry, sources);
     observeScrubber(this.#registry, sources);
+    observeDigests(this.#registry, sources);
     observeConditions(this.#registry, sources);
     observeService(this.#registry, sources);
     observeAsEtcd(this.#registry, sources);
@@ -128,6 +129,28 @@ function observeScrubber(registry: AnyRegistry, { monitor }: MetricSources): voi
   scrubs('scrubs', 'Complete checks of the stored data', ({ finished }) => finished);
   scrubs('scrub_failures', 'Checks that failed, or could not repair damage', ({ failed }) => failed);
   scrubs('scrub_damages', 'Damaged files found by these checks', ({ damages }) => damages);
+}
+
+function observeDigests(registry: AnyRegistry, { monitor }: MetricSources): void {
+  const gauge = (name: string, help: string, read: (digests: DigestMonitor) => number): void =>
+    addGauge(registry, `seaworthy_${name}`, help, () =>
+      monitor.digests === null ? undefined : read(monitor.digests),
+    );
+  gauge(
+    'diverged_members',
+    'Members whose data differs from that of the others',
+    ({ diverged }) => diverged.size,
+  );
+  gauge(
+    'compared_index',
+    'Last log index at which the data was compared with another member',
+    ({ comparedAt }) => comparedAt,
+  );
+  gauge(
+    'state_hash_seconds',
+    'Processor time of the last hash for a comparison',
+    ({ lastCostMs }) => lastCostMs / MS_PER_SECOND,
+  );
 }
 
 function observeConditions(registry: AnyRegistry, { monitor, certificates }: MetricSources): void {

@@ -1,5 +1,11 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
-import type { Disk, Membership, Scrubber } from '@seaworthy/replica/internal';
+import {
+  runInSlices,
+  type DigestMonitor,
+  type Disk,
+  type Membership,
+  type Scrubber,
+} from '@seaworthy/replica/internal';
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -15,8 +21,6 @@ import type { Check, NodeLocation, ServerStatus } from './status.ts';
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;
 const FULL = 'no disk space or file descriptor for the log';
-/** The time slice for hashing per tick of the event loop. */
-const DIGEST_MS = 2;
 
 export interface NodeMonitorOptions {
   readonly clusterId: string;
@@ -35,6 +39,8 @@ export class NodeMonitor {
   disk: () => Disk | null = () => null;
   /** Set while the server runs. */
   conditions: Conditions | null = null;
+  /** The comparison of this server's state with those of the other members. */
+  digests: DigestMonitor | null = null;
   /** Set while periodic scrubbing is on. */
   scrubber: () => Scrubber | null = () => null;
   /** Set if membership is kept in the data directory. */
@@ -126,16 +132,8 @@ export class NodeMonitor {
     const status = this.status(false);
     if (status === null) return null;
     const { clock, stateMachine } = this.#options;
-    const work = stateMachine.hashing();
-    for (;;) {
-      const nextTick = new Promise<void>((resolve) => scheduler.defer(resolve));
-      const endsAt = clock.monotonicNow() + DIGEST_MS * (scheduler.share ?? 1);
-      do {
-        const step = work.next();
-        if (step.done === true) return { ...status, stateHash: step.value };
-      } while (clock.monotonicNow() < endsAt);
-      await nextTick;
-    }
+    const done = await runInSlices(stateMachine.hashing(), clock, scheduler);
+    return done && { ...status, stateHash: done.value };
   }
 
   get #isFull(): boolean {

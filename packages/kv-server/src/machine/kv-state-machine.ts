@@ -17,7 +17,8 @@ import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/send
 import { changeKey } from './change-key.ts';
 import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
-import { levelIn, NEWEST_LEVEL, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
+import { isCheckpoint } from './entries/checkpoint.ts';
+import { checkLevel, levelIn, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
 import {
   decodeSettings,
   INITIAL_HISTORY,
@@ -40,7 +41,7 @@ import { refusal, refusalOf, resultOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
-import { hashState } from './snapshot/state-hash.ts';
+import { finishHash, hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
 import { mayCopyValues } from './transactions/limits.ts';
 import { isEmpty } from './transactions/scan-cost.ts';
@@ -84,6 +85,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   onChange: () => void = () => undefined;
   /** Called when the log tells all replicas to put their keys in order, which may take long; ranges need it. */
   onOrder: () => void = () => undefined;
+  /** @internal Called at an entry at which all replicas digest their state. */
+  onCheckpoint: (index: number) => void = () => undefined;
 
   /** `secret` keeps clients from choosing keys that make the store slow; each process should draw its own by chance. */
   constructor(secret: HashSecret = [0, 0], layout: StateLayout = {}) {
@@ -258,10 +261,7 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   /** A digest of the whole state; nodes that applied the same log have the same. Takes time in proportion to the state. */
   hash(): string {
-    const work = this.hashing();
-    let step = work.next();
-    while (step.done !== true) step = work.next();
-    return step.value;
+    return finishHash(this.hashing());
   }
 
   /** {@link hash} of the state as it is now, whatever is applied meanwhile: in pieces of a millisecond or two. */
@@ -315,6 +315,10 @@ export class KvStateMachine implements StateMachine<Replies> {
   #apply({ index, data }: Entry): Reply {
     if (isSettingsCommand(data)) return this.#applySettings(data);
     if (isAccessCommand(data)) return this.#applyAccess(index, data, null);
+    if (isCheckpoint(data, this.#level)) {
+      this.onCheckpoint(index);
+      return this.#answer(true);
+    }
     const level = levelIn(data);
     if (level !== null) return this.#applyLevel(index, level);
     const succession = successionIn(data);
@@ -406,11 +410,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   #applyLevel(index: number, level: number): Reply {
-    if (level > NEWEST_LEVEL)
-      throw new UnreadableEntryError(
-        index,
-        `it raises the feature level to ${level}, and this release knows ${NEWEST_LEVEL}`,
-      );
+    checkLevel(index, level);
     if (this.#level === 1 && level > 1) this.#store.keepHistory();
     this.#level = Math.max(this.#level, level);
     return this.#answer(true);

@@ -12,6 +12,8 @@ import {
   type OpenStorage,
   SERVER_REMEDIES,
   within,
+  withDigests,
+  type DigestMonitor,
 } from '@seaworthy/replica/internal';
 
 import type { ClientApis } from '../api/listener/client-listener.ts';
@@ -30,6 +32,7 @@ import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
+import { createDigestMonitor } from './create-digest-monitor.ts';
 import { handshakeOf } from './handshake.ts';
 import { factsOfOthers, fitToMembers, withMemoryFact } from './member-memory.ts';
 import { openApis } from './open-apis.ts';
@@ -49,6 +52,7 @@ export class KvServer {
   readonly #monitor: NodeMonitor;
   readonly #service: KvService;
   readonly #native: NativeApi;
+  readonly #digests: DigestMonitor;
   /** Created at the first scrape. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
@@ -98,6 +102,7 @@ export class KvServer {
       memberLevel: () => this.#member.commonLevel,
       ...(authorise === undefined ? {} : { authorise }),
     });
+    this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
     this.#native = new NativeApi({
       service: this.#service,
@@ -234,7 +239,7 @@ export class KvServer {
         monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
         return monitor.log;
       },
-      extendHooks: (hooks) => withMemoryFact(hooks, this.#options.stateMemory),
+      extendHooks: (hooks) => withMemoryFact(withDigests(hooks, this.#digests), this.#options.stateMemory),
       wrapTransport: (transport) =>
         tapTransport(transport, (to, message) => monitor.messages.see(to, message)),
       onCertificates: (certificates) => this.#keep(certificates),
@@ -242,6 +247,9 @@ export class KvServer {
       onNode: (node) => {
         monitor.node = node;
         this.#service.attach(node);
+        const { network, membership } = this.#member;
+        const identity = membership?.memberIdentity?.identity ?? '';
+        if (network !== null) this.#digests.attach({ node, network, identity });
       },
       onEvent: (event) => this.#onEvent(event),
       onRefused: (error) => {
@@ -267,6 +275,7 @@ export class KvServer {
       disk: () => this.#monitor.disk(),
       space: async () => (await storage.space?.()) ?? null,
       certificates: this.#certificates,
+      digests: this.#digests,
       onWarning,
     });
   }
@@ -328,6 +337,7 @@ export class KvServer {
   async #close(): Promise<void> {
     const { clock } = this.#options;
     await this.#member.stopTasks();
+    this.#digests.stop();
     // A running node settles `ready` through its `stopped` event.
     if (this.node === null) this.#settleReady();
     this.#monitor.conditions?.stop();

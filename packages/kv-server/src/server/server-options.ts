@@ -97,6 +97,8 @@ export interface KvServerOptions extends EngineOptions {
   readonly repair?: boolean;
   /** How often all that is stored is read again and verified; 0 for never. Default six hours. */
   readonly scrubEveryMs?: number;
+  /** The least time between two comparisons of the members' data; 0 for never. Default five minutes. */
+  readonly compareEveryMs?: number;
   /**
    * Whether a follower forwards all writes to the leader instead of redirecting clients. Default false: it
    * forwards only for clients that may be unable to reach the leader.
@@ -207,6 +209,7 @@ type OptionalParts =
 
 const ANY_LOCAL: Address = { host: '127.0.0.1', port: 0 };
 const DEFAULT_MAX_CONNECTIONS = 10_000;
+export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
   const limits = options.limits ?? DEFAULT_LIMITS;
@@ -225,6 +228,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     peerDetectionMs: options.knockMs ?? 0,
     ...(options.openDoors === undefined ? {} : { openApis: options.openDoors }),
     scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
+    compareEveryMs: DEFAULT_COMPARE_EVERY_MS,
     layout: {},
     settings: { ...INITIAL_SETTINGS, valueBytes: limits.valueBytes },
     clock: systemClock,

@@ -3,7 +3,7 @@
  * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
  * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
- * that still renew leases, overhead in the quota, a limit for answers.
+ * that still renew leases, overhead in the quota, a limit for answers, checkpoints.
  */
 export const NEWEST_LEVEL = 5;
 
@@ -23,6 +23,15 @@ export function encodeLevel(level: number): Uint8Array {
 /** The level in an entry; null if it is another kind of entry. */
 export function levelIn(entry: Uint8Array): number | null {
   return entry[0] === LEVEL_OPERATION && entry.length === 2 ? (entry[1] as number) : null;
+}
+
+/** Throws if the entry at `index` raises the level to one that this release does not know. */
+export function checkLevel(index: number, level: number): void {
+  if (level > NEWEST_LEVEL)
+    throw new UnreadableEntryError(
+      index,
+      `it raises the feature level to ${level}, and this release knows ${NEWEST_LEVEL}`,
+    );
 }
 
 /** An entry that this release does not understand. Skipping it would make this replica diverge. */

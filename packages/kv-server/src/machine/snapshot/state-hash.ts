@@ -24,3 +24,10 @@ export function* hashState(captured: Captured): Generator<void, string, undefine
   }
   return hash.update(writer.take()).digest('hex');
 }
+
+/** Does the work of {@link hashState} at once. */
+export function finishHash(work: Generator<void, string, undefined>): string {
+  let step = work.next();
+  while (step.done !== true) step = work.next();
+  return step.value;
+}
