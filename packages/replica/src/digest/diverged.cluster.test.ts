@@ -1,0 +1,64 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { freePort, until } from '@seaworthy/test-support';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { startReplica } from '../replica/start-replica.ts';
+import type { Replica, ReplicaEvent } from '../replica/types.ts';
+
+/** A counter without `digest()`, which is wrong unless its factor is 1. */
+class Counter {
+  count = 0;
+  readonly #factor: number;
+
+  constructor(factor: number) {
+    this.#factor = factor;
+  }
+
+  apply(amount: number): number {
+    return (this.count += amount * this.#factor);
+  }
+
+  snapshot(): number {
+    return this.count;
+  }
+
+  restore(count: number): void {
+    this.count = count;
+  }
+}
+
+it('tells replicas that answer 4, 4 and 8 who differs, with the default options', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
+  const replicas = new Map<string, Replica<Counter>>();
+  onTestFinished(async () => {
+    await Promise.all([...replicas.values()].map((replica) => replica.stop()));
+    await rm(directory, { recursive: true });
+  });
+  const cluster: Record<string, string> = {};
+  for (const id of 'abc') cluster[id] = `127.0.0.1:${await freePort()}`;
+  const events: (ReplicaEvent & { readonly on: string })[] = [];
+  const start = async (id: string, factor: number): Promise<void> => {
+    const onEvent = (event: ReplicaEvent): void => void events.push({ ...event, on: id });
+    const dataDirectory = join(directory, id);
+    replicas.set(
+      id,
+      await startReplica({ id, cluster, dataDirectory, stateMachine: new Counter(factor), onEvent }),
+    );
+  };
+  const whoHeard = (type: string): Set<string> =>
+    new Set(events.filter((event) => event.type === type).map(({ on }) => on));
+  await Promise.all([start('a', 1), start('b', 1), start('c', 2)]);
+
+  await replicas.get('a')?.propose(4, { timeoutMs: 60_000 });
+  await until('the event on all replicas', () => whoHeard('diverged').size === 3);
+  for (const event of events) if (event.type === 'diverged') expect(event.members).toContain('c');
+
+  await replicas.get('c')?.stop();
+  await rm(join(directory, 'c'), { recursive: true });
+  await start('c', 1);
+  await until('agreement', () => whoHeard('converged').has('a') && whoHeard('converged').has('b'));
+  expect(await replicas.get('c')?.read(({ count }) => count, { timeoutMs: 60_000 })).toBe(4);
+});
