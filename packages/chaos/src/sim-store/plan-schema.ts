@@ -60,6 +60,7 @@ const features = z.strictObject({
 
 const plan = clusterPlan.extend({
   limits: limits.exactOptional(),
+  compareEveryMs: z.number().int().min(1).exactOptional(),
   load: load.exactOptional(),
   keysLoad: keysLoad.exactOptional(),
   transactionLoad: transactionLoad.exactOptional(),

@@ -92,6 +92,8 @@ export interface Features {
 export interface Plan extends ClusterPlan {
   /** Default: the server's defaults, with segments of 32 KiB. */
   readonly limits?: Limits;
+  /** The interval at which the servers compare their states. Default: they do not. */
+  readonly compareEveryMs?: number;
   /** Default: one call at a time, small values. */
   readonly load?: Load;
   /** Default: ordered keys are not used. */

@@ -8,7 +8,7 @@ import {
 
 import type { ProcessContext, Program } from '../sim/world/program.ts';
 import type { SimulatedNode } from '../sim/world/simulated-node.ts';
-import type { Limits } from './plan.ts';
+import type { Limits, Plan } from './plan.ts';
 
 /** Where the server listens for clients, if it listens. */
 export const CLIENT_PORT = 2;
@@ -18,22 +18,28 @@ export type StoreNode = SimulatedNode<KvServer>;
 /** The store's server, as the program of simulated nodes. */
 export class StoreProgram implements Program<KvServer> {
   readonly #limits: Limits | undefined;
+  readonly #compareEveryMs: number;
+  /** Called when a server reports that the members' states differ, or that it could not hash its own. */
+  onDiverged: (message: string) => void = () => undefined;
   /** The native API of the latest server on each host, if it has no listeners. */
   readonly #natives = new Map<string, NativeApi>();
 
-  constructor(limits: Limits | undefined) {
+  constructor({ limits, compareEveryMs = 0 }: Plan) {
+    this.#compareEveryMs = compareEveryMs;
     this.#limits = limits;
   }
 
   start({ host, options, createTransport, onWarning }: ProcessContext): Promise<KvServer> {
     return startServer({
       ...options,
+      compareEveryMs: this.#compareEveryMs,
       advertiseClients: `http://${host}:${createTransport === null ? CLIENT_PORT : 1}`,
       ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
       ...(createTransport === null
         ? { listenClients: { host, port: CLIENT_PORT } }
         : { createTransport, ...this.#withoutListeners(host) }),
-      onWarning: ({ component, message }) => {
+      onWarning: ({ component, code, message }) => {
+        if (code === 'diverged' || code === 'digest_failed') this.onDiverged(`${host} says that ${message}`);
         if (component === 'server') onWarning(message);
       },
     });

@@ -21,10 +21,12 @@ export class StoreWorld extends World<KvServer, Plan> {
   readonly #connections = new Set<OpenConnection>();
 
   constructor(options: Omit<WorldOptions<KvServer, Plan>, 'program' | 'hasConnections'>) {
-    const { limits, hasConnections, features } = options.plan;
-    const program = new StoreProgram(limits);
+    const { hasConnections, features } = options.plan;
+    const program = new StoreProgram(options.plan);
     super({ ...options, program, hasConnections: hasConnections === true || features !== undefined });
     this.#program = program;
+    // Either the states differ or the alarm is false, and both are bugs.
+    program.onDiverged = (message) => this.violate('state-hash', message);
   }
 
   /** Connects a client to the node that `url` names. */
