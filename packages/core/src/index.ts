@@ -12,6 +12,7 @@ export type {
   NodeInspection,
   NodeOptions,
   NodeStatus,
+  NodeWarning,
   PeerStatus,
   ProposalOutcome,
   ReadOutcome,
@@ -55,3 +56,4 @@ export { InvariantError } from './raft/invariant.ts';
 export { stillLost } from './raft/lost-entries.ts';
 export { systemClock } from './system/clock.ts';
 export { systemRandom } from './system/random.ts';
+export { warningListener } from './system/warnings.ts';

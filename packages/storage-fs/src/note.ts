@@ -41,6 +41,8 @@ export class NoteFile implements Note {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
+    if (!(bytes instanceof Uint8Array))
+      throw this.#error('invalid_argument', `expected a Uint8Array as a note, got ${typeof bytes}`);
     if (bytes.byteLength > MAX_NOTE_BYTES)
       throw this.#error(
         'invalid_argument',

@@ -4,6 +4,7 @@ import {
   isNodeId,
   systemClock,
   systemRandom,
+  warningListener,
   type Clock,
   type LogStore,
   type Random,
@@ -20,7 +21,7 @@ import { isClusterId, MAX_CLUSTER_ID_BYTES } from './identity.ts';
 import { NoteFile, type Note } from './note.ts';
 import { FileSnapshotStore } from './snapshot/file-snapshot-store.ts';
 import { FileLogStore } from './wal/file-log-store.ts';
-import type { WarningListener } from './warnings.ts';
+import { warnOfDanger, type WarningListener } from './warnings.ts';
 
 /**
  * What makes a write durable: `group`, one sync for all that wait; `each`, one for every call; `none`, nothing, for
@@ -59,7 +60,7 @@ export interface StorageOptions {
    * a directory is refused.
    */
   readonly repair?: boolean;
-  /** Is told what an operator should know. Default: no listener. */
+  /** Is told what an operator should know. Default: damage and shortages go to standard error. */
   readonly onWarning?: WarningListener;
 }
 
@@ -110,7 +111,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   checkOptions(options);
   const { clusterId, nodeId, segmentBytes = DEFAULT_SEGMENT_BYTES, random = systemRandom } = options;
   const { repair = false, sync = 'group' } = options;
-  const onWarning = options.onWarning ?? ((): void => undefined);
+  const onWarning = warningListener(options.onWarning ?? warnOfDanger);
   const clock = options.clock ?? systemClock;
   const given = options.fileSystem ?? new NodeFileSystem();
   const disk = sync === 'none' ? new UnsyncedFileSystem(given) : given;
@@ -186,6 +187,11 @@ function storageOf(
 }
 
 function checkOptions(options: StorageOptions): void {
+  const given: unknown = options;
+  if (typeof given !== 'object' || given === null)
+    throw new StorageError('invalid_argument', 'expected options: { directory, clusterId, nodeId }', {
+      path: '',
+    });
   const { directory, clusterId, nodeId, segmentBytes = DEFAULT_SEGMENT_BYTES, sync = 'group' } = options;
   const { preallocateBytes = segmentBytes } = options;
   const refuse = (expected: string): never => {
@@ -209,6 +215,10 @@ function checkOptions(options: StorageOptions): void {
     refuse(`segmentBytes from ${MIN_SEGMENT_BYTES} to ${MAX_SEGMENT_BYTES}, got ${segmentBytes}`);
   if (!Number.isSafeInteger(preallocateBytes) || preallocateBytes < 0 || preallocateBytes > MAX_SEGMENT_BYTES)
     refuse(`preallocateBytes from 0 to ${MAX_SEGMENT_BYTES}, got ${preallocateBytes}`);
+  // Any other text is truthy, "false" too, and would allow a log to be cut.
+  const repair: unknown = options.repair;
+  if (typeof repair === 'string' && repair !== 'true' && repair !== '')
+    refuse(`repair to be true or false, got ${JSON.stringify(repair)}`);
   if (!SYNC_MODES.includes(sync))
     refuse(`sync to be one of ${SYNC_MODES.join(', ')}, got ${JSON.stringify(sync)}`);
 }

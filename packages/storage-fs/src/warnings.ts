@@ -1,3 +1,5 @@
+import { warningListener } from '@seaworthy/core';
+
 /**
  * Something an operator should know about although the store goes on.
  *
@@ -30,3 +32,15 @@ export interface StorageWarning {
 
 /** Is told of every {@link StorageWarning}. */
 export type WarningListener = (warning: StorageWarning) => void;
+
+const DANGERS: readonly StorageWarning['code'][] = [
+  'log_damaged',
+  'snapshot_damaged',
+  'space_low',
+  'descriptors_low',
+];
+
+/** The default listener: what loses data or stalls the log becomes a warning of the process. */
+export function warnOfDanger(warning: StorageWarning): void {
+  if (DANGERS.includes(warning.code)) warningListener(undefined)(warning);
+}

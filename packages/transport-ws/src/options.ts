@@ -28,7 +28,7 @@ export interface WebSocketTransportOptions extends Partial<Omit<PeerHooks, 'fact
   readonly random: Random;
   readonly limits?: Partial<TransportLimits>;
   readonly tls?: TransportTls;
-  /** Hears of refused introductions, hostile frames, lost peers. The transport goes on by itself. */
+  /** Hears of refused introductions, hostile frames, lost peers. The transport goes on by itself. Default: standard error. */
   readonly onWarning: (error: TransportError) => void;
 }
 
@@ -47,10 +47,11 @@ const GREETING_BYTES = 1_024;
 
 /** @internal Fails with `invalid_argument`. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
+  checkKinds(options);
   const { id, clusterId, listen, facts = {}, secret } = options;
   const limits = resolveLimits(options.limits ?? {});
   if (!isNodeId(id)) throw invalid(`expected a node id, got ${JSON.stringify(id)}`);
-  if (!CLUSTER_ID.test(clusterId))
+  if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId))
     throw invalid(`expected a cluster id of 1 to 128 visible characters, got ${JSON.stringify(clusterId)}`);
   if (!Number.isInteger(listen.port) || listen.port < 0 || listen.port > 65_535)
     throw invalid(`expected a port from 0 to 65535 to listen on, got ${listen.port}`);
@@ -69,6 +70,35 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
     limits,
     tls: options.tls ?? null,
   };
+}
+
+/** Not every caller uses TypeScript, and most of these would fail only when the first peer connects. */
+function checkKinds(options: unknown): void {
+  if (!isObject(options)) throw invalid('expected an object of options');
+  const { listen, peers, clock, random, secret, tls } = options;
+  if (!isObject(listen))
+    throw invalid('expected listen to be { host, port }; parseAddress() makes that of a text');
+  if (!isObject(peers) || (Array.isArray(peers) && peers.length > 0))
+    throw invalid('expected peers to be addresses by node id, such as { n2: "10.0.0.2:7001" }');
+  if (!isObject(clock) || typeof clock['schedule'] !== 'function')
+    throw invalid('expected a clock, such as systemClock of @seaworthy/core');
+  if (!isObject(random) || typeof random['uint32'] !== 'function')
+    throw invalid('expected random, such as systemRandom of @seaworthy/core');
+  if (secret !== undefined && typeof secret !== 'string' && !(secret instanceof Uint8Array))
+    throw invalid('expected a string or bytes as the secret, or none at all');
+  if (
+    tls !== undefined &&
+    tls !== null &&
+    !(isObject(tls) && isObject(tls['server']) && isObject(tls['client']))
+  )
+    throw invalid('expected tls to be { server, client }, each with the options of node:tls');
+  for (const name of ['onWarning', 'judge', 'onObjection', 'answer'])
+    if (options[name] !== undefined && options[name] !== null && typeof options[name] !== 'function')
+      throw invalid(`expected ${name} to be a function`);
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null;
 }
 
 function resolvePeers(id: NodeId, peers: PeerAddresses): ReadonlyMap<NodeId, string> {

@@ -1,5 +1,6 @@
 import {
   isNodeId,
+  warningListener,
   type Message,
   type NodeId,
   type PeerFacts,
@@ -55,11 +56,11 @@ export class WebSocketTransport implements Transport {
 
   /** @internal See {@link createWebSocketTransport}. */
   constructor(options: WebSocketTransportOptions) {
-    this.#options = options;
     this.#resolved = resolveOptions(options);
+    this.#options = { ...options, onWarning: warningListener(options.onWarning) };
     const { me, listen, peers, limits, tls } = this.#resolved;
     const { clock, random } = options;
-    const gate = new WarningGate(clock, options.onWarning);
+    const gate = new WarningGate(clock, this.#options.onWarning);
     this.#frames = new SharedFrames(clock);
     this.#peers = new PeerBook(me.id, peers);
     const { judge = () => null, onObjection = () => undefined, answer = null } = options;

@@ -1,12 +1,14 @@
-import { RaftError } from '../errors.ts';
 import type { Clock, StateMachine } from '../ports/index.ts';
 import { commandBytes } from '../raft/bytes.ts';
 import { invariant } from '../raft/invariant.ts';
 import type { Entry, LogIndex, LogPosition, SnapshotMeta } from '../raft/types.ts';
+import { applyCommands } from './apply-commands.ts';
 
 /** Entries, and bytes of them, that are applied before anything else gets its turn. */
 const MAX_ENTRIES = 1_024;
 const MAX_BYTES = 512 * 1024;
+
+type Machine<Result> = Pick<StateMachine<Result>, 'apply' | 'restore'>;
 
 /** What an {@link Applier} tells. */
 export interface ApplierEvents<Result> {
@@ -19,7 +21,7 @@ export interface ApplierEvents<Result> {
 
 /** Feeds committed entries to the state machine in order, in batches, and stands still while a snapshot is restored. */
 export class Applier<Result> {
-  readonly #machine: StateMachine<Result>;
+  readonly #machine: Machine<Result>;
   readonly #clock: Clock;
   readonly #events: ApplierEvents<Result>;
   /** What is committed and not applied: one batch for each turn, so that a long replay frees its entries as it goes. */
@@ -31,7 +33,7 @@ export class Applier<Result> {
   #restoring = 0;
   #restored: Promise<void> = Promise.resolve();
 
-  constructor(machine: StateMachine<Result>, clock: Clock, applied: LogIndex, events: ApplierEvents<Result>) {
+  constructor(machine: Machine<Result>, clock: Clock, applied: LogIndex, events: ApplierEvents<Result>) {
     this.#machine = machine;
     this.#clock = clock;
     this.#applied = applied;
@@ -116,31 +118,11 @@ export class Applier<Result> {
       `entry ${first.index} is to be applied after ${this.#applied}`,
     );
     const commands = batch.every(isCommand) ? batch : batch.filter(isCommand);
-    const results = commands.length === 0 ? [] : this.#machine.apply(commands);
-    expectNoPromises(results);
-    invariant(
-      results.length === commands.length,
-      `${commands.length} commands gave ${results.length} results`,
-    );
+    const results = commands.length === 0 ? [] : applyCommands(this.#machine, commands);
     const last = batch.at(-1) as Entry;
     this.#applied = last.index;
     this.#events.onApplied(commands, results, last);
   }
-}
-
-/** What a promise would do later, each node would do at another time, and reads would not wait for it. */
-function expectNoPromises(results: unknown): void {
-  if (isPromise(results) || (results as readonly unknown[]).some(isPromise))
-    throw new RaftError(
-      'invalid_argument',
-      'the state machine returned a promise; apply() must be synchronous',
-    );
-}
-
-function isPromise(value: unknown): boolean {
-  return (
-    typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function'
-  );
 }
 
 /** Where to stop in `entries`, so that no more than a turn's worth is applied from `start` on; one entry at least. */

@@ -1,6 +1,5 @@
 import { RaftError } from '../errors.ts';
 import type { Cancel } from '../ports/clock.ts';
-import { membersOf } from '../raft/configuration.ts';
 import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
@@ -8,25 +7,29 @@ import { Raft } from '../raft/raft.ts';
 import type { Restored } from '../raft/state.ts';
 import type { Configuration, Entry, LogIndex, LogPosition, NodeId, SnapshotMeta } from '../raft/types.ts';
 import { Applier } from './applier.ts';
+import { DataLossGuard } from './data-loss-guard.ts';
 import { DurableQueue } from './durable-queue.ts';
+import { Intake, type Success } from './intake.ts';
+import { Listeners } from './listeners.ts';
 import { MembershipWaiters } from './membership-waiters.ts';
 import { MetricsRecorder, type NodeMetrics } from './metrics.ts';
+import { mostAdvancedVoter, peersOf } from './peers.ts';
 import { PendingReads, type SettleRead } from './pending-reads.ts';
 import type { SettleProposal } from './pending-proposals.ts';
 import { ProgressWatch } from './progress-watch.ts';
 import { Proposals } from './proposals.ts';
-import { membershipRefusal, stopped, whyNoCommand } from './refusals.ts';
+import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
+import { withCheckedRestore } from './restore.ts';
 import { raftConfigOf, tickMsOf, ticksDue } from './settings.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { Snapshots } from './snapshots.ts';
 import { Transfers } from './transfers.ts';
-import { Turn, type Gathered } from './turn.ts';
-import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, StepWatch } from './types.ts';
+import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
+import { asError } from './values.ts';
 
 const DEFAULT_MAX_UNAPPLIED_BYTES = 64 * 1024 * 1024;
-const DEFAULT_MAX_COMMAND_BYTES = 8 * 1024 * 1024;
 
 /** A member of a Raft cluster: drives the protocol over the ports it was given. Made by {@link startNode}. */
 export class RaftNode<Result> {
@@ -43,12 +46,12 @@ export class RaftNode<Result> {
   readonly #progress = new ProgressWatch();
   readonly #removal: RemovalWatch;
   readonly #transfers = new Transfers((event) => this.#emit(event));
-  readonly #listeners = new Set<(event: NodeEvent) => void>();
+  readonly #listeners: Listeners;
+  readonly #guard: DataLossGuard;
   readonly #schedule: SnapshotSchedule;
   readonly #maxUnappliedBytes: number;
-  readonly #maxCommandBytes: number;
   readonly #tickMs: number;
-  readonly #turn: Turn<Result>;
+  readonly #intake: Intake<Result>;
   #readIds = 0;
   /** Messages and events that wait for the disk. */
   readonly #held = new DurableQueue();
@@ -60,22 +63,32 @@ export class RaftNode<Result> {
     const config = raftConfigOf(options);
     this.id = options.id;
     this.#options = options;
-    if (options.onEvent !== undefined) this.#listeners.add(options.onEvent);
+    this.#listeners = new Listeners(options.callbackErrors === 'fail' ? (error) => this.#fail(error) : null);
+    if (typeof options.onEvent === 'function') this.#listeners.add(options.onEvent);
     this.#schedule = new SnapshotSchedule(options);
     this.#maxUnappliedBytes = options.maxUnappliedBytes ?? DEFAULT_MAX_UNAPPLIED_BYTES;
-    this.#maxCommandBytes = options.maxCommandBytes ?? DEFAULT_MAX_COMMAND_BYTES;
     this.#tickMs = tickMsOf(options);
     this.#raft = new Raft(config, restored);
     this.#removal = new RemovalWatch(this.id, this.#raft.view().configuration);
-    this.#turn = new Turn(options.clock, (gathered) => this.#handle(gathered));
-    this.#applier = new Applier(options.stateMachine, options.clock, this.#raft.snapshotIndex, {
-      onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
-      onRestored: (last) => {
-        this.#proposals.passed(last, true);
-        this.#reads.applied(last.index);
-      },
-      onError: (error) => this.#fail(error),
+    this.#intake = new Intake(options, this.#listeners, ({ commands, proposals, reads }) => {
+      if (proposals.length > 0) this.#proposals.take(commands, proposals);
+      if (reads.length > 0) this.#takeReads(reads);
     });
+    const warn = (warning: NodeWarning): void => this.#emit(warning);
+    this.#guard = new DataLossGuard(this.#raft, options, warn, config.electionTicks * this.#tickMs);
+    this.#applier = new Applier(
+      withCheckedRestore(options.stateMachine, warn),
+      options.clock,
+      this.#raft.snapshotIndex,
+      {
+        onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
+        onRestored: (last) => {
+          this.#proposals.passed(last, true);
+          this.#reads.applied(last.index);
+        },
+        onError: (error) => this.#fail(error),
+      },
+    );
     this.#proposals = new Proposals(
       {
         step: (input) => this.#step(input),
@@ -103,13 +116,16 @@ export class RaftNode<Result> {
   }
 
   /** @internal Joins the cluster. */
-  async run(): Promise<void> {
+  async run(warnings: readonly NodeWarning[] = []): Promise<void> {
     const { term, votedFor, last, snapshot, configuration } = this.#raft.view();
     this.#emit({ type: 'started', term, votedFor, last, snapshot });
+    for (const warning of warnings) this.#emit(warning);
     this.#setPeers(configuration);
     await this.#options.transport.start({
-      onMessage: (from, message) =>
-        this.#step({ type: 'receive', from, message, overloaded: this.#isOverloaded() }),
+      onMessage: (from, message) => {
+        if (this.#guard.admits(from, message))
+          this.#step({ type: 'receive', from, message, overloaded: this.#isOverloaded() });
+      },
       onSnapshotOffer: (from, offer) => this.#snapshots.consider(from, offer),
       onSnapshot: (from, offer, offset, chunks) => this.#snapshots.receive(from, offer, offset, chunks),
       // A transport may notice while it is being handed the messages of a step that is not over.
@@ -118,28 +134,30 @@ export class RaftNode<Result> {
     this.#scheduleTick();
   }
 
+  /** Replicates a copy of `command`. Resolves with the state machine's answer once it was applied here; rejects with a `RaftError`. */
+  propose(command: Uint8Array): Promise<Success<SettleProposal<Result>>>;
   /**
-   * Replicates `command`; the bytes must not change afterwards. `settle` is called exactly once, never from within
-   * this call: with the state machine's answer once the command was applied here, or with the reason it was not.
+   * Replicates `command`. `settle` is called exactly once, never from within this call: with the state machine's answer once
+   * the command was applied here, or with the reason it was not.
    *
    * The node takes the command later in this turn of the event loop, and may have another role by then. `finish` is called right
-   * before that, and may still change the bytes: for what only a leader may write into a command, such as the time.
+   * before that, and may still change the bytes: for what only a leader may write into a command, such as the time. With
+   * `finish` the bytes are not copied, and must not change after it.
    */
-  propose(command: Uint8Array, settle: SettleProposal<Result>, finish?: () => void): void {
-    const wrong = whyNoCommand(command, this.#maxCommandBytes);
-    if (wrong !== null) {
-      this.#options.clock.defer(() => settle({ ok: false, error: wrong }));
-      return;
-    }
-    this.#turn.propose(command, settle, finish);
+  propose(command: Uint8Array, settle: SettleProposal<Result>, finish?: () => void): void;
+  propose(command: Uint8Array, settle?: SettleProposal<Result>, finish?: () => void): unknown {
+    return this.#intake.propose(command, settle, finish);
   }
 
+  /** Resolves once the local state machine may answer a linearizable read; rejects with a `RaftError`. */
+  read(): Promise<Success<SettleRead>>;
   /**
    * Calls `settle`, never from within this call, once the local state machine may answer a linearizable read (ReadIndex,
    * thesis §6.4). A follower asks the leader how far its state has to be.
    */
-  read(settle: SettleRead): void {
-    this.#turn.read(settle);
+  read(settle: SettleRead): void;
+  read(settle?: SettleRead): unknown {
+    return this.#intake.read(settle);
   }
 
   status(): NodeStatus {
@@ -161,8 +179,7 @@ export class RaftNode<Result> {
 
   /** Calls `listener` at every event until the returned function is called. */
   subscribe(listener: (event: NodeEvent) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    return this.#listeners.add(listener);
   }
 
   /**
@@ -174,25 +191,19 @@ export class RaftNode<Result> {
    */
   async changeMembership(changes: readonly MembershipChange[]): Promise<Configuration> {
     if (this.#halted) throw stopped();
-    const answer = this.#step({ type: 'change-membership', changes }).find(
-      ({ type }) => type === 'membership-accepted' || type === 'membership-refused',
-    );
-    if (answer?.type === 'membership-refused')
-      throw membershipRefusal(answer.reason, answer.message, this.#raft.view().leader);
-    if (answer?.type !== 'membership-accepted') throw stopped();
+    const effects = this.#step({ type: 'change-membership', changes: listOfChanges(changes) });
+    const membership = acceptedMembership(effects, this.#raft.view().leader);
     this.#members.supersede();
-    const done = this.#members.wait(answer.membership);
+    const done = this.#members.wait(membership);
     this.#members.look(this.#raft.view());
     return await done;
   }
 
   /** Hands leadership to `to`, or to the most advanced voter. Resolves with whether this node is not the leader afterwards. */
   async transferLeadership(to?: NodeId): Promise<boolean> {
-    const { role, peers, configuration } = this.#raft.view();
-    if (role !== 'leader' || this.#halted) return true;
-    const heirs = peers.filter((peer) => peer.recentlyActive && configuration.voters.includes(peer.id));
-    const [best] = heirs.sort((a, b) => b.match - a.match);
-    const target = to ?? best?.id;
+    const view = this.#raft.view();
+    if (view.role !== 'leader' || this.#halted) return true;
+    const target = to ?? mostAdvancedVoter(view);
     if (target === undefined) return false;
     this.#step({ type: 'transfer', to: target });
     if (this.#raft.view().transferTo === target) await this.#transfers.wait(target);
@@ -237,7 +248,7 @@ export class RaftNode<Result> {
     this.#halt(stopped());
     await this.#options.transport.close();
     await this.#options.logStore.close();
-    this.#tell({ type: 'stopped' });
+    this.#listeners.emit({ type: 'stopped' });
   }
 
   #halt(error: RaftError): void {
@@ -254,18 +265,14 @@ export class RaftNode<Result> {
 
   #fail(cause: unknown): void {
     if (this.#halted) return;
-    const error = cause instanceof Error ? cause : new Error(String(cause));
+    const error = asError(cause);
     this.#halt(new RaftError('stopped', `this node failed: ${error.message}`, { cause }));
-    this.#tell({ type: 'failed', error });
+    this.#listeners.emit({ type: 'failed', error });
   }
 
   /** Tells of what happens while the node runs: what ends afterwards is no longer its doing. */
   #emit(event: NodeEvent): void {
-    if (!this.#halted) this.#tell(event);
-  }
-
-  #tell(event: NodeEvent): void {
-    for (const listener of this.#listeners) listener(event);
+    if (!this.#halted) this.#listeners.emit(event);
   }
 
   #scheduleTick(): void {
@@ -283,14 +290,9 @@ export class RaftNode<Result> {
   }
 
   #showProgress(): void {
-    if (this.#listeners.size === 0 || this.#halted) return;
+    if (this.#listeners.isEmpty || this.#halted) return;
     const event = this.#progress.look(this.#raft.view(), this.#applier.applied);
     if (event !== null) this.#emit(event);
-  }
-
-  #handle({ commands, proposals, reads }: Gathered<Result>): void {
-    if (proposals.length > 0) this.#proposals.take(commands, proposals);
-    if (reads.length > 0) this.#takeReads(reads);
   }
 
   /** Whether no more commands should be taken: too much is committed and not applied, or space for the log runs out. */
@@ -314,6 +316,7 @@ export class RaftNode<Result> {
       this.#metrics.step(input, effects);
       const writes = effects.some(({ type }) => type === 'persist');
       for (const effect of effects) if (!this.#halted) this.#perform(effect, writes);
+      this.#guard.look(input, effects);
       return effects;
     } catch (error) {
       this.#fail(error);
@@ -433,11 +436,7 @@ export class RaftNode<Result> {
   }
 
   #setPeers(configuration: Configuration): void {
-    const { addresses } = configuration;
-    const others = membersOf(configuration).filter((member) => member !== this.id);
-    const addressOf = (peer: NodeId): string | null =>
-      Object.hasOwn(addresses, peer) ? (addresses[peer] ?? null) : null;
-    this.#options.transport.setPeers(new Map(others.map((peer) => [peer, addressOf(peer)])));
+    this.#options.transport.setPeers(peersOf(this.id, configuration));
   }
 
   #onApplied(commands: readonly Entry[], results: readonly Result[], last: LogPosition): void {

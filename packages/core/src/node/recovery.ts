@@ -2,8 +2,14 @@ import { RaftError } from '../errors.ts';
 import type { LogStore, SnapshotStore, StateMachine } from '../ports/index.ts';
 import type { Restored } from '../raft/state.ts';
 import { TermRuns } from '../raft/term-runs.ts';
-import { logIndex, type SnapshotMeta } from '../raft/types.ts';
+import { logIndex, type LogIndex, type SnapshotMeta } from '../raft/types.ts';
 import type { StoredLog } from '../ports/log-store.ts';
+import { applyCommands } from './apply-commands.ts';
+import { restore } from './restore.ts';
+import type { NodeWarning } from './types.ts';
+
+/** Bytes of the log that are read and applied at a time. */
+const REPLAY_BYTES = 512 * 1024;
 
 /**
  * Reads back what a node stored and restores its state machine from the newest snapshot. Fails with `corrupt_state` if
@@ -13,6 +19,7 @@ export async function recover(
   logStore: LogStore,
   snapshotStore: SnapshotStore,
   stateMachine: StateMachine<unknown>,
+  warn: (warning: NodeWarning) => void = () => undefined,
 ): Promise<Restored> {
   const snapshot = await snapshotStore.latest();
   const loaded = await logStore.load(snapshot?.index ?? logIndex(0));
@@ -26,7 +33,15 @@ export async function recover(
     );
   }
   if (snapshot === null) return { ...stored, snapshot };
-  await stateMachine.restore(snapshotStore.read(snapshot));
+  const chunks = snapshotStore.read(snapshot);
+  const isLogWhole = base.index === 0 && holds(stored, snapshot);
+  const unlessEmpty = isLogWhole ? await withBytes(chunks) : chunks;
+  if (unlessEmpty !== null) await restore(stateMachine, unlessEmpty, warn);
+  else {
+    await replay(logStore, stateMachine, snapshot.index);
+    const message = `the snapshot at ${snapshot.index} has 0 bytes, so the state was rebuilt from the log; check what snapshot() returns`;
+    warn({ type: 'warning', code: 'empty_snapshot', message });
+  }
   if (holds(stored, snapshot)) return { ...stored, snapshot };
   // The crash came between storing a received snapshot and resetting the log to it: finish that.
   const position = { index: snapshot.index, term: snapshot.term };
@@ -40,6 +55,32 @@ export async function recover(
     ...(lost !== undefined && { lost }),
     ...(salvaged !== undefined && { salvaged }),
   };
+}
+
+/** The same chunks, or null if they hold no byte. */
+async function withBytes(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array> | null> {
+  const source = chunks[Symbol.asyncIterator]();
+  let first = await source.next();
+  while (first.done !== true && first.value.byteLength === 0) first = await source.next();
+  if (first.done === true) return null;
+  const unread = [first];
+  return {
+    [Symbol.asyncIterator]: () => ({
+      next: async () => unread.pop() ?? (await source.next()),
+      return: async () => (await source.return?.()) ?? { done: true, value: undefined },
+    }),
+  };
+}
+
+/** An empty snapshot may stand for a state that was never written. The log gives the right state in either case. */
+async function replay(logStore: LogStore, machine: StateMachine<unknown>, through: LogIndex): Promise<void> {
+  for (let next = 1; next <= through;) {
+    const entries = (await logStore.read(logIndex(next), through, REPLAY_BYTES)) ?? [];
+    if (entries.length === 0) throw new RaftError('corrupt_state', `entry ${next} of the log cannot be read`);
+    const commands = entries.filter(({ kind }) => kind === 'command');
+    if (commands.length > 0) applyCommands(machine, commands);
+    next += entries.length;
+  }
 }
 
 /**

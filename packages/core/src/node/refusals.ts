@@ -1,7 +1,9 @@
 import { RaftError } from '../errors.ts';
-import type { MembershipRefusal } from '../raft/effect.ts';
-import type { NodeId } from '../raft/types.ts';
+import type { Effect, MembershipRefusal } from '../raft/effect.ts';
+import type { MembershipChange } from '../raft/membership-change.ts';
+import type { Membership, NodeId } from '../raft/types.ts';
 import { notLeader } from './pending-reads.ts';
+import { kindOf } from './values.ts';
 
 /** Why a proposal was not taken. */
 export function refusal(reason: 'not_leader' | 'busy', leader: NodeId | null): RaftError {
@@ -12,12 +14,22 @@ export function refusal(reason: 'not_leader' | 'busy', leader: NodeId | null): R
   );
 }
 
-/** Why a change of the members was not begun. */
-export function membershipRefusal(
-  reason: MembershipRefusal,
-  message: string,
-  leader: NodeId | null,
-): RaftError {
+/** Throws `invalid_argument` unless the changes are an array; the protocol checks each of them. */
+export function listOfChanges(changes: readonly MembershipChange[]): readonly MembershipChange[] {
+  if (kindOf(changes) === 'Array') return changes;
+  throw new RaftError('invalid_argument', `expected an array of changes, got ${kindOf(changes)}`);
+}
+
+/** The members that an accepted change leads to; throws the reason if the step did not accept it. */
+export function acceptedMembership(effects: readonly Effect[], leader: NodeId | null): Membership {
+  for (const effect of effects) {
+    if (effect.type === 'membership-accepted') return effect.membership;
+    if (effect.type === 'membership-refused') throw membershipRefusal(effect.reason, effect.message, leader);
+  }
+  throw stopped();
+}
+
+function membershipRefusal(reason: MembershipRefusal, message: string, leader: NodeId | null): RaftError {
   switch (reason) {
     case 'not_leader':
       return notLeader(leader);
@@ -38,7 +50,10 @@ export function stopped(): RaftError {
 /** What is wrong with a command, as not every caller uses TypeScript; null when nothing is. */
 export function whyNoCommand(command: unknown, maxBytes: number): RaftError | null {
   if (!(command instanceof Uint8Array))
-    return new RaftError('invalid_argument', `expected bytes as a command, got ${typeof command}`);
+    return new RaftError(
+      'invalid_argument',
+      `expected bytes as a command, got ${kindOf(command)}; pass a Uint8Array, such as new TextEncoder().encode(text)`,
+    );
   if (command.byteLength <= maxBytes) return null;
   const message = `expected a command of at most ${maxBytes} bytes, got ${command.byteLength}`;
   return new RaftError('invalid_argument', message);

@@ -1,13 +1,14 @@
 import { RaftError } from '../errors.ts';
 import type { Cancel } from '../ports/clock.ts';
-import type { StateMachine } from '../ports/state-machine.ts';
 import type { SnapshotOffer } from '../ports/transport.ts';
 import type { Effect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { Configuration, LogIndex, NodeId, SnapshotMeta, Term } from '../raft/types.ts';
+import { capture } from './capture.ts';
 import { paced } from './paced.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import type { NodeEvent, NodeOptions } from './types.ts';
+import { asError } from './values.ts';
 
 /** Two snapshots are kept: the older one may be on its way to a follower. */
 const KEPT = 2;
@@ -189,31 +190,4 @@ export class Snapshots {
 /** Whether a store says that nothing came of a write, and that a later one may succeed. */
 function isRetryable(error: unknown): boolean {
   return error instanceof Error && 'retryable' in error && error.retryable === true;
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
-}
-
-/** The state as it is now. Calls `onError` if the state machine fails to give it. */
-function capture(machine: StateMachine<unknown>, onError: () => void): AsyncIterable<Uint8Array> {
-  try {
-    const bytes = machine.snapshot();
-    return parts(bytes instanceof Uint8Array ? [bytes] : bytes, onError);
-  } catch (error) {
-    onError();
-    throw error;
-  }
-}
-
-async function* parts(
-  bytes: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-  onError: () => void,
-): AsyncIterable<Uint8Array> {
-  try {
-    yield* bytes;
-  } catch (error) {
-    onError();
-    throw error;
-  }
 }

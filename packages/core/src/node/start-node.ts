@@ -1,3 +1,4 @@
+import { checkOptions } from './check-options.ts';
 import { RaftNode } from './raft-node.ts';
 import { recover } from './recovery.ts';
 import { checkMembership, raftConfigOf } from './settings.ts';
@@ -9,10 +10,13 @@ import type { NodeOptions } from './types.ts';
  */
 export async function startNode<Result>(options: NodeOptions<Result>): Promise<RaftNode<Result>> {
   // What is wrong with the options is told before anything is opened.
+  const warnings = checkOptions(options);
   raftConfigOf(options);
-  const restored = await recover(options.logStore, options.snapshotStore, options.stateMachine);
+  const restored = await recover(options.logStore, options.snapshotStore, options.stateMachine, (warning) =>
+    warnings.push(warning),
+  );
   checkMembership(options, restored);
   const node = new RaftNode(options, restored);
-  await node.run();
+  await node.run(warnings);
   return node;
 }

@@ -1,6 +1,8 @@
+import { RaftError } from '../errors.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { SettleRead } from './pending-reads.ts';
 import type { SettleProposal } from './pending-proposals.ts';
+import { asError } from './values.ts';
 
 /** What was proposed and asked in one turn: it shares one write, one message per peer and one round of heartbeats. */
 export interface Gathered<Result> {
@@ -16,7 +18,7 @@ export class Turn<Result> {
   #commands: Uint8Array[] = [];
   #proposals: SettleProposal<Result>[] = [];
   #reads: SettleRead[] = [];
-  readonly #finishes: (() => void)[] = [];
+  readonly #finishes: { readonly position: number; readonly finish: () => void }[] = [];
   #begun = false;
 
   constructor(clock: Clock, onEnd: (gathered: Gathered<Result>) => void) {
@@ -25,7 +27,7 @@ export class Turn<Result> {
   }
 
   propose(command: Uint8Array, settle: SettleProposal<Result>, finish?: () => void): void {
-    if (finish !== undefined) this.#finishes.push(finish);
+    if (finish !== undefined) this.#finishes.push({ position: this.#commands.length, finish });
     this.#commands.push(command);
     this.#proposals.push(settle);
     this.#begin();
@@ -40,14 +42,34 @@ export class Turn<Result> {
     if (this.#begun) return;
     this.#begun = true;
     this.#clock.defer(() => {
-      for (const finish of this.#finishes) finish();
-      this.#finishes.length = 0;
+      const refusals = this.#finish();
       const gathered = { commands: this.#commands, proposals: this.#proposals, reads: this.#reads };
       this.#begun = false;
       this.#commands = [];
       this.#proposals = [];
       this.#reads = [];
       this.#onEnd(gathered);
+      for (const refuse of refusals) refuse();
     });
+  }
+
+  /** Takes out each command whose `finish` throws, as it may be half written. Returns the calls that tell their proposers. */
+  #finish(): (() => void)[] {
+    const refusals: (() => void)[] = [];
+    for (const { position, finish } of this.#finishes) {
+      try {
+        finish();
+      } catch (cause) {
+        const at = position - refusals.length;
+        this.#commands.splice(at, 1);
+        const [settle] = this.#proposals.splice(at, 1);
+        const error = new RaftError('invalid_argument', `finish() threw: ${asError(cause).message}`, {
+          cause,
+        });
+        refusals.push(() => settle?.({ ok: false, error }));
+      }
+    }
+    this.#finishes.length = 0;
+    return refusals;
   }
 }

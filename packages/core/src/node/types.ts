@@ -53,6 +53,30 @@ export interface NodeInspection {
 /** Hears of a step of the protocol. */
 export type StepWatch = (input: Input, effects: readonly Effect[], view: RaftView) => void;
 
+/**
+ * A mistake of the program or its operator, after which the node goes on. `message` names the remedy.
+ *
+ * - `data_lost`: `node` lacks entries that it had acknowledged.
+ * - `empty_voter`: this node has an empty log and was asked to vote in a cluster with a history.
+ * - `history_conflict`: the leader `node` contradicts what is committed here.
+ * - `empty_snapshot`: a snapshot of 0 bytes was found.
+ * - `callback_threw`: a callback of `propose` or `read` threw `error`.
+ * - `suspicious_option`: an option seems misspelt, or the state machine lacks `snapshot` or `restore`.
+ */
+export interface NodeWarning {
+  readonly type: 'warning';
+  readonly code:
+    | 'data_lost'
+    | 'empty_voter'
+    | 'history_conflict'
+    | 'empty_snapshot'
+    | 'callback_threw'
+    | 'suspicious_option';
+  readonly message: string;
+  readonly node?: NodeId;
+  readonly error?: Error;
+}
+
 /** What happens on a node, as it happens; for logs, metrics and pictures. */
 export type NodeEvent =
   | {
@@ -95,6 +119,7 @@ export type NodeEvent =
     }
   /** Something came in that no honest and up-to-date node sends; it changed nothing. */
   | { readonly type: 'ignored'; readonly from: NodeId; readonly reason: IgnoredReason }
+  | NodeWarning
   /** This node has stopped for good. The program that runs it ends the process, or starts it anew once the cause is mended. */
   | { readonly type: 'failed'; readonly error: Error }
   | { readonly type: 'stopped' };
@@ -119,7 +144,7 @@ export interface NodeOptions<Result> {
   readonly stateMachine: StateMachine<Result>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Hears every event from the very first, `started`, on; `subscribe` only what comes later. */
+  /** Hears every event from the very first, `started`, on; `subscribe` only what comes later. Without any listener, failures and warnings go to standard error. */
   readonly onEvent?: (event: NodeEvent) => void;
   /**
    * For tests: called with the node as it begins, and again, what it returns, after every step of the protocol: with what came in,
@@ -171,4 +196,12 @@ export interface NodeOptions<Result> {
   readonly leases?: { readonly maxClockDrift: number };
   /** What a leader does once it is no longer a member: make its best follower campaign (the default), or merely stop. */
   readonly removedLeader?: 'hand-over' | 'step-down';
+  /**
+   * Whether a node with an empty log votes for a candidate that has entries. It cannot tell its first start from a lost disk.
+   * With false it abstains, which protects acknowledged writes; but a voter that starts late for the first time then helps in no
+   * election before a leader has reached it. Default true.
+   */
+  readonly voteWhenEmpty?: boolean;
+  /** What follows when a callback or a listener throws: a warning (the default), or the node fails. */
+  readonly callbackErrors?: 'warn' | 'fail';
 }

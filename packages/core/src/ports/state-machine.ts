@@ -11,11 +11,11 @@ export interface StateMachine<Result> {
   /** Applies committed commands in order and returns one result for each. Must not fail: refusing is a result; nor answer with a promise. */
   apply(commands: readonly Entry[]): readonly Result[];
   /**
-   * Captures the state as it is at this call; parts are read later, while `apply` goes on. (The body of an `async *`
-   * method begins to run only when it is read: what it looks at then has moved on.) Where it fails, the log is kept, and
+   * Captures the state as it is at this call; parts are read later, while `apply` goes on. (Of an `async *` method, only
+   * what precedes the first `yield` or `await` sees that state.) Where it fails, the log is kept, and
    * another snapshot is tried later.
    */
   snapshot(): SnapshotBytes;
-  /** Replaces the state by the one that `chunks` was captured from. */
+  /** Replaces the state by the one that `chunks` was captured from. Must read all of them before it resolves. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

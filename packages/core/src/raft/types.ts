@@ -25,7 +25,7 @@ const NODE_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 /** Says whether `value` may name a node: 1 to 63 letters, digits, dots, underscores and hyphens, a letter or digit first. */
 export function isNodeId(value: string): value is NodeId {
-  return NODE_ID.test(value);
+  return typeof value === 'string' && NODE_ID.test(value);
 }
 
 /** Asserts that `value` may name a node; see {@link isNodeId}. */

@@ -27,6 +27,7 @@ const TYPES: Record<Type, true> = {
   'transfer-ended': true,
   progress: true,
   ignored: true,
+  warning: true,
   failed: true,
   stopped: true,
 };
@@ -72,6 +73,9 @@ async function eventfulRun(): Promise<void> {
     term: NaN as never,
     commit: 0 as never,
     round: 0,
+  });
+  newcomer.node?.read(() => {
+    throw new Error('a mistake of the caller');
   });
   await cluster.run(300);
   await cluster.crash(other);

@@ -36,6 +36,7 @@ export class EventFormatter {
       case 'transfer-ended':
       case 'progress':
       case 'ignored':
+      case 'warning':
       case 'stopped':
         return null;
     }

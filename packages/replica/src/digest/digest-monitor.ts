@@ -1,4 +1,4 @@
-import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
+import type { Cancel, Clock, NodeId, ProposalOutcome, RaftNode } from '@seaworthy/core';
 
 import { membersOf } from '../members/member-reconciler.ts';
 import type { PeerHooks } from '../members/peers.ts';
@@ -38,7 +38,9 @@ export interface DigestMonitorOptions {
 }
 
 export interface DigestMember {
-  readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'propose'>;
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status'> & {
+    propose(command: Uint8Array, settle: (outcome: ProposalOutcome<unknown>) => void): void;
+  };
   readonly network: DigestNetwork;
   /** The identity of the cluster. */
   readonly identity: string;

@@ -1,11 +1,14 @@
-import type { Cancel, Clock, RaftNode } from '@seaworthy/core';
+import type { Cancel, Clock, ProposalOutcome, ReadOutcome } from '@seaworthy/core';
 
 /** Interval for checking the members' levels. */
 const CHECK_MS = 200;
 /** Delay before a retry after `busy`. */
 const RETRY_MS = 1_000;
 
-type Leader = Pick<RaftNode<unknown>, 'propose' | 'read'>;
+interface Leader {
+  propose(command: Uint8Array, settle: (outcome: ProposalOutcome<unknown>) => void): void;
+  read(settle: (outcome: ReadOutcome) => void): void;
+}
 
 export interface LevelMonitorOptions {
   readonly clock: Clock;

@@ -201,6 +201,8 @@ export class Member<Result> {
       maxCommandBytes: MAX_ENTRY_BYTES,
       // The program decides for each write whether to forward it.
       forwardProposals: true,
+      // The callbacks are the program's own, and it cannot go on after one of them broke off.
+      callbackErrors: 'fail',
       clock,
       random,
       id,
@@ -210,6 +212,8 @@ export class Member<Result> {
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
       onEvent: (event) => {
+        // These advise callers of `startNode`; a member has its own checks of lost and stale data.
+        if (event.type === 'warning') return;
         this.#program.onEvent(event);
         if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
       },

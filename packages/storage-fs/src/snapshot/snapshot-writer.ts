@@ -1,6 +1,6 @@
 import type { SnapshotMeta } from '@seaworthy/core';
 
-import { attempt } from '../errors.ts';
+import { attempt, StorageError } from '../errors.ts';
 import type { FileHandle } from '../file-system/file-system.ts';
 import {
   CHUNK_BYTES,
@@ -42,6 +42,12 @@ export class SnapshotWriter {
 
   /** Takes a copy, for the source may use its memory again; pieces of any length become chunks of one size. */
   async add(piece: Uint8Array): Promise<void> {
+    if (!(piece instanceof Uint8Array))
+      throw new StorageError(
+        'invalid_argument',
+        `expected a Uint8Array as a chunk of a snapshot, got ${typeof piece}`,
+        { path: this.#path },
+      );
     for (let taken = 0; taken < piece.byteLength;) {
       const count = Math.min(piece.byteLength - taken, CHUNK_BYTES - this.#filled);
       this.#block.set(piece.subarray(taken, taken + count), this.#filled);

@@ -97,6 +97,7 @@ export class LogOutline {
       if (entry.index !== index) return `entry ${index}, got entry ${entry.index}`;
       if (!Number.isSafeInteger(entry.term) || entry.term < term)
         return `a term of at least ${term} in entry ${index}, got ${entry.term}`;
+      if (!(entry.data instanceof Uint8Array)) return `a Uint8Array as the data of entry ${index}`;
       if (entry.data.byteLength > MAX_ENTRY_BYTES)
         return `at most ${MAX_ENTRY_BYTES} bytes in entry ${index}, got ${entry.data.byteLength}`;
       term = entry.term;

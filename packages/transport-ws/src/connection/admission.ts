@@ -1,6 +1,6 @@
-import type { NodeId, PeerFacts } from '@seaworthy/core';
+import { warningListener, type NodeId, type PeerFacts } from '@seaworthy/core';
 
-import { TransportError } from '../errors.ts';
+import { reasonOf, TransportError } from '../errors.ts';
 import type { PeerHooks, PeerRejection } from '../hooks.ts';
 import type { Connection, Farewell } from './connection.ts';
 
@@ -19,13 +19,23 @@ export function admit(
 ): TransportError | null {
   void connection.ended.then(() => {
     const objection = objectionIn(connection.farewell);
-    if (objection !== null) onObjection(peer, objection);
+    if (objection !== null) warningListener(() => onObjection(peer, objection))(objection);
   });
-  const objection = judge(peer, facts);
-  if (objection === null) return null;
-  const reason = new TransportError(objection.code, objection.message, { peer });
+  const reason = verdictOf(judge, peer, facts);
+  if (reason === null) return null;
   connection.fail(reason);
   return reason;
+}
+
+/** A judge that throws admits no peer, and does not claim that the peer is outdated or of another cluster. */
+function verdictOf(judge: Admission['judge'], peer: NodeId, facts: PeerFacts): TransportError | null {
+  try {
+    const objection = judge(peer, facts);
+    return objection === null ? null : new TransportError(objection.code, objection.message, { peer });
+  } catch (cause) {
+    const message = `judge() must return null or { code, message }, and failed: ${reasonOf(cause)}`;
+    return new TransportError('closed', message, { peer, cause });
+  }
 }
 
 function objectionIn(farewell: Farewell | null): PeerRejection | null {

@@ -21,6 +21,8 @@ const BUGS = {
   'throws dice': 'knows no clock and no chance',
   'measures itself': 'knows no clock and no chance',
   'forgets an account in a snapshot': 'restores the state that was captured',
+  'gives a string as a snapshot': 'gives bytes as a snapshot, and reads all of them to restore it',
+  'does not read its snapshot': 'gives bytes as a snapshot, and reads all of them to restore it',
   'expects one piece': 'restores from pieces of any size, none among them',
   'takes an empty piece for the end': 'restores from pieces of any size, none among them',
   'forgets how many commands there were': 'goes on from a snapshot as from the whole log',
@@ -98,6 +100,7 @@ class Accounts implements StateMachine<string> {
 
   snapshot(): SnapshotBytes {
     if (this.#has('counts its snapshots')) this.#state.applied += 1;
+    if (this.#has('gives a string as a snapshot')) return JSON.stringify(this.describe()) as never;
     if (this.#has('captures once')) return (this.#captured ??= this.#encoded());
     if (this.#has('captures when read')) return this.#later();
     return this.#encoded();
@@ -119,6 +122,7 @@ class Accounts implements StateMachine<string> {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    if (this.#has('does not read its snapshot')) return;
     const parts = this.#has('reads on where it stopped') ? this.#left : [];
     if (this.#has('clears before it reads')) this.#state = { balances: new Map(), applied: 0 };
     try {

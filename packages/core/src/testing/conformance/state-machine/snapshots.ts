@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 
+import { capture } from '../../../node/capture.ts';
+import { restore } from '../../../node/restore.ts';
 import type { StateMachine } from '../../../ports/state-machine.ts';
 import { SeededRandom } from '../../seeded-random.ts';
 import type { StateMachineCase, StateMachineHarness } from './harness.ts';
@@ -39,6 +41,13 @@ async function assertOldOrRefusing(
 
 /** What a machine does with snapshots of its state. */
 export const snapshotCases: readonly StateMachineCase[] = [
+  {
+    name: 'gives bytes as a snapshot, and reads all of them to restore it',
+    async run(harness: StateMachineHarness): Promise<void> {
+      const bytes = await read(capture(machineOf(harness, logOf(harness, 1)), () => undefined));
+      await restore(harness.create(), pieces(bytes, 7), ({ message }) => assert.fail(message));
+    },
+  },
   {
     name: 'restores the state that was captured',
     async run(harness: StateMachineHarness): Promise<void> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 
+import { checkedChunks } from '../../../node/capture.ts';
 import type { SnapshotBytes, StateMachine } from '../../../ports/state-machine.ts';
 import { logIndex, term, type Entry } from '../../../raft/types.ts';
 import { SeededRandom } from '../../seeded-random.ts';
@@ -27,7 +28,7 @@ export function machineOf(harness: StateMachineHarness, log: readonly Entry[]): 
 export async function read(bytes: SnapshotBytes): Promise<Uint8Array> {
   if (bytes instanceof Uint8Array) return new Uint8Array(bytes);
   const parts: Uint8Array[] = [];
-  for await (const part of bytes) parts.push(new Uint8Array(part));
+  for await (const part of checkedChunks(bytes)) parts.push(new Uint8Array(part));
   return new Uint8Array(Buffer.concat(parts));
 }
 

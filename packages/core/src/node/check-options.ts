@@ -1,0 +1,101 @@
+import { RaftError } from '../errors.ts';
+import { whyNoSnapshots } from './capture.ts';
+import type { NodeOptions, NodeWarning } from './types.ts';
+import { isPromise, kindOf } from './values.ts';
+
+type Options = NodeOptions<unknown>;
+/** Returns what was expected, or null if the value will do. */
+type Check = (value: unknown) => string | null;
+
+const optional =
+  (expected: string, accepts: (value: unknown) => boolean): Check =>
+  (value) =>
+    value === undefined || value === null || accepts(value) ? null : expected;
+
+const port =
+  (example: string, ...methods: readonly string[]): Check =>
+  (value) => {
+    const has = (name: string): boolean =>
+      typeof (value as Record<string, unknown> | null | undefined)?.[name] === 'function';
+    if (methods.every(has)) return null;
+    return `an object with ${methods.join('(), ')}(), such as ${example}${isPromise(value) ? ' (is an await missing?)' : ''}`;
+  };
+
+const oneOf = (...values: readonly unknown[]): Check =>
+  optional(values.map((value) => JSON.stringify(value)).join(' or '), (value) => values.includes(value));
+
+// Digits in a string, as from the environment, are compared and subtracted like the number.
+const amount = optional('a number from 0 on', (value) => Number(value) >= 0);
+const count = optional(
+  'a whole number from 0 on',
+  (value) => Number(value) >= 0 && Math.floor(Number(value)) === Number(value),
+);
+const callback = optional('a function', (value) => typeof value === 'function');
+const checkedWithSettings: Check = () => null;
+
+const CHECKS: Readonly<Record<keyof Options, Check>> = {
+  id: checkedWithSettings,
+  voters: (value) => (Array.isArray(value) ? null : 'an array of node ids'),
+  addresses: (value) =>
+    value === undefined || kindOf(value) === 'object' ? null : 'an object of addresses by node id',
+  logStore: port('logStore of `await openStorage(…)`', 'load', 'append'),
+  snapshotStore: port('snapshotStore of `await openStorage(…)`', 'latest'),
+  transport: port('createWebSocketTransport(…)', 'start', 'send', 'setPeers'),
+  stateMachine: port('an instance of your class', 'apply'),
+  clock: port('systemClock', 'monotonicNow', 'schedule', 'defer'),
+  random: port('systemRandom', 'uint32'),
+  onEvent: callback,
+  watchSteps: callback,
+  heartbeatMs: checkedWithSettings,
+  electionTimeoutMs: checkedWithSettings,
+  snapshotEveryEntries: amount,
+  snapshotEveryBytes: amount,
+  snapshotBytesPerSecond: (value) => (value === undefined || Number(value) > 0 ? null : 'a number above 0'),
+  keepEntries: count,
+  keepEntriesForSlow: count,
+  maxLogMemoryBytes: amount,
+  maxAppendBytes: amount,
+  maxUncommittedBytes: amount,
+  maxUnappliedBytes: amount,
+  maxCommandBytes: amount,
+  forwardProposals: optional('true or false', (value) => value !== 'false'),
+  leases: (value) => (value === undefined || kindOf(value) === 'object' ? null : '{ maxClockDrift }'),
+  removedLeader: oneOf('hand-over', 'step-down'),
+  voteWhenEmpty: oneOf(true, false),
+  callbackErrors: oneOf('warn', 'fail'),
+};
+
+/** Fails with `invalid_argument` where an option is of a kind that cannot work. Returns what is merely suspicious. */
+export function checkOptions(options: Options): NodeWarning[] {
+  if (kindOf(options) !== 'object') throw invalid(`expected an object of options, got ${kindOf(options)}`);
+  for (const [name, check] of Object.entries(CHECKS)) {
+    const value: unknown = options[name as keyof Options];
+    const expected = check(value);
+    const got =
+      typeof value === 'number' || typeof value === 'string' ? `${kindOf(value)} ${value}` : kindOf(value);
+    if (expected !== null) throw invalid(`expected ${name} to be ${expected}, got ${got}`);
+  }
+  // Every function has an `apply`.
+  if (typeof options.stateMachine === 'function' && !Object.hasOwn(options.stateMachine, 'apply'))
+    throw invalid(
+      'expected stateMachine to be an object, got a class or function: call it, with `new` if it is a class',
+    );
+  const messages = Object.keys(options).flatMap((name) => {
+    // `{ ...storage }` brings other members along, so only near misses are reported.
+    const meant = Object.hasOwn(CHECKS, name)
+      ? undefined
+      : Object.keys(CHECKS).find((known) => isNear(name, known));
+    return meant === undefined ? [] : [`the option ${name} is unknown and has no effect; is ${meant} meant?`];
+  });
+  const missing = whyNoSnapshots(options.stateMachine);
+  if (missing !== null) messages.push(missing);
+  return messages.map((message) => ({ type: 'warning', code: 'suspicious_option', message }));
+}
+
+function isNear(name: string, known: string): boolean {
+  return known.toLowerCase().startsWith(name.toLowerCase().slice(0, 9)) && name.length >= 5;
+}
+
+function invalid(message: string): RaftError {
+  return new RaftError('invalid_argument', message);
+}

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+
+import { MemoryLogStore } from '../testing/memory-log-store.ts';
+import { RunningCluster, type RunningMember } from '../testing/running-cluster.ts';
+import type { NodeEvent, NodeOptions } from './types.ts';
+
+/** Only the leader and `holder` have the acknowledged write "w"; `late` is cut off. */
+async function withWrite(options: Partial<NodeOptions<string>> = {}) {
+  const events: NodeEvent[] = [];
+  const cluster = new RunningCluster(3, { options: { ...options, onEvent: (event) => events.push(event) } });
+  await cluster.start();
+  const leader = await cluster.leader();
+  await cluster.propose(leader, 'a');
+  await cluster.until(() => cluster.members.every(({ machine }) => machine.text === 'a'));
+  const [holder, late] = cluster.members.filter((member) => member !== leader) as [
+    RunningMember,
+    RunningMember,
+  ];
+  const copy = new MemoryLogStore();
+  await copy.append(await holder.log.load());
+  cluster.hub.cut.add(late.id);
+  expect(await cluster.propose(leader, 'w')).toMatchObject({ ok: true });
+  await holder.node.stop();
+  const warnings = () => events.filter((event) => event.type === 'warning');
+  const run = async (ms: number): Promise<void> => {
+    const end = cluster.clock.monotonicNow() + ms;
+    await cluster.clock.advanceUntil(() => cluster.clock.monotonicNow() >= end, 2 * ms, 50);
+  };
+  const loseLeader = async (): Promise<void> => {
+    await leader.node.stop();
+    cluster.hub.cut.clear();
+    await run(3_000);
+  };
+  const expectWriteSurvives = async (): Promise<void> => {
+    expect(cluster.members.map(({ node }) => node.status().role)).not.toContain('leader');
+    await cluster.restart(leader.id);
+    await cluster.until(() => cluster.members.every(({ machine }) => machine.text === 'aw'));
+  };
+  return { cluster, leader, holder, late, copy, warnings, run, loseLeader, expectWriteSurvives };
+}
+
+describe('a member that returns under its id', () => {
+  it.each(['an empty', 'an older'])(
+    'with %s disk is told by a heartbeat, and elects no node that lacks a write',
+    async (kind) => {
+      const { cluster, holder, copy, warnings, loseLeader, expectWriteSurvives } = await withWrite();
+      if (kind === 'an empty') await cluster.start(holder.id);
+      else {
+        Object.assign(holder, { log: copy });
+        await cluster.restart(holder.id);
+      }
+      await cluster.until(() => warnings().length > 0);
+      expect(warnings()).toMatchObject([
+        { code: 'data_lost', node: holder.id, message: expect.stringMatching(/startReplica/) as string },
+      ]);
+      await loseLeader();
+      await expectWriteSurvives();
+    },
+  );
+
+  it('is noticed by the leader, and still elects a node that has everything', async () => {
+    const { cluster, leader, holder, late, warnings, loseLeader } = await withWrite();
+    cluster.hub.cut.clear();
+    await cluster.start(holder.id);
+    await cluster.propose(leader, 'x');
+    await cluster.propose(leader, 'y');
+    await cluster.until(() => warnings().some(({ message }) => message.includes('has them only up to 0')));
+    await loseLeader();
+    expect((await cluster.leader()).id).toBe(late.id);
+    await cluster.until(() => cluster.member(holder.id).machine.text === 'awxy');
+  });
+
+  it('reports a vote with an empty log, and the former leader the conflict that follows', async () => {
+    const { cluster, leader, holder, late, warnings } = await withWrite();
+    cluster.hub.cut.clear();
+    cluster.hub.cut.add(leader.id);
+    await cluster.start(holder.id);
+    await cluster.until(() => late.node.status().role === 'leader');
+    expect(warnings()).toMatchObject([{ code: 'empty_voter', node: holder.id }]);
+    cluster.hub.cut.clear();
+    await cluster.until(() => warnings().some(({ code }) => code === 'history_conflict'));
+  });
+
+  it('abstains with an empty log where it is told to', async () => {
+    const { cluster, holder, warnings, run, loseLeader, expectWriteSurvives } = await withWrite({
+      voteWhenEmpty: false,
+    });
+    await loseLeader();
+    await cluster.start(holder.id);
+    await run(3_000);
+    expect(warnings()).toMatchObject([{ code: 'empty_voter', node: holder.id }]);
+    await expectWriteSurvives();
+  });
+});

@@ -1,0 +1,75 @@
+import { RaftError } from '../errors.ts';
+import { warnProcess } from '../system/warnings.ts';
+import type { NodeEvent } from './types.ts';
+import { asError, kindOf } from './values.ts';
+
+/** Calls the listeners and callbacks of a node's user, so that what they throw does not interrupt the node's own work. */
+export class Listeners {
+  readonly #listeners = new Set<(event: NodeEvent) => void>();
+  readonly #fail: ((error: unknown) => void) | null;
+  #hasReportedListener = false;
+
+  /** `fail` gets what is thrown; where it is null, that is reported as a warning. */
+  constructor(fail: ((error: unknown) => void) | null) {
+    this.#fail = fail;
+  }
+
+  get isEmpty(): boolean {
+    return this.#listeners.size === 0;
+  }
+
+  add(listener: (event: NodeEvent) => void): () => void {
+    expectFunction('a listener', listener);
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  emit(event: NodeEvent): void {
+    if (this.isEmpty) warnOfUnheard(event);
+    for (const listener of this.#listeners) {
+      try {
+        listener(event);
+      } catch (error) {
+        // The node has ended, and throwing is how a program may end with it.
+        if (event.type === 'failed' || event.type === 'stopped') throw error;
+        this.#listenerThrew(event, error);
+      }
+    }
+  }
+
+  guard<Outcome>(callback: (outcome: Outcome) => void): (outcome: Outcome) => void {
+    expectFunction('a callback', callback);
+    return (outcome) => {
+      try {
+        callback(outcome);
+      } catch (thrown) {
+        if (this.#fail !== null) return this.#fail(thrown);
+        const error = asError(thrown);
+        const message = `a callback of propose() or read() threw: ${error.message}`;
+        this.emit({ type: 'warning', code: 'callback_threw', message, error });
+      }
+    };
+  }
+
+  /** Not an event, at which the listener might throw again; and only once, as it might throw at every one. */
+  #listenerThrew({ type }: NodeEvent, thrown: unknown): void {
+    if (this.#fail !== null) return this.#fail(thrown);
+    if (this.#hasReportedListener) return;
+    this.#hasReportedListener = true;
+    const { stack, message } = asError(thrown);
+    warnProcess(`a listener of a Raft node threw at the event "${type}": ${stack ?? message}`);
+  }
+}
+
+/** Throws at the call, as a wrong callback would otherwise fail later, inside the node. */
+function expectFunction(what: string, value: unknown): void {
+  if (typeof value !== 'function')
+    throw new RaftError('invalid_argument', `expected a function as ${what}, got ${kindOf(value)}`);
+}
+
+function warnOfUnheard(event: NodeEvent): void {
+  if (event.type === 'warning') warnProcess(event.message);
+  else if (event.type === 'failed') warnProcess(`a Raft node failed and has stopped: ${event.error.message}`);
+  else if (event.type === 'snapshot-postponed')
+    warnProcess(`no snapshot was taken, and the log is kept: ${event.error.message}`);
+}

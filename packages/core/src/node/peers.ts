@@ -1,0 +1,18 @@
+import { membersOf } from '../raft/configuration.ts';
+import type { RaftView } from '../raft/raft.ts';
+import type { Configuration, NodeId } from '../raft/types.ts';
+
+/** All members but `id`, each with its address where the configuration has one. */
+export function peersOf(id: NodeId, configuration: Configuration): Map<NodeId, string | null> {
+  const { addresses } = configuration;
+  const others = membersOf(configuration).filter((member) => member !== id);
+  const addressOf = (peer: NodeId): string | null =>
+    Object.hasOwn(addresses, peer) ? (addresses[peer] ?? null) : null;
+  return new Map(others.map((peer) => [peer, addressOf(peer)]));
+}
+
+/** Of the voters that answer a leader, the one that has most of its log. */
+export function mostAdvancedVoter({ peers, configuration }: RaftView): NodeId | undefined {
+  const heirs = peers.filter((peer) => peer.recentlyActive && configuration.voters.includes(peer.id));
+  return heirs.sort((a, b) => b.match - a.match)[0]?.id;
+}

@@ -1,0 +1,26 @@
+/** Names the kind of a value, for a message about a wrong argument. Its content may be large or secret. */
+export function kindOf(value: unknown): string {
+  if (value === null) return 'null';
+  if (typeof value !== 'object') return typeof value;
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  return tag === 'Object' ? 'object' : tag;
+}
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return (
+    typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function'
+  );
+}
+
+export function asError(error: unknown): Error {
+  if (error instanceof Error) return error;
+  // `String` itself throws at an object without a prototype.
+  return new Error(typeof error === 'object' ? `${kindOf(error)} was thrown` : String(error as string), {
+    cause: error,
+  });
+}
+
+/** A copy with memory of its own, and of the same class: `slice` of a `Buffer` would share the memory. */
+export function copyOf(bytes: Uint8Array): Uint8Array {
+  return Uint8Array.prototype.slice.call(bytes);
+}

@@ -1,0 +1,43 @@
+import { nodeId, systemClock, systemRandom } from '@seaworthy/core';
+import { expect, it, vi } from 'vitest';
+
+import { createWebSocketTransport, type WebSocketTransport } from './web-socket-transport.ts';
+
+function create(options: object): WebSocketTransport {
+  return createWebSocketTransport({
+    id: nodeId('a'),
+    clusterId: 'test',
+    listen: { host: '127.0.0.1', port: 0 },
+    peers: {},
+    clock: systemClock,
+    random: systemRandom,
+    onWarning: () => undefined,
+    ...options,
+  });
+}
+
+it.each([
+  [{ id: undefined }, /node id/],
+  [{ clusterId: undefined }, /cluster id/],
+  [{ listen: '127.0.0.1:7001' }, /listen to be/],
+  [{ peers: ['127.0.0.1:7001'] }, /addresses by node id/],
+  [{ clock: undefined }, /systemClock/],
+  [{ random: Math.random }, /systemRandom/],
+  [{ secret: 7 }, /as the secret/],
+  [{ tls: { cert: '', key: '' } }, /server, client/],
+  [{ judge: true }, /judge/],
+])('refuses the option %o', (options, message) => {
+  expect(() => create(options)).toThrow(message);
+});
+
+it.each([undefined, () => void JSON.parse('')])(
+  'warns the process where onWarning is missing or throws: %#',
+  async (onWarning) => {
+    const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+    const transport = create({ onWarning });
+    transport.setPeers(new Map([[nodeId('b'), 'no address']]));
+    expect(warned).toHaveBeenCalledOnce();
+    warned.mockRestore();
+    await transport.close();
+  },
+);
