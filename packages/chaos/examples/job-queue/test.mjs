@@ -9,7 +9,7 @@ import { QueueClient } from '../../../replica/examples/job-queue/client.mjs';
 import { JobQueue } from '../../../replica/examples/job-queue/queue.mjs';
 import { handle } from '../../../replica/examples/job-queue/service.mjs';
 
-const VISIBILITY_MS = 500;
+const VISIBILITY_MS = 200;
 
 /** `enqueue` returns the next number, and `inspect` the last. An undefined output is an unknown outcome. */
 const model = {
@@ -34,8 +34,8 @@ async function workload({ id, replica, random, sleep, record, shared, isRunning 
     const job = await record('claim', () => queue.claim(VISIBILITY_MS));
     if (job === null) continue;
     shared.claims.set(`${job.id}.${job.attempt}`, job);
-    // Some workers are too slow, so that others get their jobs.
-    await sleep(random.chance(0.2) ? 2 * VISIBILITY_MS : 20);
+    // Some workers abandon their jobs, and the faults make others too slow.
+    if (random.chance(0.3)) continue;
     if (await record('complete', () => queue.complete(job)))
       assert.ok(shared.open.delete(job.payload), `${job.payload} was completed twice`);
   }
