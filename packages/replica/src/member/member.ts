@@ -80,6 +80,7 @@ export class Member<Result> {
   /** The bootstrap, while it runs in the background. */
   #bootstrapping: Promise<void> = Promise.resolve();
   #isStopping = false;
+  #isClosed = false;
 
   constructor(options: MemberOptions, program: MemberProgram<Result>) {
     this.#options = options;
@@ -161,6 +162,7 @@ export class Member<Result> {
 
   /** Stops Raft, and closes network and disk. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     try {
       // A node closes its transport itself.
       await (this.#node === null ? this.#transport?.close() : this.#node.stop());
@@ -218,6 +220,8 @@ export class Member<Result> {
         if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
       },
     });
+    // `stopTasks` does not wait long for a slow start.
+    if (this.#isClosed) return await node.stop();
     this.#node = node;
     this.#membership?.attachNode(node);
     this.#program.onNode(node);

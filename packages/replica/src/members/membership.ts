@@ -11,7 +11,7 @@ import {
 import { Bootstrap } from './bootstrap.ts';
 import { MembershipError, refusalCode } from './errors.ts';
 import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
-import { checkList, checkVote, compareList, identityOfLegacyData } from './legacy-data.ts';
+import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
 import { MemberChanges } from './member-changes.ts';
 import { nameOf } from './member-id.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
@@ -37,7 +37,7 @@ import {
   type PeerNetwork,
 } from './peers.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
-import { checkStaleData, checkJoinTarget, checkNewcomers, outdated } from './stale-data-check.ts';
+import { checkStaleData, checkJoinTarget, checkListedNodes, outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
@@ -182,7 +182,11 @@ export class Membership implements PeerHooks {
         'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
       );
     if (this.#options.listAddsMembers) {
-      await this.#checkListedNodes(memberIdentity, stored.configuration);
+      await checkListedNodes(
+        { ...this.#options, send: this.#send.bind(this) },
+        memberIdentity,
+        stored.configuration,
+      );
       await this.#checkStaleData(memberIdentity, stored.configuration);
       return memberIdentity;
     }
@@ -191,23 +195,6 @@ export class Membership implements PeerHooks {
     const names = new Set([...memberIdentity.names, ...this.#options.listed.keys()]);
     if (names.size > memberIdentity.names.length) await this.#record.amend({ names: [...names] });
     return this.#record.memberIdentity;
-  }
-
-  /** Where the list may name nodes that are yet to join, only they can say whether they belong to another cluster. */
-  async #checkListedNodes(
-    memberIdentity: MemberIdentity,
-    configuration: Configuration | null,
-  ): Promise<void> {
-    const { name, listed, remedies } = this.#options;
-    const self = { ...memberIdentity, send: this.#send.bind(this), remedies };
-    const others = [...listed].filter(([other]) => other !== name);
-    await checkJoinTarget(
-      self,
-      others.map(([, address]) => address),
-    );
-    const { members, strangers } = compareList(memberIdentity, configuration, listed);
-    if (members.length === 1)
-      await checkNewcomers(self, new Map(others.filter(([other]) => strangers.includes(other))));
   }
 
   async #adoptLegacyData(stored: StoredState): Promise<MemberIdentity> {

@@ -1,9 +1,11 @@
-import type { NodeId } from '@seaworthy/core';
+import type { Configuration, NodeId } from '@seaworthy/core';
 
 import type { Remedies } from '../util/remedies.ts';
 import { lacks, type LogState } from './acknowledged.ts';
 import { MembershipError } from './errors.ts';
 import { descends, type IncarnationHistory } from './incarnation-history.ts';
+import { compareList } from './legacy-data.ts';
+import type { MemberIdentity } from './member-record.ts';
 import {
   parsePeerRecord,
   parsePeerInfo,
@@ -12,6 +14,7 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
+import type { MembershipOptions } from './types.ts';
 
 export interface StaleDataCheckOptions {
   readonly id: NodeId;
@@ -81,10 +84,35 @@ export async function checkJoinTarget(
 }
 
 /**
+ * Rejects with a {@link MembershipError} if the listed nodes are of another cluster than the data directory. Where the
+ * list may name nodes that are yet to join, only they can tell.
+ */
+export async function checkListedNodes(
+  {
+    name,
+    listed,
+    remedies,
+    send,
+  }: Pick<MembershipOptions, 'name' | 'listed' | 'remedies'> & Pick<StaleDataCheckOptions, 'send'>,
+  memberIdentity: MemberIdentity,
+  configuration: Configuration | null,
+): Promise<void> {
+  const self = { ...memberIdentity, send, remedies };
+  const others = [...listed].filter(([other]) => other !== name);
+  await checkJoinTarget(
+    self,
+    others.map(([, address]) => address),
+  );
+  const { members, strangers } = compareList(memberIdentity, configuration, listed);
+  if (members.length === 1)
+    await checkNewcomers(self, new Map(others.filter(([other]) => strangers.includes(other))));
+}
+
+/**
  * Rejects with a {@link MembershipError} unless the other listed nodes run and have no data. It is for the only member
  * of a cluster: it needs no peer to accept writes, so nodes that each ran alone before would go on as separate clusters.
  */
-export async function checkNewcomers(
+async function checkNewcomers(
   { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
   newcomers: ReadonlyMap<string, string>,
 ): Promise<void> {

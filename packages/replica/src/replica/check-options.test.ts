@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 
 import { checkOptions } from './check-options.ts';
 import { ListMachine } from './list-machine.test.support.ts';
-import type { ReplicaOptions } from './types.ts';
 
 const VALID = {
   id: 'a',
@@ -12,7 +11,7 @@ const VALID = {
 };
 const SECRET = 'sixteen bytes long';
 
-const check = (changes: object) => checkOptions({ ...VALID, ...changes } as ReplicaOptions<ListMachine>);
+const check = (changes: object) => checkOptions({ ...VALID, ...changes });
 
 it('reads the members from an object, a Map and a string', () => {
   const { members, listenPeers } = check({});
