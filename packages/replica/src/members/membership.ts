@@ -36,6 +36,7 @@ import {
   type PeerHooks,
   type PeerNetwork,
 } from './peers.ts';
+import { releaseTooOld } from './refusals.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
 import { checkStaleData, checkJoinTarget, checkListedNodes, outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
@@ -119,7 +120,7 @@ export class Membership implements PeerHooks {
     if (levelOf(factsFrom(facts)) < this.#options.level())
       return {
         code: 'wrong_cluster',
-        message: `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`,
+        message: releaseTooOld(peer),
       };
     const incarnations = starts === undefined ? null : parseIncarnations(starts);
     if (incarnations === null) return null;

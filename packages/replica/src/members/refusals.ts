@@ -44,3 +44,8 @@ export function refusalFor(error: RaftError): MembershipError {
       );
   }
 }
+
+/** What a member tells a peer whose release does not know the cluster's level. A replica recognises it in a warning. */
+export function releaseTooOld(peer: string): string {
+  return `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`;
+}

@@ -9,6 +9,7 @@ import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import { Member, type MemberProgram } from '../member/member.ts';
 import type { MemberList } from '../members/member-list.ts';
 import type { Change } from '../members/peer-requests.ts';
+import { releaseTooOld } from '../members/refusals.ts';
 import { Calls } from '../proposals/calls.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { within } from '../util/deadline.ts';
@@ -43,7 +44,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
     const events = new EventSink(id, settings.onEvent);
     const options = memberOptionsOf(settings, {
-      onWarning: ({ code, message }) => events.emit({ type: 'warning', code, message }),
+      onWarning: ({ code, message }) => this.#onWarning(code, message),
       onRemoved: () => this.#onRemoved(),
     });
     const { clock } = options;
@@ -192,6 +193,15 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #onEvent(event: NodeEvent): void {
     if (event.type === 'failed') this.#fail(event.error);
     else this.#events.emit(event);
+  }
+
+  /** A member that was down when the level rose never gets that entry: the others close its connections. */
+  #onWarning(code: string, message: string): void {
+    this.#events.emit({ type: 'warning', code, message });
+    const id = this.node?.id ?? this.#settings.nodeId;
+    if (!message.includes(releaseTooOld(id)) || this.#stopped !== null) return;
+    const why = `the cluster's level is above ${this.#machine.newestLevel}, that of this state machine, so its members refuse this one. A level never goes back: start it with the release that they have`;
+    this.#clock.defer(() => this.#fail(new ReplicaError('release_too_old', why)));
   }
 
   #fail(error: Error): void {

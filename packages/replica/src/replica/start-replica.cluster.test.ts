@@ -102,6 +102,17 @@ describe.concurrent('startReplica', () => {
     expect(await itemsOf(await start('b'))).toEqual(written);
   });
 
+  it('stops a release that the members refuse as too old', async (context) => {
+    const { start, wipe } = await setUp(context);
+    const newer = (): Options => ({ stateMachine: Object.assign(new ListMachine(), { level: 2 }) });
+    const [a, b, c] = [await start('a', newer()), await start('b', newer()), await start('c', newer())];
+    await until('level 2', () => a.level === 2 && b.level === 2);
+    await c.stop();
+    await expect(start('c').then(({ closed }) => closed)).rejects.toMatchObject({ code: 'release_too_old' });
+    wipe('c');
+    await expect(start('c').then(({ closed }) => closed)).rejects.toMatchObject({ code: 'release_too_old' });
+  });
+
   it('loses no acknowledged write to a member that returns with an empty disk', async (context) => {
     const { start, wipe } = await setUp(context);
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
