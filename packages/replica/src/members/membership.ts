@@ -460,8 +460,7 @@ export class Membership implements PeerHooks {
   #peerInfo(): PeerInfo {
     const { memberIdentity, directoryId } = this.#record;
     return peerInfoOf({
-      name: this.#options.name,
-      release: this.#options.release,
+      ...this.#options,
       directoryId,
       address: this.#options.address(),
       memberIdentity,
