@@ -121,7 +121,12 @@ class Cluster {
   async #start(id: NodeId): Promise<void> {
     const seed = (): SeededRandom => new SeededRandom(this.#random.uint32());
     const fileSystem = this.disks.get(id) as SimulatedFileSystem;
-    const storage = await openOn(fileSystem, { nodeId: id, repair: true, random: seed() });
+    const storage = await openOn(fileSystem, {
+      nodeId: id,
+      repair: true,
+      onWarning: () => undefined,
+      random: seed(),
+    });
     const diary = new Diary();
     const node = await startNode({
       id,
@@ -144,7 +149,11 @@ async function found({ disks }: Cluster): Promise<readonly StoredLog[] | null> {
   const logs: StoredLog[] = [];
   for (const [id, disk] of disks) {
     try {
-      const { log, close } = await load(disk.copy(), { nodeId: id, repair: true });
+      const { log, close } = await load(disk.copy(), {
+        nodeId: id,
+        repair: true,
+        onWarning: () => undefined,
+      });
       await close();
       logs.push(log);
     } catch {

@@ -9,6 +9,7 @@ import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { TextMachine } from '../testing/running-cluster.ts';
 import { SeededRandom } from '../testing/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
+import { capture } from './capture.ts';
 import { startNode } from './start-node.ts';
 import type { NodeEvent, ProposalOutcome } from './types.ts';
 
@@ -95,12 +96,6 @@ describe('snapshot()', () => {
         for (const byte of live) yield one.fill(byte);
       },
     ],
-    [
-      'an async generator',
-      async function* () {
-        yield await Promise.resolve(live.slice());
-      },
-    ],
   ])('may return %s', async (_, snapshot) => {
     const { node, write, restart } = await single({ snapshot }, { keepEntries: 0 });
     await write('abc');
@@ -109,6 +104,18 @@ describe('snapshot()', () => {
     live.fill(0);
     expect(await taken).toBe(true);
     expect((await restart()).machine.text).toBe('abc');
+  });
+
+  it('sees the state of its call as an async generator, however late it is read', async () => {
+    const machine = new TextMachine();
+    machine.snapshot = async function* () {
+      yield await Promise.resolve(bytes(machine.text));
+    };
+    machine.text = 'then';
+    const chunks = capture(machine, ignore);
+    machine.text = 'later';
+    await machine.restore(chunks);
+    expect(machine.text).toBe('then');
   });
 
   it('is not called where restore() is missing', async () => {

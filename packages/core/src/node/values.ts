@@ -14,10 +14,7 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
 
 export function asError(error: unknown): Error {
   if (error instanceof Error) return error;
-  // `String` itself throws at an object without a prototype.
-  return new Error(typeof error === 'object' ? `${kindOf(error)} was thrown` : String(error as string), {
-    cause: error,
-  });
+  return new Error(typeof error === 'string' ? error : `${kindOf(error)} was thrown`, { cause: error });
 }
 
 /** A copy with memory of its own, and of the same class: `slice` of a `Buffer` would share the memory. */
