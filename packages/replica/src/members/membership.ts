@@ -259,7 +259,7 @@ export class Membership implements PeerHooks {
 
   /** Runs the bootstrap until the node has an identity; null if it was stopped. */
   async bootstrap(): Promise<MemberIdentity | null> {
-    const { mode, name, address, listening, clock, random, onWaiting } = this.#options;
+    const { mode, address, listening, onWaiting } = this.#options;
     if (mode.kind === 'listed' && mode.members.size < 2) await this.#detectPeers();
     const port = listening?.().port;
     if (port !== undefined && !address().endsWith(`:${port}`))
@@ -267,16 +267,9 @@ export class Membership implements PeerHooks {
         `it advertises ${address()} to the other nodes, but listens on port ${port}; make sure that the address is forwarded to this port`,
       );
     this.#bootstrap = new Bootstrap({
-      name,
+      ...this.#options,
       directoryId: this.#record.directoryId,
-      address,
-      mode,
-      listAddsMembers: this.#options.listAddsMembers,
-      remedies: this.#options.remedies,
       send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
-      clock,
-      random,
-      onWaiting,
     });
     const memberIdentity = await this.#bootstrap.run();
     if (memberIdentity !== null) await this.#record.saveIdentity(memberIdentity);
