@@ -15,11 +15,13 @@ export interface MachinePlan extends ClusterPlan {
 }
 
 /** Faults come so many times as often as in the store's runs, which last a minute. */
-const DENSITY = 3;
+const DENSITY = 2;
 /** The general plans leave so much time without faults before and after them. */
 const QUIET_START_MS = 2_000;
 const QUIET_END_MS = 5_000;
 const FIRST_FAULT_MS = 1_000;
+/** On worse links, a run of a few seconds would get hardly any command through. */
+const WORST_LINK = { maxDelayMs: 20, loss: 0.03 };
 const MAX_ROUNDS = 1_000_000;
 /** Mistakes that a member refuses before its state machine sees anything of them. */
 const LEFT_OUT: ReadonlySet<Fault['type']> = new Set(['old-disk', 'copied-disk', 'wrong-list']);
@@ -35,20 +37,20 @@ export function chooseMachinePlan(
   const { clients, durationMs } = most;
   const faultsMs = durationMs - FIRST_FAULT_MS;
   const plan = chooseClusterPlan(seed, {
-    size: random.pick([3, 3, 3, 5]),
+    size: random.pick([3, 3, 3, 3, 3, 5]),
     durationMs: QUIET_START_MS + DENSITY * faultsMs + QUIET_END_MS,
     changedBy: 'operators',
     isOld: false,
     byName: false,
     electionTimeoutMs: 500,
     heartbeatMs: 100,
-    snapshotEveryEntries: random.pick([5, 10, 30]),
+    snapshotEveryEntries: random.pick([10, 20, 40]),
     keepEntries: random.pick([0, 0, 5]),
     maxAppendBytes: random.pick([200, 262_144, 262_144]),
     forwardProposals: true,
     leaseDrift: null,
     clients,
-    operationsPerSecond: random.pick([10, 20, 30]),
+    operationsPerSecond: random.pick([20, 30, 50]),
     keys: 1,
     lulls: 1,
   });
@@ -69,7 +71,12 @@ export function chooseMachinePlan(
   const faults = [...drawn, ...restarts]
     .filter(({ atMs }) => atMs < durationMs)
     .sort((a, b) => a.atMs - b.atMs);
-  return { ...plan, durationMs, faults, answerLoss: random.pick([0.03, 0.1, 0.2]), rounds: MAX_ROUNDS };
+  const link = {
+    ...plan.link,
+    maxDelayMs: Math.min(plan.link.maxDelayMs, WORST_LINK.maxDelayMs),
+    loss: Math.min(plan.link.loss, WORST_LINK.loss),
+  };
+  return { ...plan, link, durationMs, faults, answerLoss: random.pick([0.03, 0.1, 0.2]), rounds: MAX_ROUNDS };
 }
 
 /** Reads the `plan` of a `SimulationError`. */

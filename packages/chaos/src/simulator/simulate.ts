@@ -10,7 +10,8 @@ import { SimulationError } from './simulation-error.ts';
 import { addRun, NOTHING } from './summary.ts';
 import type { SimulationOptions, SimulationSummary } from './types.ts';
 
-const DEFAULT_SEEDS = 10;
+/** Without `seeds` and `timeLimitMs`. With the time for shrinking, that fits the 5 s of a test in vitest. */
+const DEFAULTS = { seeds: 20, timeLimitMs: 1_500 };
 /** The real time for shrinking, unless a quarter of `timeLimitMs` is more. */
 const SHRINK_MS = 1_500;
 
@@ -25,7 +26,8 @@ export async function simulate<Machine extends AnyStateMachine, Shared = undefin
   options: SimulationOptions<Machine, Shared>,
 ): Promise<SimulationSummary> {
   const settings = checkOptions(options);
-  const endMs = realMs() + (settings.timeLimitMs ?? Infinity);
+  const { seeds, timeLimitMs = seeds === undefined ? DEFAULTS.timeLimitMs : Infinity } = settings;
+  const endMs = realMs() + timeLimitMs;
   let summary = NOTHING;
   let last: MachineRun | null = null;
   for (const plan of plansOf(settings)) {
@@ -44,7 +46,7 @@ export async function simulate<Machine extends AnyStateMachine, Shared = undefin
 }
 
 function* plansOf(settings: Settings): Iterable<MachinePlan> {
-  const { plan, timeLimitMs, seeds = timeLimitMs === undefined ? DEFAULT_SEEDS : Infinity } = settings;
+  const { plan, timeLimitMs, seeds = timeLimitMs === undefined ? DEFAULTS.seeds : Infinity } = settings;
   if (plan !== undefined) yield readMachinePlan(plan);
   else if (typeof seeds !== 'number') for (const seed of seeds) yield chooseMachinePlan(seed, settings);
   else for (let seed = 1; seed <= seeds; seed++) yield chooseMachinePlan(seed, settings);

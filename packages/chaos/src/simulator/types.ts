@@ -47,7 +47,7 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
    * command as input and its result as output; see {@link SimulatedClient.record} for others.
    */
   readonly model?: Model<unknown, unknown, unknown>;
-  /** How many seeds to run, from 1, or which. Default: 10, or as many as fit `timeLimitMs` if that is given. */
+  /** How many seeds to run, from 1, or which. Default: as many as fit `timeLimitMs`, or up to 20 within 1.5 s. */
   readonly seeds?: number | readonly number[];
   /** Real milliseconds after which no further seed is begun. */
   readonly timeLimitMs?: number;

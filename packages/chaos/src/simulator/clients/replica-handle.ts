@@ -15,7 +15,7 @@ import type { Client } from './client.ts';
 import { callMember, notRunning } from './member-calls.ts';
 
 /** While there are faults, no call waits longer, or one member without a leader would hold up a client for a whole run. */
-const PATIENCE_MS = 1_500;
+const PATIENCE_MS = 700;
 /** Long enough for a proposal to leave, and too short for its answer. */
 const LOSS_MS = 1;
 
