@@ -16,13 +16,14 @@ export function describeFailure(
   const hints = OF_CLIENTS.has(property)
     ? [...seen.hints.values()].map((hint) => `Likely cause: ${hint}`)
     : [];
-  const calls = seen.calls.slice(-SHOWN_CALLS);
+  const before = seen.calls.filter((call) => call.atMs <= atMs);
+  const calls = before.slice(-SHOWN_CALLS);
   const faults = plan.faults.filter((fault) => fault.atMs <= atMs);
   const lines = [
     ...faults.map((fault) => ({ atMs: fault.atMs, line: describeFault(fault) })),
     ...calls.map((call) => ({ atMs: call.atMs, line: `${seconds(call.atMs)}  ${call.text}` })),
   ].sort((a, b) => a.atMs - b.atMs);
-  const left = seen.calls.length - calls.length;
+  const left = before.length - calls.length;
   return [
     message,
     ...hints,
@@ -30,9 +31,9 @@ export function describeFailure(
     isFromPlan
       ? `Found in the given plan, of seed ${plan.seed} (${property}).`
       : `Found with seed ${plan.seed} (${property}). Replay it with seeds: [${plan.seed}], or the shrunk run with plan: error.plan.`,
-    `The shortest run found: ${describeCluster({ ...plan, faults })}${left > 0 ? `; ${count(left, 'earlier call')} not shown` : ''}.`,
+    `The shortest run found: ${describeCluster({ ...plan, faults, durationMs: Math.ceil(atMs) })}${left > 0 ? `; ${count(left, 'earlier call')} not shown` : ''}.`,
     ...lines.map(({ line }) => line),
-    `${seconds(atMs)}  the failure is noticed`,
+    `${seconds(atMs)}  the failure`,
   ].join('\n');
 }
 

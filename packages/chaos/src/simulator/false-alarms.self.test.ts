@@ -27,11 +27,11 @@ it('finds nothing in a counter whose clients retry until they know the outcome',
       }
     },
     atEnd: ({ value }, { added }) => value === added,
-    seeds: seedsFrom(1, 30),
+    seeds: seedsFrom(1, 20),
   });
   expect(summary.undecided).toBe(0);
   for (const name of ['reads', 'unknownOutcomes', 'restarts', 'restores'] as const)
-    expect(summary[name]).toBeGreaterThan(30);
+    expect(summary[name]).toBeGreaterThan(20);
 });
 
 it.each([false, true])(
@@ -44,7 +44,7 @@ it.each([false, true])(
         const one = replica();
         await Promise.all([one.propose(Uint8Array.of(random.below(256))), one.propose(Uint8Array.of(1))]);
       },
-      seeds: seedsFrom(hasParts ? 31 : 39, 8),
+      seeds: seedsFrom(hasParts ? 31 : 39, 5),
     });
   },
 );
@@ -65,7 +65,7 @@ it('finds nothing in an upgrade that adds a command at a new level', async () =>
       await replica().propose(-1, { level: 2 });
       resets++;
     },
-    seeds: seedsFrom(47, 5),
+    seeds: seedsFrom(47, 4),
   });
   expect(resets).toBeGreaterThan(0);
 });

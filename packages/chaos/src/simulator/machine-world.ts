@@ -4,13 +4,13 @@ import { openReplica } from '@seaworthy/replica/internal';
 
 import { SafetyChecker } from '../sim/safety/safety-checker.ts';
 import type { ProcessContext, Program, SimulatedProcess } from '../sim/world/program.ts';
-import { yieldToNode } from '../sim/world/scheduler.ts';
 import type { SimulatedNode } from '../sim/world/simulated-node.ts';
 import { World } from '../sim/world/world.ts';
 import { Guards } from './guards/guards.ts';
 import { GuardedMachine, type MachineContext } from './machine/guarded-machine.ts';
 import { MemberMachine } from './machine/member-machine.ts';
 import { Reference } from './machine/reference.ts';
+import { nextTurn } from './next-turn.ts';
 import type { Settings } from './options.ts';
 import type { MachinePlan } from './plan.ts';
 
@@ -51,7 +51,7 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     };
     const pause = async (): Promise<void> => {
       this.guards.remove();
-      await yieldToNode();
+      await nextTurn();
       if (!this.isOver) this.guards.install();
     };
     super({ plan, program, checker: new SafetyChecker(), trace: settings.trace, yieldToNode: pause });

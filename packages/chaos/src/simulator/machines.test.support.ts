@@ -3,6 +3,7 @@ import { defineModel, ILLEGAL } from '@seaworthy/porcupine';
 import type { AnyStateMachine } from '@seaworthy/replica';
 
 import { simulate, SimulationError, type SimulatedClient, type SimulationOptions } from './index.ts';
+import { chooseMachinePlan } from './plan.ts';
 
 export class Counter {
   value = 0;
@@ -67,11 +68,18 @@ export async function addOne({ replica }: SimulatedClient<Counter>): Promise<voi
   await replica().propose(1);
 }
 
-/** The error of a simulation that must fail. Its runs are short, unless `options` say otherwise. */
+/** The error of the first of ten short runs that fails. It is not shrunk, which would take most of a test's time. */
 export async function failureOf<Machine extends AnyStateMachine, Shared = undefined>(
-  options: SimulationOptions<Machine, Shared>,
+  options: Omit<SimulationOptions<Machine, Shared>, 'seeds'>,
 ): Promise<SimulationError> {
-  const outcome = await simulate({ durationMs: 3_000, ...options }).catch((error: unknown) => error);
-  if (outcome instanceof SimulationError) return outcome;
-  throw new Error('expected the simulation to fail', { cause: outcome });
+  try {
+    for (let seed = 1; seed <= 10; seed++) {
+      const plan = JSON.stringify(chooseMachinePlan(seed, { clients: 3, durationMs: 3_000 }));
+      await simulate({ plan, ...options, seeds: undefined as never });
+    }
+  } catch (error) {
+    if (error instanceof SimulationError) return error;
+    throw error;
+  }
+  throw new Error('expected the simulation to fail');
 }

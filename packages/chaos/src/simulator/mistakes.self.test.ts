@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplicaError } from '@seaworthy/replica';
 import { describe, expect, it } from 'vitest';
 
-import { simulate, type SimulatedClient } from './index.ts';
+import { simulate, type SimulatedClient, type SimulationError } from './index.ts';
 import { addOne, ByteCounter, Counter, counterModel, failureOf, partsOf } from './machines.test.support.ts';
 
 const counter = { stateMachine: () => new Counter(), workload: addOne };
@@ -37,7 +37,7 @@ describe('a state machine', () => {
     ['new Date() with a local time', () => new Date('2020-01-01T00:00')],
     ['string.localeCompare()', () => 'a'.localeCompare('b')],
   ])('that calls %s is reported with its line', async (name, extra) => {
-    const { property, message } = await failureOf({ ...counter, stateMachine: doing(extra), clients: 1 });
+    const { property, message } = await failureOf({ ...counter, stateMachine: doing(extra) });
     expect(property).toBe('nondeterminism');
     expect(message).toContain(`apply() calls ${name} at `);
     expect(message).toMatch(new RegExp(HERE));
@@ -210,6 +210,22 @@ describe('a workload', () => {
       /loops without waiting/,
     ],
   ])('that %s is reported', async (_, workload, expected) => {
-    expect((await failureOf({ ...counter, workload, seeds: 1 })).message).toMatch(expected);
+    expect((await failureOf({ ...counter, workload })).message).toMatch(expected);
   });
+});
+
+it('shrinks a failure to what it needs, and replays it by seed and by plan', async () => {
+  const options = {
+    ...counter,
+    invariants: { 'stays small': ({ value }: Counter) => value < 3 },
+    timeLimitMs: 600_000,
+  };
+  const fail = (more: object): Promise<SimulationError> =>
+    simulate({ ...options, ...more }).catch((thrown: unknown) => thrown) as Promise<SimulationError>;
+  const error = await fail({ seeds: [2] });
+  expect(JSON.parse(error.plan)).toMatchObject({ faults: [], clients: 1, size: 1 });
+  expect(error.message).toContain('seeds: [2]');
+  expect(error.message.match(/client 1 {2}n1\.propose\(1\)/g)).toHaveLength(3);
+  const [sentence] = error.message.split('\n');
+  expect((await fail({ plan: error.plan })).message).toContain(sentence);
 });

@@ -3,12 +3,12 @@ import type { ClusterRunResult } from '../sim/plan.ts';
 import type { FaultInjector } from '../sim/world/fault-injector.ts';
 import { finish } from '../sim/world/finish.ts';
 import { play, type SimulatedLoad } from '../sim/world/play.ts';
-import { yieldToNode } from '../sim/world/scheduler.ts';
 import { Client, REAL_WAIT } from './clients/client.ts';
 import { callMember } from './clients/member-calls.ts';
 import { Observations } from './clients/observations.ts';
 import { MachineWorld } from './machine-world.ts';
 import { runCheck } from './machine/reference.ts';
+import { nextTurn } from './next-turn.ts';
 import type { Settings } from './options.ts';
 import type { MachinePlan } from './plan.ts';
 
@@ -29,7 +29,7 @@ const PROBE_AGAIN_MS = 50;
 /** Runs one plan to its end or to its first violation. */
 export async function runPlan(plan: MachinePlan, settings: Settings): Promise<MachineRun> {
   // From a turn of the event loop of its own, the run has the thread to itself until it yields.
-  await yieldToNode();
+  await nextTurn();
   const world = new MachineWorld(plan, settings);
   const load = new WorkloadRun(world, settings);
   world.guards.install();
@@ -37,6 +37,10 @@ export async function runPlan(plan: MachinePlan, settings: Settings): Promise<Ma
     const result = await play(world, load);
     return {
       ...result,
+      violation: result.violation && {
+        ...result.violation,
+        atMs: load.seen.brokenAtMs ?? result.violation.atMs,
+      },
       seen: load.seen,
       commands: world.commands,
       restores: world.restores,
@@ -49,7 +53,7 @@ export async function runPlan(plan: MachinePlan, settings: Settings): Promise<Ma
 
 /** The clients of one run, and the checks at its end. */
 class WorkloadRun implements SimulatedLoad {
-  readonly seen = new Observations();
+  readonly seen: Observations;
   readonly #world: MachineWorld;
   readonly #settings: Settings;
   readonly #clients: Client[] = [];
@@ -59,6 +63,7 @@ class WorkloadRun implements SimulatedLoad {
   constructor(world: MachineWorld, settings: Settings) {
     this.#world = world;
     this.#settings = settings;
+    this.seen = new Observations(() => world.scheduler.nowMs);
   }
 
   start(): void {
@@ -111,10 +116,12 @@ class WorkloadRun implements SimulatedLoad {
     if (failure !== null) world.fail('at-end', `The check atEnd failed${failure.detail}.`, failure.cause);
     if (failure !== null || model === undefined) return null;
     try {
-      const why = this.seen.history.judge(model);
-      if (typeof why === 'string')
-        world.fail('linearizability', `What the clients saw is not linearizable: ${why}`);
-      return why === undefined ? 'the history could not be judged' : null;
+      const found = this.seen.history.judge(model);
+      if (found === undefined) return 'the history could not be judged';
+      if (found !== null)
+        world.fail('linearizability', `What the clients saw is not linearizable: ${found.why}.`);
+      this.seen.brokenAtMs = found?.atMs ?? null;
+      return null;
     } catch (error) {
       world.fail('model', `The model cannot judge the history: ${messageOf(error)}`, error);
       return null;

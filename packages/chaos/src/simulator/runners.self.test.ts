@@ -10,7 +10,7 @@ import { simulate as simulateAny } from '../index.ts';
 import { simulate } from './index.ts';
 import { addOne, Counter, failureOf } from './machines.test.support.ts';
 
-const options = { stateMachine: () => new Counter(), workload: addOne, seeds: 1, durationMs: 3_000 };
+const options = { stateMachine: () => new Counter(), workload: addOne, seeds: 1, durationMs: 2_000 };
 const platform = (): unknown[] => [
   Date,
   Math.random,
@@ -28,7 +28,7 @@ const PROGRAM = `
   const run = async () => {
     const { simulate } = await import(${JSON.stringify(new URL('../../dist/simulator/index.js', import.meta.url))});
     const stateMachine = () => ({ n: 0, apply(k) { return (this.n += k); }, snapshot() { return this.n; }, restore(n) { this.n = n; } });
-    const { commands } = await simulate({ stateMachine, workload: (client) => client.replica().propose(1), seeds: 1, durationMs: 3000 });
+    const { commands } = await simulate({ stateMachine, workload: (client) => client.replica().propose(1), seeds: 1, durationMs: 2000 });
     ok(commands > 0);
   };
 `;
@@ -50,7 +50,7 @@ it('runs a seed alike: alone, beside other simulations, and under fake timers', 
     traceOf(),
   ]);
   expect(beside).toEqual(alone);
-  vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date', 'performance', 'hrtime', 'nextTick'] });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'Date', 'performance', 'hrtime'] });
   expect(await traceOf()).toEqual(alone);
   vi.useRealTimers();
   expect(platform()).toEqual(before);

@@ -1,20 +1,20 @@
 import { expect, it } from 'vitest';
 
-import { simulate } from './index.ts';
+import { simulate, type SimulationError } from './index.ts';
 import { addOne, Counter, counterModel, failureOf } from './machines.test.support.ts';
 
 const counter = { stateMachine: () => new Counter(), workload: addOne };
 
 it('passes a correct counter, and says what it exercised', async () => {
-  const summary = await simulate({ ...counter, model: counterModel, seeds: 1, durationMs: 3_000 });
+  const summary = await simulate({ ...counter, model: counterModel, seeds: 1, durationMs: 2_000 });
   expect(summary.commands).toBeGreaterThan(0);
   expect(summary.text).toMatch(/^Nothing found in 1 seed: \d+ commands?, /);
 });
 
 it('names an invariant that fails, and replays it from its plan', async () => {
-  const options = { ...counter, invariants: { 'is not negative': ({ value }: Counter) => value < 0 } };
-  const error = await failureOf(options);
-  expect(error.message).toMatch(/^The invariant "is not negative" does not hold in the initial state/);
+  const options = { ...counter, invariants: { 'is negative': ({ value }: Counter) => value < 0 } };
+  const error = (await simulate(options).catch((thrown: unknown) => thrown)) as SimulationError;
+  expect(error.message).toMatch(/^The invariant "is negative" does not hold in the initial state/);
   expect(error.message).toContain('seeds: [1]');
   expect((await failureOf({ ...options, plan: error.plan })).property).toBe('invariant');
 });

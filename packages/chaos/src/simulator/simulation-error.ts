@@ -24,7 +24,7 @@ export class SimulationError extends ChaosError {
   readonly property: SimulationProperty;
   readonly seed: number;
   /** The shrunk run, for the option `plan`. */
-  readonly plan: string;
+  declare readonly plan: string;
 
   constructor(
     message: string,
@@ -38,6 +38,7 @@ export class SimulationError extends ChaosError {
     super('simulation_failed', message, { cause: found.cause });
     this.property = found.property;
     this.seed = found.seed;
-    this.plan = found.plan;
+    // Not enumerable, or test runners would print all of it below the message.
+    Object.defineProperty(this, 'plan', { value: found.plan });
   }
 }

@@ -43,7 +43,7 @@ const CALLED = Symbol.for('seaworthy.simulate.round');
 const NEVER_YIELDS =
   'The workload loops without waiting, so virtual time cannot pass. Await sleep() or a call of a replica in every loop.';
 export const REAL_WAIT =
-  'The workload waits for something outside the simulation, such as a file, a socket, import() or a real timer, so the run could not be replayed. Await only replicas and sleep(), and load what it needs beforehand.';
+  'The workload waits for something outside the simulation, such as a file, a socket, import(), a real timer or a promise that nothing resolves, so the run could not be replayed. Await only replicas and sleep(), and load what it needs beforehand.';
 
 /** Calls the workload, round after round, and is what that reaches the simulation through. */
 export class Client {

@@ -17,27 +17,29 @@ export class History {
   readonly #operations = new Map<number, Operation<unknown, unknown>>();
   /** The proposals that have an id, by that id. Null: it is part of a recorded operation. */
   readonly named = new Map<string, OpenOperation | null>();
-  #now = 0;
+  /** The virtual time of each point. */
+  readonly #times: number[] = [];
+  readonly #nowMs: () => number;
 
-  get size(): number {
-    return this.#operations.size;
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
   }
 
   begin(client: number, input: unknown): OpenOperation {
-    const id = this.#now++;
+    const id = this.#point();
     const open = { id, process: client, input: copyOf(input), output: undefined, call: id, return: Infinity };
     this.#operations.set(id, open);
     return {
       complete: (output) => {
         if (this.#operations.get(id) === open)
-          this.#operations.set(id, { ...open, output: copyOf(output ?? null), return: this.#now++ });
+          this.#operations.set(id, { ...open, output: copyOf(output ?? null), return: this.#point() });
       },
       drop: () => void this.#operations.delete(id),
     };
   }
 
-  /** Why the history is not linearizable; null if it is, undefined if the checker cannot tell. */
-  judge(model: Model<unknown, unknown, unknown>): string | null | undefined {
+  /** Why the history is not linearizable, and since when; null if it is, undefined if the checker cannot tell. */
+  judge(model: Model<unknown, unknown, unknown>): { why: string; atMs: number } | null | undefined {
     let readings = 0;
     const result = check([...this.#operations.values()], model, {
       timeLimit: CHECKER_EFFORT,
@@ -46,10 +48,26 @@ export class History {
       now: () => readings++,
     });
     if (result.verdict !== 'invalid') return result.verdict === 'valid' ? null : undefined;
-    return (
-      result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? [])[0] ??
-      'no order of the operations fits the model'
-    );
+    const sentence = result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? [])[0];
+    const times: number[] = [];
+    const seconds = (point: string): string => {
+      const atMs = this.#times[Number(point)] ?? 0;
+      times.push(atMs);
+      return (atMs / 1_000).toFixed(3);
+    };
+    // The checker speaks of processes, and of places in the history.
+    const why = (sentence ?? 'no order of the operations fits the model')
+      .replaceAll(/\bprocess (?=\d)/g, 'client ')
+      .replaceAll(
+        /\(index (\d+)–(\d+)\)/g,
+        (_, from: string, to: string) => `(${seconds(from)} to ${seconds(to)} s)`,
+      );
+    return { why, atMs: times.length === 0 ? this.#nowMs() : Math.max(...times) };
+  }
+
+  /** The next point on the checker's line of time, on which no two events coincide. */
+  #point(): number {
+    return this.#times.push(this.#nowMs()) - 1;
   }
 }
 

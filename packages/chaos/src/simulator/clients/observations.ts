@@ -8,7 +8,7 @@ export interface CallNote {
 
 /** What the clients of one run did and saw. */
 export class Observations {
-  readonly history = new History();
+  readonly history: History;
   readonly calls: CallNote[] = [];
   /** Likely causes of a failure, by kind. */
   readonly hints = new Map<'retry' | 'peek', string>();
@@ -18,4 +18,10 @@ export class Observations {
   rounds = 0;
   /** The last error of a replica that ended a round. */
   lastError: string | null = null;
+  /** When the history ceased to be linearizable, which is found out only at the end. */
+  brokenAtMs: number | null = null;
+
+  constructor(nowMs: () => number) {
+    this.history = new History(nowMs);
+  }
 }

@@ -2,6 +2,7 @@ import { syncBuiltinESMExports } from 'node:module';
 
 import { EPOCH_MS, isLocalDate, listSources, type Source, type SourceKind } from './sources.ts';
 import { callingLine } from './user-line.ts';
+import { toggleWatchdog } from './watchdog.ts';
 
 type Callable = (...args: unknown[]) => unknown;
 
@@ -62,6 +63,7 @@ export class Guards {
 
   install(): void {
     if (this.#removals !== null) return;
+    toggleWatchdog();
     this.#removals = [];
     if (!this.#options.isEnabled) return;
     for (const source of listSources()) this.#guard(source);
@@ -70,7 +72,9 @@ export class Guards {
   }
 
   remove(): void {
-    const removals = this.#removals ?? [];
+    const removals = this.#removals;
+    if (removals === null) return;
+    toggleWatchdog();
     this.#removals = null;
     if (removals.length === 0) return;
     for (const removal of removals.reverse()) removal();

@@ -94,7 +94,13 @@ export class MemberMachine {
     const before = isOld ? null : (this.#state ?? machine.state());
     const results = machine.apply(commands);
     this.#state = isOld ? null : machine.state();
-    reference.compare('divergence', this.#who(), { commands, results, before, after: this.#state });
+    const advice = isOld
+      ? 'The new release must keep the old behaviour until context.level has risen.'
+      : 'apply() must depend on nothing but the state and the command, and snapshot() must hold all of the state.';
+    reference.compare(
+      { property: 'divergence', who: this.#who(), advice },
+      { commands, results, before, after: this.#state },
+    );
     if (!isOld) reference.checkInvariants(machine, () => `on ${name} after ${describeCommand(last)}`);
     return results;
   }

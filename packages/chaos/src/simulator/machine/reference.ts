@@ -33,6 +33,20 @@ export interface Applied {
   readonly after: State | null;
 }
 
+/** A state machine that is compared with the reference, and what is said if it differs. */
+export interface Suspect {
+  readonly property: string;
+  readonly who: string;
+  readonly advice: string;
+}
+
+const COPY: Suspect = {
+  property: 'snapshot',
+  who: 'A replica that has just restored a snapshot',
+  advice:
+    'Something that apply() depends on does not come back from the snapshot, such as a #private field, the order of a collection, or a variable outside the state machine.',
+};
+
 /** Every so many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
 const OVERWRITE_EVERY = 4;
 const IGNORE_ADVICE = 'If that field is not replicated state, name it in ignoreFields.';
@@ -97,8 +111,8 @@ export class Reference {
     this.#restoreCopy();
   }
 
-  /** Reports the first result or state in which `who` differs. */
-  compare(property: string, who: string, { commands, results, before, after }: Applied): void {
+  /** Reports the first result or state in which the suspect differs. */
+  compare({ property, who, advice }: Suspect, { commands, results, before, after }: Applied): void {
     for (const [position, { index }] of commands.entries()) {
       const step = this.#steps.get(index) as Step;
       const isLast = position === commands.length - 1;
@@ -113,9 +127,7 @@ export class Reference {
       const cause =
         order !== null
           ? `The order of iteration changes through a snapshot: ${order.path} had the keys ${order.one}, and has ${order.other} after restore(). Keep that order in the snapshot, or sort before you iterate.`
-          : property === 'snapshot'
-            ? 'Something that apply() depends on does not come back from the snapshot, such as a #private field, the order of a collection, or a variable outside the state machine.'
-            : 'apply() must depend on nothing but the state and the command, and snapshot() must hold all of the state.';
+          : advice;
       return this.#options.violate(
         property,
         `${describeDifference(who, found, `after ${describeCommand(step.command)}`)} ${cause}`,
@@ -148,7 +160,7 @@ export class Reference {
 
   #applyToCopy(copy: GuardedMachine, before: State, command: Command): void {
     const results = copy.apply([command]);
-    this.compare('snapshot', 'A replica that has just restored a snapshot', {
+    this.compare(COPY, {
       commands: [command],
       results,
       before,

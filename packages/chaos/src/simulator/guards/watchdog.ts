@@ -1,0 +1,36 @@
+import { Worker } from 'node:worker_threads';
+
+const STALLED_MS = 15_000;
+const MESSAGE = `simulate() has not had control for ${STALLED_MS / 1_000} s. The workload or the state machine is probably in an endless loop; every loop of a workload must await sleep() or a call of a replica.\n`;
+
+/** Sleeps while the count is even. Writes to the descriptor, as a worker's `stderr` goes through the blocked thread. */
+const PROGRAM = `
+  const { count, stalledMs, message } = require('node:worker_threads').workerData;
+  for (;;) {
+    const seen = Atomics.load(count, 0);
+    if (Atomics.wait(count, 0, seen, seen % 2 === 0 ? Infinity : stalledMs) !== 'timed-out') continue;
+    require('node:fs').writeSync(2, message);
+    Atomics.wait(count, 0, seen);
+  }
+`;
+
+/** Odd while a simulation has the thread. */
+let count: Int32Array | null = null;
+
+/**
+ * Tells the watchdog that a simulation takes the thread, or gives it back. A loop that never yields stops the timeout of
+ * the test too, so only another thread can say why the test hangs.
+ */
+export function toggleWatchdog(): void {
+  count ??= start();
+  Atomics.add(count, 0, 1);
+  Atomics.notify(count, 0);
+}
+
+function start(): Int32Array {
+  const shared = new Int32Array(new SharedArrayBuffer(4));
+  const workerData = { count: shared, stalledMs: STALLED_MS, message: MESSAGE };
+  // Without it, a simulation only lacks this message.
+  new Worker(PROGRAM, { eval: true, execArgv: [], workerData }).on('error', () => undefined).unref();
+  return shared;
+}
