@@ -223,9 +223,9 @@ it('shrinks a failure to what it needs, and replays it by seed and by plan', asy
   const fail = (more: object): Promise<SimulationError> =>
     simulate({ ...options, ...more }).catch((thrown: unknown) => thrown) as Promise<SimulationError>;
   const error = await fail({ seeds: [2] });
-  expect(JSON.parse(error.plan)).toMatchObject({ faults: [], clients: 1, size: 1 });
+  expect(JSON.parse(error.plan)).toMatchObject({ faults: [], clients: 1 });
   expect(error.message).toContain('seeds: [2]');
-  expect(error.message.match(/client 1 {2}n1\.propose\(1\)/g)).toHaveLength(3);
+  expect(error.message.match(/client 1 {2}n\d\.propose\(1\)/g)).toHaveLength(3);
   const [sentence] = error.message.split('\n');
   expect((await fail({ plan: error.plan })).message).toContain(sentence);
 });

@@ -73,6 +73,13 @@ async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Setting
   };
   const simplify = async (search: ShrinkSearch<MachinePlan>): Promise<void> => {
     await search.stillFails({ answerLoss: 0 });
+    // Fewer clients need more time than is left of the run.
+    const durationMs = Math.min(
+      failure.plan.durationMs,
+      search.plan.clients * search.plan.durationMs + 1_000,
+    );
+    for (let clients = 1; clients < search.plan.clients; clients++)
+      await search.stillFails({ clients, durationMs });
     for (let rounds = 1; rounds < (runs.get(search.plan)?.seen.rounds ?? 0); rounds *= 2)
       if (await search.stillFails({ rounds })) return;
   };
