@@ -3,14 +3,14 @@ import type { ProposalOutcome, RaftNode, ReadOutcome } from '@seaworthy/core';
 import type { Replies } from '../machine/kv-state-machine.ts';
 
 /** The part of a Raft node that the key-value service uses. */
-export type KvNode = Pick<
+export interface KvNode extends Pick<
   RaftNode<Replies>,
   'id' | 'status' | 'subscribe' | 'transferLeadership' | 'stop'
-> & {
+> {
   propose(
     command: Uint8Array,
     settle: (outcome: ProposalOutcome<Replies>) => void,
     finish?: () => void,
   ): void;
   read(settle: (outcome: ReadOutcome) => void): void;
-};
+}
