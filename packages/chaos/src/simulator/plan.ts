@@ -26,6 +26,9 @@ const MAX_ROUNDS = 1_000_000;
 /** Mistakes that a member refuses before its state machine sees anything of them. */
 const LEFT_OUT: ReadonlySet<Fault['type']> = new Set(['old-disk', 'copied-disk', 'wrong-list']);
 
+/** The one way in which a replica joins. */
+const JOIN = { as: 'voter', invited: false, replaces: null } as const;
+
 const schema = clusterPlan.extend({ answerLoss: z.number().min(0).max(1), rounds: z.number().int().min(1) });
 
 /** Draws a short run with frequent snapshots and restarts. */
@@ -59,6 +62,7 @@ export function chooseMachinePlan(
     .map((fault) => ({
       ...fault,
       atMs: Math.round(FIRST_FAULT_MS + (fault.atMs - QUIET_START_MS) / DENSITY),
+      ...(fault.type === 'join' && JOIN),
       ...('forMs' in fault && { forMs: fault.forMs / 2 }),
     }));
   const restarts = [0.4, 0.8].map((part): Fault => ({

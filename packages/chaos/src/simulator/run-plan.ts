@@ -1,7 +1,7 @@
 import { messageOf } from '../errors.ts';
 import type { ClusterRunResult } from '../sim/plan.ts';
 import type { FaultInjector } from '../sim/world/fault-injector.ts';
-import { finish } from '../sim/world/finish.ts';
+import { converge, finish } from '../sim/world/finish.ts';
 import { play, type SimulatedLoad } from '../sim/world/play.ts';
 import { Client, REAL_WAIT } from './clients/client.ts';
 import { callMember } from './clients/member-calls.ts';
@@ -90,22 +90,21 @@ class WorkloadRun implements SimulatedLoad {
         'state-machine',
         "The state machine's snapshot() or restore() waits for something outside the simulation, such as a file, zlib's streams or a real timer. Use their synchronous forms.",
       );
-    stop();
-    faults.healAll();
+    await finish(world, faults, { open: 0, stop, probe: (done) => this.#probe(done) });
     const { nowMs } = world.scheduler;
     const wakesAtMs = Math.min(
       nowMs + MAX_SLEEP_MS,
       Math.max(nowMs, ...clients.map((client) => client.wakesAtMs)),
     );
     await world.run(wakesAtMs + LAST_ROUND_MS, () => clients.every(({ waits }) => waits === 0));
-    await finish(world, faults, { open: 0, stop, probe: (done) => this.#probe(done) });
-    // Only now: a cluster that has not healed would explain it.
     if (clients.some(({ isBusy, waits }) => isBusy && waits > 0))
       world.fail(
         'workload',
         `The workload has not ended ${LAST_ROUND_MS / 1_000} s of virtual time after the faults. It is called again and again, so it needs no loop; one that it has must end when isRunning() is false.`,
       );
     else if (clients.some(({ isBusy }) => isBusy)) world.fail('workload', REAL_WAIT);
+    // Again, for the commands of the last rounds.
+    await converge(world, () => null);
   }
 
   judge(): string | null {
