@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { freeBasePort, TestProcess, until } from '@seaworthy/test-support';
+import { freeBasePort, ManualPage, TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, expect, it } from 'vitest';
 
 import { overHttp, QueueClient } from '../packages/replica/examples/job-queue/client.mjs';
@@ -37,6 +37,14 @@ it('the job queue loses and repeats nothing when its leader is killed and return
   IDS.forEach(start);
 
   const queue = clientOf(...IDS);
+  await queue.inspect();
+  const [sample] = ManualPage.read('../packages/replica/examples/job-queue/README.md').blocks('js');
+  const source = sample.replace('7700, 7701, 7702', [port, port + 1, port + 2].join());
+  const user = new TestProcess(process.execPath, ['--input-type=module', '-e', source], {
+    cwd: dirname(MAIN),
+  });
+  expect([await user.exited(), user.output]).toEqual([0, 'send mail true\n']);
+
   await queue.enqueue('first');
   const first = await queue.claim(HOUR_MS);
   await expect(queue.enqueue(7)).rejects.toThrow(/payload/);
