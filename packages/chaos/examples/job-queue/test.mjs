@@ -27,8 +27,8 @@ async function workload({ id, replica, random, sleep, record, shared, isRunning 
   const queue = new QueueClient([(request) => handle(replica(), request)], { sleep, attempts: Infinity });
   for (let count = 1; isRunning(); count++) {
     const payload = `job ${count} of client ${id}`;
+    shared.open.add(payload); // Another client may complete the job before `enqueue` returns.
     await record('enqueue', async () => Number(await queue.enqueue(payload)));
-    shared.open.add(payload);
     await record('inspect', async () => (await queue.inspect()).enqueued);
 
     const job = await record('claim', () => queue.claim(VISIBILITY_MS));
