@@ -140,7 +140,14 @@ describe('all packages as one, as npm makes it when the repository is installed 
   afterAll(() => rm(whole, { recursive: true, force: true }));
 
   it('has every package as an entry point', async () => {
-    const names = ['', ...PACKAGES.map((name) => `/${name}`), '/core/testing', '/client/wire', '/testing'];
+    const names = [
+      '',
+      ...PACKAGES.map((name) => `/${name}`),
+      '/core/testing',
+      '/client/wire',
+      '/chaos/simulator',
+      '/testing',
+    ];
     const program = names.map((name) => `await import('seaworthy${name}');`).join('');
     await run(process.execPath, ['--input-type=module', '-e', program], { cwd: whole });
   });

@@ -217,7 +217,10 @@ export class Reference {
   #checkRestored(machine: GuardedMachine, isUsed: boolean, expected: State, where: string): State {
     const state = machine.state();
     const found = compareStates(expected, state);
-    if (found === null) return state;
+    if (found === null) {
+      this.checkInvariants(machine, () => `once the snapshot taken ${where} is restored`);
+      return state;
+    }
     const advice = isUsed
       ? 'restore() must replace the whole state: here it ran on a state machine that had an older one.'
       : `snapshot() must hold all of the state as it is at the call, and restore() must put it back.${found.path.startsWith('stateMachine') ? ` ${IGNORE_ADVICE}` : ''}`;
