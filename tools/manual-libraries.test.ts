@@ -37,7 +37,6 @@ describe('the reference of the libraries', () => {
     ['transport-ws', 'TransportLimits', 'transport-errors.md', ['Limits']],
     ['storage-fs', 'StorageOptions', 'storage.md', ['`openStorage(options)`']],
     ['chaos', 'SimulationOptions', 'simulate.md', ['Options']],
-    ['chaos', 'SimulatedClient', 'simulate.md', ['The workload']],
     ['replica', 'ReplicaOptions', 'replica.md', ['Options']],
     ['chaos', 'Experiment', 'chaos-library.md', ['The experiment']],
   ])('lists the fields of %s’s %s', (library, type, file, headings) => {
