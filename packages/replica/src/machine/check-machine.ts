@@ -21,13 +21,21 @@ export function checkMachine(given: unknown): MachineKind {
     if (isAsync(members[name])) throw notSynchronous(name);
   const { level = 1 } = members;
   if (!isUint32(level))
-    throw invalidMachine(`level of the state machine must be a whole number from 1; got ${describe(level)}`);
+    throw invalidMachine(
+      `level of the state machine must be a whole number from 1; got ${describe(level)}. It names the release for upgrades: if yours is part of the state, rename it`,
+    );
 
   const snapshot = snapshotOf(given as AnyStateMachine);
   if (isBytes(snapshot)) return 'binary';
   if (typeof snapshot === 'string')
     throw invalidMachine(
       'snapshot() returned a string. If apply() takes a batch of entries, return bytes: Buffer.from(text). If it takes one JSON command, return the state itself without JSON.stringify, or { text }',
+    );
+  if (snapshot instanceof ArrayBuffer || ArrayBuffer.isView(snapshot))
+    throw invalidMachine('snapshot() returned an ArrayBuffer or another view of one; return a Uint8Array');
+  if (Object.prototype.toString.call(snapshot) === '[object Generator]')
+    throw invalidMachine(
+      'snapshot() is a generator. For bytes in parts, make it `async *snapshot()`; for JSON, return an array',
     );
   checkJsonSnapshot(snapshot);
   if (isAsync(members['restore']))

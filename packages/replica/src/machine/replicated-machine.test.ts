@@ -65,6 +65,17 @@ describe('a replicated machine', () => {
     ['restore() is async', { ...json, restore: asynchronous }],
     ['return bytes: Buffer.from(text)', { ...binary, snapshot: () => '4' }],
     ['snapshot().jobs is an instance of Map', { ...json, snapshot: () => ({ jobs: new Map() }) }],
+    ['return a Uint8Array', { ...binary, snapshot: () => new ArrayBuffer(1) }],
+    [
+      'make it `async *snapshot()`',
+      {
+        ...binary,
+        *snapshot(): Generator<Uint8Array> {
+          yield Uint8Array.of(1);
+        },
+      },
+    ],
+    ['part of the state, rename it', { ...json, level: 0 }],
     ['level of the state machine must be', { ...json, level: 1.5 }],
   ])('refuses at the start: %s', (words, user) => {
     expect(() => new Driver(user)).toThrow(words);
@@ -137,6 +148,25 @@ describe('a replicated machine', () => {
     expect([to.machine.level, to.machine.resultsChecksum]).toEqual([2, from.machine.resultsChecksum]);
     await expect(new Driver({ ...binary, level: 2 }).copy(from)).rejects.toThrow('did not read the snapshot');
     await expect(new Driver(json).copy(from)).rejects.toThrow('keeps its kind');
+  });
+
+  it('lets an async generator take its copy before later commands', async () => {
+    let total = 0;
+    const user = {
+      apply: () => [++total],
+      async *snapshot(): AsyncGenerator<Uint8Array> {
+        const copy = total;
+        yield await Promise.resolve(Uint8Array.of(copy));
+        yield Uint8Array.of(9);
+      },
+    };
+    const driver = new Driver({ ...binary, ...user });
+    driver.send(Uint8Array.of(0));
+    const snapshot = driver.machine.snapshot() as AsyncIterable<Uint8Array>;
+    driver.send(Uint8Array.of(0));
+    const bytes: number[] = [];
+    for await (const chunk of snapshot) bytes.push(...chunk);
+    expect(bytes.slice(-2)).toEqual([1, 9]);
   });
 
   it('shows different results in its checksum, except for those of an upgrade', () => {

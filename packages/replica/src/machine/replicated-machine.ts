@@ -21,6 +21,9 @@ export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | null;
 /** The owner of the sessions that replicas open for themselves. Their commands say which answers are still needed. */
 const INTERNAL = 'replica';
 
+/** The users' state machines that a replica has, or has changed. */
+const claimed = new WeakSet<AnyStateMachine>();
+
 /** The state machine that the node runs: the user's, with sessions, the time, the level and a checksum of the results. */
 export class ReplicatedMachine<
   Machine extends AnyStateMachine = AnyStateMachine,
@@ -43,6 +46,7 @@ export class ReplicatedMachine<
     sessions: new Sessions<Answer>(ANSWER_FORMAT),
   };
   #isRestoring = false;
+  #isChanged = false;
 
   /** Throws `invalid_state_machine`. */
   constructor(given: Machine | (() => Machine)) {
@@ -69,6 +73,20 @@ export class ReplicatedMachine<
   /** Whether the user's state may be half replaced. */
   get isRestoring(): boolean {
     return this.#isRestoring;
+  }
+
+  /** Throws `invalid_state_machine` if the user's machine is not in its initial state, so that the log would be applied twice. */
+  claim(): void {
+    if (claimed.has(this.user))
+      throw invalidMachine(
+        'this state machine belongs to another replica, or did before, so its commands would be applied twice. Make a new one for each start: stateMachine: () => new MyMachine()',
+      );
+    claimed.add(this.user);
+  }
+
+  /** Frees the user's machine if it is unchanged, so that a refused start can be repeated with the same options. */
+  release(): void {
+    if (!this.#isChanged) claimed.delete(this.user);
   }
 
   /** The entry at which every member calls {@link onDigest}. */
@@ -110,6 +128,7 @@ export class ReplicatedMachine<
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const before = this.level;
     this.#isRestoring = true;
+    this.#isChanged = true;
     await readSnapshot(this.kind, chunks, async (state, user) => {
       this.#expectKnown(state.level, 'the snapshot');
       await this.#adapter.restore(user);
@@ -153,6 +172,7 @@ export class ReplicatedMachine<
     if (!(found instanceof Session)) return found.command === checksum ? found : 'conflict';
     if (after >= found.floor && found.answerTo(after) === undefined) return 'out-of-order';
     clock.advance(command.stamp);
+    this.#isChanged = true;
     const result = this.#adapter.apply(entry, payload, { index: entry.index, time: clock.time, level });
     const answer = answerOf(result, checksum);
     state.checksum = checksumOf(answer.type === 'invalid' ? '' : answer.text, state.checksum);

@@ -3,6 +3,7 @@ import type { SnapshotBytes } from '@seaworthy/core';
 import { Session } from '../sessions/session.ts';
 import { Sessions } from '../sessions/sessions.ts';
 import { ANSWER_FORMAT, type Answer } from './answer.ts';
+import { ignoreRejection } from './check-machine.ts';
 import { unreadable, whyUnreadable, writePrefix, type MachineKind } from './format.ts';
 import { LogClock, type LogClockState } from './log-clock.ts';
 
@@ -45,7 +46,7 @@ export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: Snap
   start.writeUInt32LE(json.length, 3);
   return user instanceof Uint8Array
     ? Buffer.concat([start, json, user])
-    : prepend(Buffer.concat([start, json]), user);
+    : prepend(Buffer.concat([start, json]), begun(user));
 }
 
 /** Reads the replica's state, and hands it to `use` with the chunks of the user's. */
@@ -92,6 +93,25 @@ async function readAtLeast(
     total += next.value.length;
   }
   return Buffer.concat(parts);
+}
+
+/** Asks for the first chunk now: an `async *snapshot()` copies its state only then, and `apply` goes on while the header is written. */
+function begun(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  let first: Promise<IteratorResult<Uint8Array>> | null = Promise.resolve(iterator.next()).then((step) =>
+    step.value instanceof Uint8Array && step.done !== true ? { value: Buffer.from(step.value) } : step,
+  );
+  ignoreRejection(first);
+  return {
+    [Symbol.asyncIterator]: () => ({
+      next() {
+        const step = first ?? iterator.next();
+        first = null;
+        return step;
+      },
+      return: async () => (await iterator.return?.()) ?? { done: true, value: undefined },
+    }),
+  };
 }
 
 async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -29,3 +29,10 @@ it('leaves all to a listener', () => {
 it('loses no failure to a listener that throws', () => {
   expect(warningsOf(() => expect.unreachable())).toContain('replica a: has stopped: no disk');
 });
+
+it('survives an async listener that rejects', async () => {
+  const warned = new Promise((resolve) => vi.spyOn(process, 'emitWarning').mockImplementation(resolve));
+  const listener = (): unknown => Promise.reject(new Error('no mail'));
+  new EventSink('a', listener).emit({ type: 'level', level: 2 });
+  expect(await warned).toBe('replica a: onEvent threw: no mail');
+});

@@ -1,4 +1,5 @@
 import { messageOf } from '../errors.ts';
+import { isPromise } from '../machine/check-machine.ts';
 import type { ReplicaEvent } from './types.ts';
 
 /** Warnings that every cluster has while members start or restart. */
@@ -31,12 +32,18 @@ export class EventSink {
   readonly emit = (event: ReplicaEvent): void => {
     if (this.#listener === undefined) return this.#warnOf(event);
     try {
-      this.#listener(event);
+      const returned = this.#listener(event);
+      // All members hear some events at once, and an unhandled rejection would end them all.
+      if (isPromise(returned)) returned.then(undefined, (error) => this.#onListenerError(event, error));
     } catch (error) {
-      this.#warnOnce('listener_failed', `onEvent threw: ${messageOf(error)}`);
-      this.#warnOf(event);
+      this.#onListenerError(event, error);
     }
   };
+
+  #onListenerError(event: ReplicaEvent, error: unknown): void {
+    this.#warnOnce('listener_failed', `onEvent threw: ${messageOf(error)}`);
+    this.#warnOf(event);
+  }
 
   #warnOf(event: ReplicaEvent): void {
     if (event.type === 'failed') this.#warn('failed', `has stopped: ${event.error.message}`);

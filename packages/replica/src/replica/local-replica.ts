@@ -11,6 +11,7 @@ import type { MemberList } from '../members/member-list.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { releaseTooOld } from '../members/refusals.ts';
 import { Calls } from '../proposals/calls.ts';
+import { checkCallOptions } from '../proposals/check-options.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
@@ -115,6 +116,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   async members(options?: CallOptions): Promise<readonly ReplicaMember[]> {
+    checkCallOptions('members', options);
     // Without a leader, this member's own list is better than none.
     if (this.node === null || this.#stopped !== null) await this.ready(options);
     const { members } = (await this.#change({ type: 'list' })) as MemberList;
@@ -130,13 +132,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   async removeMember(member: string, options?: CallOptions): Promise<void> {
     checkMember('removeMember', member);
-    await this.ready(options);
+    await this.ready(checkCallOptions('removeMember', options));
     await this.#change({ type: 'remove', id: member });
   }
 
   async transferLeadership(to?: string, options?: CallOptions): Promise<void> {
     if (to !== undefined) checkMember('transferLeadership', to);
-    await this.ready(options);
+    await this.ready(checkCallOptions('transferLeadership', options));
     await this.#change({ type: 'lead', to: to ?? null });
   }
 
@@ -151,6 +153,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   /** Opens everything, or closes again what was opened before something failed. */
   async open(): Promise<void> {
+    this.#machine.claim();
     await this.#member.open().catch((error: unknown) => (this.#failure ??= error as Error));
     if (this.#failure !== null) {
       await (this.#stopped ??= this.#close());
@@ -247,6 +250,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     await this.#member.stopTasks();
     this.#digests.stop();
     await within(this.#clock, CLOSE_MS, this.#member.close());
+    this.#machine.release();
     this.#settleClosed();
   }
 }

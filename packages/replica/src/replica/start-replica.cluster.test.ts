@@ -222,6 +222,29 @@ describe.concurrent('startReplica', () => {
     expect(await itemsOf(await start('a', { cluster: 'a=127.0.0.1:0' }))).toEqual([1]);
   });
 
+  it('refuses a state machine that another replica has, or has changed', async (context) => {
+    const { start, directoryOf } = await setUp(context);
+    const options = { cluster: 'a=127.0.0.1:0', stateMachine: new ListMachine() };
+    const refusal = { code: 'invalid_state_machine' };
+    const other = await start('a', { cluster: options.cluster });
+    await expect(start('a', options)).rejects.toMatchObject({ code: 'locked' });
+    await other.stop();
+    const a = await start('a', options);
+    await expect(start('a', { ...options, dataDirectory: directoryOf('b') })).rejects.toMatchObject(refusal);
+    await a.propose(1, PATIENT);
+    await a.stop();
+    await expect(start('a', options)).rejects.toMatchObject(refusal);
+  });
+
+  it('checks the options of the calls about members', async (context) => {
+    const a = await (await setUp(context)).start('a', { cluster: 'a=127.0.0.1:0' });
+    await a.ready(PATIENT);
+    const wrong = { timeout: 1 } as never;
+    await expect(a.members(wrong)).rejects.toThrow('members() has no option');
+    await expect(a.removeMember('b', wrong)).rejects.toThrow('removeMember() has no option');
+    await expect(a.transferLeadership('b', wrong)).rejects.toThrow('transferLeadership() has no option');
+  });
+
   it('names the member whose state differs', async (context) => {
     const { start, events } = await setUp(context);
     const stateMachine = Object.assign(new ListMachine(), { items: [7] });
