@@ -3,18 +3,43 @@
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
 #
-# To grow, raise `replicas`: new nodes join by themselves. Then raise SEAWORTHY_EXPECT too (docs/operating/members.md).
-# To shrink, first run `seaworthy member remove` for the last node.
-# To upgrade, change `image`: the nodes are replaced one by one, each when the one before it has caught up.
+# To scale, change `replicas` in both the ConfigMap and the StatefulSet. To upgrade, change `image`.
+# For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
 #
-# For TLS, put the certificates into a secret, mount it at /tls in the container, and set SEAWORTHY_TLS_DIR to /tls and
-# SEAWORTHY_PEER_TLS_NAME to a name that all of them include. cert-manager makes such secrets.
+# Rendered from docker/chart by `npx nx run tools:render-manifest`.
+# A drain of machines waits until the last node that was moved is back.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: seaworthy
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: seaworthy }
+---
+# The number of nodes. It is not in the template of the pods, where a change would replace them all.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: seaworthy
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
+data:
+  replicas: "3"
+---
 apiVersion: v1
 kind: Service
 metadata:
   name: seaworthy
-  labels: { app.kubernetes.io/name: seaworthy }
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
 spec:
+  type: ClusterIP
   selector: { app.kubernetes.io/name: seaworthy }
   ports:
     - { name: clients, port: 7400, targetPort: clients }
@@ -24,7 +49,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: seaworthy-peers
-  labels: { app.kubernetes.io/name: seaworthy }
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -33,22 +60,13 @@ spec:
     - { name: peers, port: 7500, targetPort: peers }
     - { name: clients, port: 7400, targetPort: clients }
 ---
-# A drain of machines waits until the last node that was moved is back.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: seaworthy
-  labels: { app.kubernetes.io/name: seaworthy }
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: seaworthy }
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: seaworthy
-  labels: { app.kubernetes.io/name: seaworthy }
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
 spec:
   replicas: 3
   serviceName: seaworthy-peers
@@ -57,16 +75,21 @@ spec:
     matchLabels: { app.kubernetes.io/name: seaworthy }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: seaworthy }
-      annotations: { prometheus.io/scrape: 'true', prometheus.io/port: '7480' }
+      labels:
+        app.kubernetes.io/name: seaworthy
+        app.kubernetes.io/instance: "seaworthy"
+      annotations: {"prometheus.io/port":"7480","prometheus.io/scrape":"true"}
     spec:
-      terminationGracePeriodSeconds: 30
+      enableServiceLinks: false
+      automountServiceAccountToken: false
       securityContext:
+        fsGroup: 10001
+        runAsGroup: 10001
         runAsNonRoot: true
         runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 30
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -75,27 +98,44 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: { app.kubernetes.io/name: seaworthy }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: seaworthy }
       containers:
         - name: seaworthy
-          image: seaworthy-server:0.1.0
+          image: "seaworthy-server:0.1.0"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - { name: SEAWORTHY_NODE_ID, value: $(POD_NAME) }
-            - { name: SEAWORTHY_CLUSTER, value: seaworthy-peers.$(POD_NAMESPACE).svc:7500 }
-            - { name: SEAWORTHY_EXPECT, value: '3' }
-            - {
-                name: SEAWORTHY_ADVERTISE_PEERS,
-                value: $(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7500,
-              }
-            - {
-                name: SEAWORTHY_ADVERTISE_CLIENTS,
-                value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400,
-              }
+            - name: SEAWORTHY_CLUSTER
+              value: seaworthy-peers.$(POD_NAMESPACE).svc:7500
+            - name: SEAWORTHY_EXPECT
+              # An empty value replaces the one that an earlier manifest set; Kubernetes refuses to have both.
+              value: ''
+              valueFrom: { configMapKeyRef: { name: seaworthy, key: replicas } }
+            - name: SEAWORTHY_ADVERTISE_PEERS
+              value: $(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7500
+            - name: SEAWORTHY_ADVERTISE_CLIENTS
+              value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400
             - { name: SEAWORTHY_LISTEN_HEALTH, value: 0.0.0.0:7480 }
             - { name: SEAWORTHY_SECRET_FILE, value: /secret/secret }
+            # The quota follows from this.
+            - name: SEAWORTHY_MEMORY_BYTES
+              valueFrom: { resourceFieldRef: { resource: limits.memory, divisor: '1' } }
+            # For `kubectl exec POD -- seaworthy`.
+            - name: SEAWORTHY_ENDPOINTS
+              value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400
           ports:
             - { name: clients, containerPort: 7400 }
             - { name: peers, containerPort: 7500 }
@@ -113,25 +153,28 @@ spec:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 2
             timeoutSeconds: 2
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
           resources:
-            requests: { cpu: 500m, memory: 512Mi }
-            # The quota follows from this limit: 548 MiB. Request as much as the limit if the store will fill.
-            limits: { memory: 2Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 512Mi
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
+            - { name: config, mountPath: /config, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: secret
-          secret: { secretName: seaworthy-peers, defaultMode: 0440 }
+          secret: { secretName: "seaworthy-peers", defaultMode: 0440 }
+        - name: config
+          configMap: { name: seaworthy }
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
-        resources: { requests: { storage: 10Gi } }
+        resources: { requests: { storage: "10Gi" } }

@@ -1,0 +1,90 @@
+{{/* The name of the StatefulSet. Kubernetes appends 11 characters to it, and to that of the CronJob, in labels of at most 63. */}}
+{{- define "seaworthy.name" -}}
+{{- $name := ternary .Release.Name (printf "%s-seaworthy" .Release.Name) (contains "seaworthy" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" $name) -}}
+{{- fail (printf "the name of the release gives %q; expected at most 45 letters, digits and hyphens, a letter first" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end -}}
+
+{{/* The selector of a StatefulSet cannot change, so this stays the one label that the first manifest had. */}}
+{{- define "seaworthy.selector" -}}
+app.kubernetes.io/name: {{ include "seaworthy.name" . }}
+{{- end -}}
+
+{{- define "seaworthy.labels" -}}
+{{ include "seaworthy.selector" . }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "seaworthy.scheme" -}}
+{{ ternary "https" "http" (and .Values.tls.enabled (not .Values.tls.optional)) }}
+{{- end -}}
+
+{{- define "seaworthy.host" -}}
+{{ include "seaworthy.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{- define "seaworthy.peerSecret" -}}
+{{ .Values.peerSecret.existingSecret | default (printf "%s-peers" (include "seaworthy.name" .)) | quote }}
+{{- end -}}
+
+{{- define "seaworthy.rootSecret" -}}
+{{ .Values.auth.existingSecret | default (printf "%s-root" (include "seaworthy.name" .)) | quote }}
+{{- end -}}
+
+{{- define "seaworthy.tlsSecret" -}}
+{{ .Values.tls.existingSecret | default (printf "%s-tls" (include "seaworthy.name" .)) | quote }}
+{{- end -}}
+
+{{/* The credentials of the `seaworthy` command. */}}
+{{- define "seaworthy.rootLogin" -}}
+- { name: SEAWORTHY_USER, value: root }
+- name: SEAWORTHY_PASSWORD
+  valueFrom: { secretKeyRef: { name: {{ include "seaworthy.rootSecret" . }}, key: password } }
+{{- end -}}
+
+{{/* What the containers of the nodes and of the backup job share. */}}
+{{- define "seaworthy.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end -}}
+
+{{/* What their pods share. Service links are off: the server would take SEAWORTHY_PORT for a misspelt option. */}}
+{{- define "seaworthy.pod" -}}
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* A Secret with one random value, which later upgrades read back. It outlives the release, as the volumes do. */}}
+{{- define "seaworthy.generatedSecret" -}}
+{{- $name := printf "%s-%s" (include "seaworthy.name" .root) .suffix -}}
+{{- $stored := dig "data" .key "" (lookup "v1" "Secret" .root.Release.Namespace $name) -}}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "seaworthy.labels" .root | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+data:
+  {{ .key }}: {{ $stored | default (randAlphaNum 43 | b64enc) | quote }}
+{{- end -}}

@@ -1,0 +1,18 @@
+{{- /* Values that contradict each other. values.schema.json checks each one alone. */ -}}
+{{- $tls := .Values.tls -}}
+{{- if and $tls.enabled (eq (empty $tls.existingSecret) (empty $tls.certManager.issuerRef)) -}}
+{{- fail "tls.enabled requires either tls.existingSecret or tls.certManager.issuerRef" -}}
+{{- end -}}
+{{- if and (not $tls.enabled) (or $tls.existingSecret $tls.certManager.issuerRef $tls.requireClientCert $tls.optional) -}}
+{{- fail "the values under tls require tls.enabled" -}}
+{{- end -}}
+{{- if and $tls.extraNames (not $tls.certManager.issuerRef) -}}
+{{- fail "tls.extraNames requires tls.certManager.issuerRef" -}}
+{{- end -}}
+{{- if and .Values.auth.existingSecret (not .Values.auth.enabled) -}}
+{{- fail "auth.existingSecret requires auth.enabled" -}}
+{{- end -}}
+{{- $restore := .Values.restore -}}
+{{- if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
+{{- fail "a restore requires both restore.volume and restore.file" -}}
+{{- end -}}

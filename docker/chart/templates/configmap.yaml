@@ -1,0 +1,9 @@
+# The number of nodes. It is not in the template of the pods, where a change would replace them all.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "seaworthy.name" . }}
+  labels:
+    {{- include "seaworthy.labels" . | nindent 4 }}
+data:
+  replicas: {{ int .Values.replicas | quote }}

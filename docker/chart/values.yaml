@@ -1,0 +1,117 @@
+# See docs/operating/kubernetes.md.
+
+# The number of nodes. Three survive the loss of one, five of two.
+replicas: 3
+
+image:
+  repository: seaworthy-server
+  # Default: the version of the chart.
+  tag: ''
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# The quota of the store follows from the memory limit. Request as much as the limit if the store will fill.
+resources:
+  requests: { cpu: 500m, memory: 512Mi }
+  limits: { memory: 2Gi }
+
+# The volume of each node. Kubernetes refuses to change these later.
+storage:
+  size: 10Gi
+  # Default: the default class of the cluster.
+  className: ''
+
+# Further options of the server, by the names of their flags: { log-level: debug }.
+options: {}
+
+peerSecret:
+  # A Secret with the key `secret`, of at least 16 bytes. Default: one is generated at the installation, and kept.
+  existingSecret: ''
+
+tls:
+  enabled: false
+  # A Secret with tls.crt, tls.key and ca.crt, for NAME.NAMESPACE.svc and *.NAME-peers.NAMESPACE.svc.
+  existingSecret: ''
+  # Instead of that Secret: the issuer from which cert-manager gets it, such as { name: my-ca, kind: ClusterIssuer }.
+  certManager:
+    issuerRef: {}
+  # Further names for the certificate of cert-manager.
+  extraNames: []
+  requireClientCert: false
+  # Also accepts and makes unencrypted connections, while a running cluster changes to TLS.
+  optional: false
+
+auth:
+  # Creates the user `root` and turns access control on, unless the cluster has users.
+  enabled: false
+  # A Secret with the key `password`, of at least 8 characters. Default: one is generated, and kept.
+  existingSecret: ''
+
+backup:
+  enabled: false
+  schedule: '0 * * * *'
+  # Older backups are deleted after each successful one.
+  keep: 24
+  # A backup that takes longer fails, so that the next one can start.
+  deadlineSeconds: 3000
+  # The claim for the backups. Default: one is made with `storage`, and kept.
+  existingClaim: ''
+  storage:
+    size: 20Gi
+    className: ''
+    accessMode: ReadWriteOnce
+  # A Secret with the key `key`, which encrypts the backups.
+  keySecret: ''
+  # A Secret with the key `token`, of a user with the role root. Default: the password of `auth`.
+  tokenSecret: ''
+  resources:
+    requests: { cpu: 100m, memory: 128Mi }
+
+# What a new cluster starts from. A cluster that has data ignores it.
+restore:
+  # A volume that every pod can mount, such as { persistentVolumeClaim: { claimName: backups } }.
+  volume: {}
+  # A backup or a snapshot of etcd, as a path within that volume.
+  file: ''
+  # A Secret with the key `key`, if the backup is encrypted.
+  keySecret: ''
+
+# How long a pod goes on serving after it was told to stop, until Services no longer send clients to it.
+preStopSeconds: 5
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+networkPolicy:
+  enabled: false
+  # Who may reach the client port, as the `from` of an ingress rule. Default: the pods of this namespace.
+  clients: [{ podSelector: {} }]
+  # Who may read the metrics. Default: all pods.
+  metrics: [{ namespaceSelector: {} }]
+
+# For the Prometheus Operator.
+podMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# Whether the pods are on different machines and spread over the zones: preferred, required or ignored.
+spread:
+  hosts: preferred
+  zones: preferred
+
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ''
+
+# For the nodes and the backup job.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  seccompProfile: { type: RuntimeDefault }
