@@ -1,4 +1,5 @@
-# The daemon seaworthy-server, and the same with tools for fault injection. From the root of the repository:
+# The daemon seaworthy-server with the command seaworthy, and the same with tools for fault injection.
+# From the root of the repository:
 #
 #   docker build -f docker/Dockerfile --target server -t seaworthy-server .
 #
@@ -9,11 +10,40 @@ ARG BASE_IMAGE=node:24-bookworm-slim
 FROM ${BASE_IMAGE} AS bundle
 WORKDIR /repository
 COPY . .
-RUN if [ -f seaworthy-server.mjs ]; then mv seaworthy-server.mjs /; else \
+# The context is the repository, or a directory with the bundles. One without seaworthy.mjs gives an image without that command.
+RUN set -e; \
+    if [ ! -f seaworthy-server.mjs ]; then \
       if [ ! -f packages/kv-server/bundle/seaworthy-server.mjs ]; then \
-        npm ci --ignore-scripts && npm run page --workspaces --if-present && node packages/kv-server/bundle.mjs; \
-      fi && mv packages/kv-server/bundle/seaworthy-server.mjs /; \
-    fi
+        npm ci --ignore-scripts; npm run page --workspaces --if-present; node packages/kv-server/bundle.mjs; \
+      fi; \
+      cd packages/kv-server/bundle; \
+    fi; \
+    mkdir -p /image/opt /image/bin; \
+    for name in seaworthy-server seaworthy; do \
+      if [ -f $name.mjs ]; then \
+        cp $name.mjs /image/opt/; chmod 755 /image/opt/$name.mjs; ln -s /opt/seaworthy/$name.mjs /image/bin/$name; \
+      fi; \
+    done
+# The health check asks for /readyz at the server's socket, whatever its ports and certificates are. Perl, which Debian and
+# Ubuntu always have, needs a fraction of the memory and time of Node.js.
+RUN set -e; \
+    if perl -MSocket -e 1 2>/dev/null; then printf '%s\n' \
+      "#!$(command -v perl)" \
+      'use Socket; alarm 3; $path = $ENV{SEAWORTHY_HEALTH_SOCKET};' \
+      'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, pack_sockaddr_un($path)) or print("$path: $!\n"), exit 1;' \
+      'syswrite S, "GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n";' \
+      '($head, $body) = split /\r\n\r\n/, join("", <S>), 2;' \
+      'print $body; exit($head =~ /^\S+ 200 / ? 0 : 1);'; \
+    else printf '%s\n' \
+      "#!$(command -v node)" \
+      'const request = { socketPath: process.env.SEAWORTHY_HEALTH_SOCKET, path: "/readyz", signal: AbortSignal.timeout(3000) };' \
+      'process.exitCode = 1;' \
+      'require("node:http").get(request, (response) => {' \
+      '  if (response.statusCode === 200) process.exitCode = 0;' \
+      '  response.pipe(process.stdout);' \
+      '}).on("error", (error) => console.log(error.message));'; \
+    fi >/image/bin/seaworthy-health; \
+    chmod 755 /image/bin/seaworthy-health
 
 FROM ${BASE_IMAGE} AS server
 ARG VERSION=0.1.0
@@ -26,9 +56,12 @@ LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.revision="${REVISION}"
 # The volume belongs to an unprivileged user.
 RUN mkdir -p /data /opt/seaworthy && chown 10001:10001 /data
-COPY --from=bundle /seaworthy-server.mjs /opt/seaworthy/
+COPY --from=bundle /image/opt/ /opt/seaworthy/
+COPY --from=bundle /image/bin/ /usr/local/bin/
+# /dev/shm can be written to even where the root file system cannot.
 ENV NODE_ENV=production \
     SEAWORTHY_DATA_DIR=/data \
+    SEAWORTHY_HEALTH_SOCKET=/dev/shm/seaworthy.sock \
     SEAWORTHY_LISTEN_CLIENTS=0.0.0.0:7400 \
     SEAWORTHY_LISTEN_PEERS=0.0.0.0:7500
 USER 10001:10001
@@ -36,9 +69,7 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 7400 7500
 STOPSIGNAL SIGTERM
-# It asks at the port for health checks where there is one, and does not care who signed the certificate of this very container.
-HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "const { SEAWORTHY_LISTEN_HEALTH: health, SEAWORTHY_LISTEN_CLIENTS: clients, SEAWORTHY_TLS_DIR: tls } = process.env; process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; process.env.NODE_NO_WARNINGS = '1'; fetch(`${health || !tls ? 'http' : 'https'}://127.0.0.1:${(health || clients).split(':').pop()}/readyz`).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 CMD ["/usr/local/bin/seaworthy-health"]
 # An init (docker run --init, compose's `init: true`) reaps and forwards signals; without one the daemon is process 1
 # and handles SIGTERM itself.
 ENTRYPOINT ["node", "/opt/seaworthy/seaworthy-server.mjs"]

@@ -1,5 +1,5 @@
-// Makes one file of the daemon and everything it imports, which plain Node.js runs with nothing beside it, and puts the recipe of its
-// image next to it.
+// Makes one file of the daemon and everything it imports, which plain Node.js runs with nothing beside it, and puts the rest of its
+// image next to it: the command `seaworthy`, also as one file, and the recipe.
 import { appendFileSync, copyFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,8 +13,12 @@ const banner = `import { createRequire as __createRequire } from 'node:module';
 const require = __createRequire(import.meta.url);`;
 
 export async function bundleServer(outfile) {
+  await bundle('src/cli.ts', outfile);
+}
+
+async function bundle(entry, outfile) {
   const { metafile } = await build({
-    entryPoints: [fileURLToPath(new URL('src/cli.ts', import.meta.url))],
+    entryPoints: [fileURLToPath(new URL(entry, import.meta.url))],
     outfile,
     bundle: true,
     metafile: true,
@@ -53,6 +57,7 @@ function licencesOf(files) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await bundleServer(fileURLToPath(new URL('bundle/seaworthy-server.mjs', import.meta.url)));
+  await bundle('../client/src/cli.ts', fileURLToPath(new URL('bundle/seaworthy.mjs', import.meta.url)));
   copyFileSync(
     new URL('../../docker/Dockerfile', import.meta.url),
     new URL('bundle/Dockerfile', import.meta.url),

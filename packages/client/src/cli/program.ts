@@ -133,7 +133,11 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     .helpCommand(true);
 }
 
+declare const SEAWORTHY_VERSION: string | undefined;
+
 function version(): string {
+  // The bundle in the image has no manifest beside it.
+  if (typeof SEAWORTHY_VERSION === 'string') return SEAWORTHY_VERSION;
   const file = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   return (JSON.parse(file) as { version: string }).version;
 }

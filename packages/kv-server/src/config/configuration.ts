@@ -64,6 +64,7 @@ export interface Configuration extends EngineOptions, BrowserOptions {
   readonly listenLines?: Address | undefined;
   readonly listenPeers: Address;
   readonly listenHealth?: Address | undefined;
+  readonly healthSocket?: string | undefined;
   readonly advertiseClients: string;
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
@@ -382,6 +383,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     listenLines: options['listen-lines'],
     listenPeers: options['listen-peers'],
     listenHealth: options['listen-health'],
+    healthSocket: options['health-socket'],
     advertiseClients: options['advertise-clients'],
     allowedHosts: options['allowed-hosts'],
     allowedOrigins: options['allowed-origins'],

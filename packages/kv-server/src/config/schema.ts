@@ -86,6 +86,12 @@ export const configurationSchema = z.strictObject({
     placeholder: 'host:port',
     defaultText: 'none',
   }),
+  'health-socket': described(path(), {
+    description:
+      'Unix socket that also answers /livez, /readyz and /metrics; the health check of the image uses it',
+    placeholder: 'path',
+    defaultText: 'none',
+  }),
   'advertise-clients': described(webUrl(), {
     description: 'URL that clients use to reach this node',
     placeholder: 'url',

@@ -15,6 +15,7 @@ import type { ChangeMembers } from '../api/http/member-routes.ts';
 import { whyUnread } from '../api/http/why-unread.ts';
 import { LineApi } from '../api/lines/line-api.ts';
 import { listenForClients, type ClientApis, type ClientListener } from '../api/listener/client-listener.ts';
+import { openHealthSocket } from '../api/listener/health-socket.ts';
 import { createHttpApi } from '../api/listener/http-api.ts';
 import { LiveFeed } from '../api/live/live-feed.ts';
 import { LiveSockets } from '../api/live/live-sockets.ts';
@@ -122,7 +123,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     refuseUpgrade: refusePage,
     tls,
   });
-  const { listenLines: listen } = options;
+  const { listenLines: listen, healthSocket } = options;
+  if (healthSocket !== undefined) api.addHealthServer(await openHealthSocket(healthSocket, fetch, onWarning));
   if (listen === undefined) return api;
   const limiter = api.limiter ?? new ConnectionLimiter(clock, maxConnections);
   try {

@@ -74,6 +74,8 @@ export interface KvServerOptions extends EngineOptions {
    * nowhere.
    */
   readonly listenHealth?: Address | undefined;
+  /** The path of a Unix socket that answers as `listenHealth` does. Default: none. */
+  readonly healthSocket?: string | undefined;
   /** The URL that other nodes send clients to. Default: where the server listens for clients. */
   readonly advertiseClients?: string;
   /**
@@ -202,6 +204,7 @@ type OptionalParts =
   | 'openDoors'
   | 'knockMs'
   | 'listenHealth'
+  | 'healthSocket'
   | 'listenLines'
   | 'tls'
   | 'peerTls'

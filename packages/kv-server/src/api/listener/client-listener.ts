@@ -93,7 +93,7 @@ export interface ClientApis {
 export class ClientListener implements ClientApis {
   readonly #server: Server;
   readonly #acceptor: Acceptor | null;
-  readonly #health: Server | null;
+  readonly #health: Server[] = [];
   readonly #grpc: GrpcApi | null;
   #bound: ReturnType<Server['address']> = null;
 
@@ -105,7 +105,7 @@ export class ClientListener implements ClientApis {
   ) {
     this.#server = server;
     this.#acceptor = acceptor;
-    this.#health = health;
+    this.addHealthServer(health);
     this.#grpc = grpc;
   }
 
@@ -153,9 +153,13 @@ export class ClientListener implements ClientApis {
     this.#closeHealth();
   }
 
+  /** @internal Closes `server` with this listener. */
+  addHealthServer(server: Server | null): void {
+    if (server !== null) this.#health.push(server);
+  }
+
   #closeHealth(): void {
-    this.#health?.close();
-    this.#health?.closeAllConnections();
+    for (const server of this.#health) server.close().closeAllConnections();
   }
 }
 
