@@ -34,6 +34,7 @@ import {
   type Source,
 } from './option-reader.ts';
 import { path, type Members } from './option-types.ts';
+import { readRootPassword } from './root-password.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 
 const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
@@ -69,6 +70,7 @@ export interface Configuration extends EngineOptions, BrowserOptions {
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | null;
+  readonly rootPassword?: string | undefined;
   readonly tls?: ClientTls | undefined;
   readonly peerTls?: PeerTls | undefined;
   /** Null if `--repair` is not set and no flag names other nodes; the stored membership then decides. */
@@ -134,11 +136,17 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   readAll(reading, input);
   checkTogether(reading);
   const secret = readSecret(reading, input);
+  const rootPassword = readRootPassword(reading.values['root-password-file'], input.readFile, (what) =>
+    reading.complain('root-password-file', what),
+  );
   checkTls(reading);
   requireSecurity(reading);
   if (mistakes.length > 0) return { ok: false, mistakes: [...mistakes, ...warnings] };
   // Every option has a default, so without a mistake every one has a value, but for the secret.
-  const configuration = toConfiguration(reading.values as Options, secret, reading.isGiven('repair'));
+  const configuration = {
+    ...toConfiguration(reading.values as Options, secret, reading.isGiven('repair')),
+    rootPassword,
+  };
   warnings.push(...memoryWarnings(configuration));
   return { ok: true, configuration, effective: reading.effective, warnings };
 }

@@ -112,6 +112,12 @@ export const configurationSchema = z.strictObject({
     placeholder: 'path',
     defaultText: 'none',
   }),
+  'root-password-file': described(path(), {
+    description:
+      'File with a password. A cluster without users creates the user root with it and turns access control on, before this node serves any client',
+    placeholder: 'path',
+    defaultText: 'none',
+  }),
   'tls-dir': described(path(), {
     description:
       'Directory with tls.crt, tls.key and ca.crt, as `seaworthy-server certs` makes them: encrypts clients and, unless --peer-tls-dir is set, peers. Read again when the files change',

@@ -9,6 +9,7 @@ import {
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { AWAITS_ROOT } from '../service/auth/access-guard.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import { VERSION } from '../version.ts';
@@ -60,6 +61,8 @@ export class NodeMonitor {
   readonly messages: MessageRing;
   /** Open client connections. Set once the APIs are open. */
   connections = (): number => 0;
+  /** Whether clients are refused until the user root exists. */
+  awaitsRoot = (): boolean => false;
   /** When this process started; distinguishes its restarts. */
   readonly boot: number;
 
@@ -162,6 +165,7 @@ export class NodeMonitor {
         ok: isCaughtUp,
         detail: isCaughtUp ? 'up to date since the start' : 'still catching up, or not a voter yet',
       },
+      ...(this.awaitsRoot() ? [{ name: 'root-user', ok: false, detail: AWAITS_ROOT }] : []),
       { name: 'space', ok: !this.#isFull, detail: this.#isFull ? FULL : 'space for the log is available' },
       { name: 'not-stopping', ok: !this.stopping, detail: this.stopping ? 'is stopping' : 'runs' },
       { name: 'node', ok: this.failure === null, detail: this.failure?.message ?? 'has not failed' },

@@ -390,7 +390,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   #applyAccess(index: number, data: Uint8Array, sender: Sender | null): Reply {
-    const wanted = decodeAccess(data);
+    const wanted = decodeAccess(data, this.#level);
     if (wanted === null)
       return this.#refuseUnreadable(index, new WireError('invalid_request', 'a change of access'));
     if ('refused' in wanted) return refusal('invalid_request', wanted.refused);

@@ -28,6 +28,7 @@ import type { ServerStatus } from '../health/status.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { Accounts } from '../service/auth/accounts.ts';
+import { RootCreator } from '../service/auth/root-creator.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
 import { Tracer } from '../tracing/tracer.ts';
@@ -56,6 +57,7 @@ export class KvServer {
   /** Created at the first scrape. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
+  readonly #rootCreator: RootCreator | null;
   readonly #tracer: Tracer | null;
   #listener: ClientApis | null = null;
   readonly #certificates: Certificates[] = [];
@@ -104,6 +106,12 @@ export class KvServer {
     });
     this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
+    const { rootPassword: password } = options;
+    this.#rootCreator =
+      password === undefined
+        ? null
+        : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
+    this.#monitor.awaitsRoot = () => this.#service.guard.awaitsUsers;
     this.#native = new NativeApi({
       service: this.#service,
       clock,
@@ -247,6 +255,7 @@ export class KvServer {
       onNode: (node) => {
         monitor.node = node;
         this.#service.attach(node);
+        this.#rootCreator?.start();
         const { network, membership } = this.#member;
         const identity = membership?.memberIdentity?.identity ?? '';
         if (network !== null) this.#digests.attach({ node, network, identity });
@@ -338,6 +347,7 @@ export class KvServer {
     const { clock } = this.#options;
     await this.#member.stopTasks();
     this.#digests.stop();
+    this.#rootCreator?.stop();
     // A running node settles `ready` through its `stopped` event.
     if (this.node === null) this.#settleReady();
     this.#monitor.conditions?.stop();

@@ -88,6 +88,13 @@ export interface KvServerOptions extends EngineOptions {
   readonly dataDirectory: string;
   /** The shared secret with which the nodes authenticate each other. Default: none. */
   readonly secret?: string | null;
+  /**
+   * If the cluster has no users, it creates the user `root` with this password and turns access control on.
+   * Until it has users, this server refuses clients with `busy`. Default: none.
+   */
+  readonly rootPassword?: string | undefined;
+  /** @internal Called in place of forming a new cluster. The server should then be stopped. */
+  readonly onNewCluster?: () => void;
   /** Default: clients are not encrypted. */
   readonly tls?: ClientTls | undefined;
   /** Default: traffic between nodes is not encrypted. */
@@ -191,6 +198,8 @@ type OptionalParts =
   | 'join'
   | 'advertisePeers'
   | 'onRemoved'
+  | 'onNewCluster'
+  | 'rootPassword'
   | 'advertiseClients'
   | 'allowedHosts'
   | 'allowedOrigins'

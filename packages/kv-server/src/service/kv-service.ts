@@ -150,6 +150,11 @@ export class KvService extends DeprecatedMethods {
     });
   }
 
+  /** @internal */
+  get guard(): AccessGuard {
+    return this.#guard;
+  }
+
   /** Requests that wait for their answers. */
   get inFlight(): number {
     return this.#proposer.inFlight;

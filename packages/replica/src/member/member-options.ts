@@ -61,4 +61,5 @@ export interface MemberOptions extends EngineOptions {
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   readonly onWarning: (warning: Warning) => void;
   readonly onRemoved?: () => void;
+  readonly onNewCluster?: () => void;
 }

@@ -41,6 +41,7 @@ export function membershipOptions(
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),
     onRemoved: onRemoved ?? null,
+    onNewCluster: options.onNewCluster,
   };
 }
 

@@ -46,6 +46,11 @@ export interface BootstrapOptions {
   readonly random: Random;
   /** Called with the reason whenever the node begins to wait for something else. */
   readonly onWaiting: (what: string) => void;
+  /**
+   * Called in place of forming a new cluster, which ends the bootstrap: the program restores a backup instead.
+   * That cluster has one member, so the other listed nodes join it.
+   */
+  readonly onNewCluster?: (() => void) | undefined;
 }
 
 interface Responder {
@@ -285,6 +290,11 @@ export class Bootstrap {
     const names = [name, ...others.map(({ who }) => who.name)].sort();
     const [first] = names;
     if (first !== name) return this.#wait(`waits for ${first} to start the cluster`);
+    if (this.#options.onNewCluster !== undefined) {
+      this.stop();
+      this.#options.onNewCluster();
+      return null;
+    }
     const directoryIds = others.map(({ who }) => [who.name, who.life] as const);
     const founders = Object.fromEntries<string>([[name, directoryId], ...directoryIds]);
     return this.#found(randomId(random), founders, Object.fromEntries(addresses));
@@ -344,7 +354,8 @@ export class Bootstrap {
       roleOfUnstarted(id) !== null && at === this.#options.address();
     const isExpected =
       members.some((id) => isNamed(id, name)) || Object.entries(newest?.addresses ?? {}).some(isAwaited);
-    if (mode.kind === 'listed' && !isExpected && !this.#options.listAddsMembers)
+    const mayJoin = this.#options.listAddsMembers || this.#options.onNewCluster !== undefined;
+    if (mode.kind === 'listed' && !isExpected && !mayJoin)
       throw new MembershipError(
         'contradiction',
         `this node has no data and is not a member of the running cluster: its members are ${members.join(', ')}. ` +

@@ -2,7 +2,7 @@ import type { Clock, Random } from '@seaworthy/core';
 
 import type { Address } from '../util/address.ts';
 import type { Remedies } from '../util/remedies.ts';
-import type { BootstrapMode } from './bootstrap.ts';
+import type { BootstrapMode, BootstrapOptions } from './bootstrap.ts';
 import type { MembershipError } from './errors.ts';
 
 /** What differs between the programs that have members: the server and `startReplica`. */
@@ -46,4 +46,5 @@ export interface MembershipOptions extends ProgramTraits {
   /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;
+  readonly onNewCluster?: BootstrapOptions['onNewCluster'];
 }

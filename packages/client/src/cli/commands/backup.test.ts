@@ -3,7 +3,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
@@ -39,6 +39,27 @@ it('keeps the newest backup of a series, and files with other names', async () =
     expect.stringMatching(/^(?!2001).*Z\.seaworthy-backup$/),
     named,
   ]);
+});
+
+it('adds one backup to a series with --keep alone, and deletes none if that fails', async () => {
+  const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
+  const denial = { code: 'permission_denied', error: 'no' };
+  let isDenied = true;
+  const endpoints = await serve((_, response) =>
+    response.writeHead(isDenied ? 403 : 200).end(JSON.stringify(isDenied ? denial : answer)),
+  );
+  const folder = dirname(await newFile());
+  const old = ['2001', '2002', '2003'].map((year) => `${year}-01-01T00-00-00Z.seaworthy-backup`);
+  for (const name of old) await writeFile(join(folder, name), '');
+  const backUp = (to: string): ReturnType<typeof runProgram> =>
+    runProgram({ args: ['backup', to, '--keep', '2'], endpoints });
+
+  expect((await backUp(folder)).code).toBe(1);
+  expect((await readdir(folder)).sort()).toEqual(old);
+  isDenied = false;
+  expect((await backUp(folder)).code).toBe(0);
+  expect((await readdir(folder)).sort()).toEqual([old[2], expect.stringMatching(/^(?!200).*-backup$/)]);
+  expect((await backUp(join(folder, 'file'))).stderr).toContain('a directory that exists');
 });
 
 /** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */

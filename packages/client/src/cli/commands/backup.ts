@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { mkdir, readdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -34,9 +34,9 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .command('backup')
     .description('write everything that the cluster holds to a file')
     .usage(
-      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> --every 1h [--keep 24]',
+      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> [--every 1h] [--keep 24]',
     )
-    .argument('<file>', 'the file to write; with --every, a directory')
+    .argument('<file>', 'the file to write; with --every or --keep, a directory')
     .option('--key-file <file>', KEY_FILE)
     .option('--serializable', 'back up one server, even without a majority; marked as possibly stale')
     .option(
@@ -46,7 +46,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     )
     .option(
       '--keep <n>',
-      'with --every: number of backups to keep; older ones are deleted (default: all)',
+      'number of backups to keep in the directory; older ones are deleted (default: all)',
       parsePositive,
     )
     .addHelpText(
@@ -74,8 +74,11 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
 }
 
 async function takeOne(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
-  if (flags.keep !== undefined) throw new UsageError('--keep needs --every');
+  const { keep } = flags;
+  if (keep !== undefined && statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new UsageError('--keep needs --every, or a directory that exists');
   await untilInterrupted(context, async (signal) => {
+    if (keep !== undefined) return await addToSeries(context, file, { ...optionsIn(flags), keep }, signal);
     const header = await take(context, file, optionsIn(flags), signal);
     context.printer().result(`${file}: ${format(header)}`, describe(file, header));
   });
@@ -111,12 +114,8 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
   await untilInterrupted(context, async (signal) => {
     for (;;) {
       const began = performance.now();
-      const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
       try {
-        await removeUnfinished(directory);
-        const header = await take(context, file, options, signal);
-        printer.result(`${file}: ${format(header)}`, describe(file, header));
-        await removeOld(directory, keep);
+        await addToSeries(context, directory, { ...options, keep }, signal);
       } catch (error) {
         if (signal.aborted) throw error;
         printer.error(error);
@@ -124,6 +123,20 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
       await setTimeout(Math.max(0, every - (performance.now() - began)), undefined, { signal });
     }
   });
+}
+
+/** Takes a backup that is named by the time. Old ones are deleted only after it has succeeded. */
+async function addToSeries(
+  context: CommandContext,
+  directory: string,
+  { keep, ...options }: BackupOptions & { readonly keep: number },
+  signal: AbortSignal,
+): Promise<void> {
+  const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
+  await removeUnfinished(directory);
+  const header = await take(context, file, options, signal);
+  context.printer().result(`${file}: ${format(header)}`, describe(file, header));
+  await removeOld(directory, keep);
 }
 
 const SUFFIX = '.seaworthy-backup';

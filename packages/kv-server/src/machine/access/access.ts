@@ -179,6 +179,11 @@ export class Access {
       case 'disable':
         this.#isOn = false;
         return;
+      case 'create-root':
+        if (this.#users.size > 0) throw new Refused('already_exists', 'the cluster has users already');
+        this.#users.set(ROOT, { password: change.password, roles: [ROOT] });
+        this.#isOn = true;
+        return;
       case 'set-user':
         return this.#setUser(change);
       case 'delete-user': {

@@ -8,6 +8,9 @@ export const MAX_ROLES = 1_000;
 /** The most permissions that one role can have. */
 export const MAX_PERMISSIONS = 10_000;
 
+/** The level that knows `create-root`. */
+export const CREATE_ROOT_LEVEL = 5;
+
 const name = z.string().min(1).max(128);
 const base64 = z.base64();
 
@@ -26,6 +29,8 @@ const when = z.enum(['new', 'there']).optional();
 const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('enable') }),
   z.strictObject({ do: z.literal('disable') }),
+  /** Creates the user root and turns access control on; refused if there are users. */
+  z.strictObject({ do: z.literal('create-root'), password: z.string() }),
   /** Absent fields stay unchanged; a null `password` disables password login. */
   z.strictObject({
     do: z.literal('set-user'),
@@ -112,15 +117,19 @@ function inWords({ issues }: z.ZodError): string {
 }
 
 /**
- * Null if this release cannot parse the change. A change that only exceeds a limit is `refused`, as existing
+ * Null if the change cannot be parsed at this level. A change that only exceeds a limit is `refused`, as existing
  * logs may contain such changes; all releases must therefore apply the same limits.
  */
-export function decodeAccess(command: Uint8Array): LoggedChange | { readonly refused: string } | null {
+export function decodeAccess(
+  command: Uint8Array,
+  level: number = CREATE_ROOT_LEVEL,
+): LoggedChange | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
   if (bytes.length < COMMAND_HEADER_BYTES) return null;
   try {
     const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
     const flags = bytes[FLAGS_OFFSET] as number;
+    if (parsed.data?.do === 'create-root' && level < CREATE_ROOT_LEVEL) return null;
     if (parsed.success)
       return {
         change: parsed.data,

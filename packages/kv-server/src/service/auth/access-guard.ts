@@ -5,6 +5,7 @@ import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../../machine/
 import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
 import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { refusal } from '../refusals.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
@@ -15,9 +16,14 @@ import type { Passwords } from './passwords.ts';
  */
 export type OnVerdict = (why: ErrorReply | null, sender?: Sender) => void;
 
+export const AWAITS_ROOT =
+  'the user root is not created yet; that needs a leader, and this release on all members';
+
 /** Authorises requests against this replica's state. Writes are checked again when they are applied. */
 export class AccessGuard {
   readonly authenticator: Authenticator;
+  /** Whether clients are refused for as long as there are no users. */
+  requiresUsers = false;
   readonly #machine: KvStateMachine;
   readonly #command = new CommandReader();
 
@@ -26,8 +32,13 @@ export class AccessGuard {
     this.authenticator = new Authenticator(machine, passwords);
   }
 
+  /** Whether requests need a verdict. */
   get isOn(): boolean {
-    return this.#machine.access.isOn;
+    return this.#machine.access.isOn || this.awaitsUsers;
+  }
+
+  get awaitsUsers(): boolean {
+    return this.requiresUsers && this.#machine.access.users.size === 0;
   }
 
   /** The caller's user name; null if the caller is not authenticated or access control is off. */
@@ -81,6 +92,7 @@ export class AccessGuard {
 
   #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => ErrorReply | null): void {
     if (!this.isOn) return done(null);
+    if (this.awaitsUsers) return done(refusal('busy', AWAITS_ROOT));
     this.#find(caller, (identity) => {
       if ('code' in identity) done(identity);
       else done(whyNot(identity), identity);

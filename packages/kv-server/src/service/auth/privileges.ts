@@ -113,21 +113,26 @@ export class Privileges {
 
   /**
    * Makes the change for the embedding program, without authorisation. `caller` is used only for the audit
-   * log.
+   * log; null is the server itself.
    */
-  async change(caller: Caller, change: AccessChange): Promise<void> {
+  async change(caller: Caller | null, change: AccessChange): Promise<void> {
     await this.#write(caller, change, (respond) =>
       this.#options.write(encodeAccess(change), respond, undefined),
     );
   }
 
-  async #write(caller: Caller, change: AccessChange, begin: (respond: ReplyCallback) => void): Promise<void> {
+  async #write(
+    caller: Caller | null,
+    change: AccessChange,
+    begin: (respond: ReplyCallback) => void,
+  ): Promise<void> {
     const why = whyInvalid(change);
     const name = 'name' in change ? change.name : 'id' in change ? change.id : '';
     await settled((respond) => {
       if (why !== null) return respond({ ok: false, refusal: refusal('invalid_request', why) });
       begin((reply) => {
-        this.#options.audit?.note(caller, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
+        if (caller !== null)
+          this.#options.audit?.note(caller, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
         respond(reply);
       });
     });
