@@ -1,12 +1,16 @@
 // Makes one file of the daemon and everything it imports, which plain Node.js runs with nothing beside it, and puts the rest of its
 // image next to it: the command `seaworthy`, also as one file, and the recipe.
 import { appendFileSync, copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { build } from 'esbuild';
 
 const { version } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'));
+
+// A thread runs this text, which has its licence in it; see service/auth/bcrypt.ts.
+const bcryptSource = readFileSync(createRequire(import.meta.url).resolve('bcryptjs'), 'utf8');
 
 // Some of the packages within are CommonJS and ask for Node's own modules at run time.
 const banner = `import { createRequire as __createRequire } from 'node:module';
@@ -26,7 +30,10 @@ async function bundle(entry, outfile) {
     format: 'esm',
     target: 'node20',
     conditions: ['@seaworthy/source'],
-    define: { SEAWORTHY_VERSION: JSON.stringify(version) },
+    define: {
+      SEAWORTHY_VERSION: JSON.stringify(version),
+      SEAWORTHY_BCRYPT_SOURCE: JSON.stringify(bcryptSource),
+    },
     banner: { js: banner },
     legalComments: 'inline',
     // `ws` uses these where they are installed, and does without otherwise.

@@ -284,6 +284,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       since: this.#store.changesAfter,
       compacted: this.#store.since,
       floor: this.#floor,
+      gap: this.#store.gap,
       sessionBase: this.#sessionBase,
       marks: this.#marks.all.slice(),
       chosenLease: this.#leases.chosen,

@@ -1,13 +1,15 @@
 import { ROOT } from '../../machine/access/access.ts';
-import { isSameRange, type PermissionText, type RangeText } from '../../machine/access/changes.ts';
-import type { Accounts } from '../../service/auth/accounts.ts';
+import { isSameRange, type PermissionText } from '../../machine/access/changes.ts';
+import type { Accounts, BcryptHash } from '../../service/auth/accounts.ts';
+import { whyUnusable } from '../../service/auth/bcrypt.ts';
 import type { Message } from '../grpc/message-type.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
-import { rangeOf, type EtcdStore } from './store.ts';
+import { permissionTextOf, rangeTextOf } from './permissions.ts';
+import type { EtcdStore } from './store.ts';
 
 /** Lifetime of a token. Clients log in again automatically. */
 const TOKEN_MS = 3_600_000;
@@ -243,15 +245,14 @@ class EtcdAuth {
     { caller }: CallContext,
   ): Promise<void> {
     await this.#mayChange(caller);
-    const range = textOf(key ?? NOTHING, range_end ?? NOTHING);
+    const permission = permissionTextOf({ permType, key, range_end });
     this.#role(name);
-    const permission = { ...range, read: permType !== PERMISSION.write, write: permType !== PERMISSION.read };
     await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
 
   async revoke(name: string, key: Uint8Array, end: Uint8Array, { caller }: CallContext): Promise<void> {
     await this.#mayChange(caller);
-    const range = textOf(key, end);
+    const range = rangeTextOf(key, end);
     if (!this.#role(name).some((each) => isSameRange(each, range)))
       throw etcdError('failedPrecondition', 'permission is not granted to the role');
     const permission = { ...range, read: false, write: false };
@@ -299,16 +300,16 @@ class EtcdAuth {
 
 const NOTHING = new Uint8Array(0);
 
-function textOf(key: Uint8Array, end: Uint8Array): RangeText {
-  const range = rangeOf(key, end);
-  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
-  return { key: text(range.key), end: range.end === null ? null : text(range.end) };
-}
-
-/** Ignoring `hashedPassword` would leave the user with an empty password. */
-function passwordIn({ password, hashedPassword }: Message<typeof messages.credentials.fields>): string {
+/** `hashedPassword` is a bcrypt hash in base64. As in etcd, a password takes precedence. */
+function passwordIn({
+  password,
+  hashedPassword,
+}: Message<typeof messages.credentials.fields>): string | BcryptHash {
   if (password !== '' || hashedPassword === '') return password;
-  throw new GrpcError('unimplemented', 'hashedPassword is not supported; send the password');
+  const bcrypt = Buffer.from(hashedPassword, 'base64').toString('latin1');
+  const why = whyUnusable(bcrypt);
+  if (why !== null) throw new GrpcError('invalidArgument', `hashedPassword: ${why}`);
+  return { bcrypt };
 }
 
 function permissionOf({ key, end, read, write }: PermissionText): messages.Permission {

@@ -1,5 +1,7 @@
 import { uniquePart } from '@seaworthy/replica/internal';
 
+import { fnv1a } from '../../util/fnv1a.ts';
+
 const known = new Map<string, bigint>();
 const MAX_KNOWN = 1_000;
 const FIRST_DIGIT = 0x1000_0000_0000_0000n;
@@ -11,11 +13,7 @@ const FIRST_DIGIT = 0x1000_0000_0000_0000n;
 export function idOf(name: string): bigint {
   const found = known.get(name);
   if (found !== undefined) return found;
-  // FNV-1a
-  let hash = 0xcbf2_9ce4_8422_2325n;
-  for (const byte of Buffer.from(name))
-    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x0000_0100_0000_01b3n);
-  const id = hash | FIRST_DIGIT;
+  const id = fnv1a(Buffer.from(name)) | FIRST_DIGIT;
   if (known.size >= MAX_KNOWN) known.clear();
   known.set(name, id);
   return id;

@@ -335,7 +335,7 @@ export const rolesResponse = new MessageType({ header: message(1, header), roles
 export const usersResponse = new MessageType({ header: message(1, header), users: list(string(2)) });
 
 export const PERMISSION = { read: 0, write: 1, both: 2 } as const;
-const permission = new MessageType({
+export const permission = new MessageType({
   permType: oneOf(1, ['READ', 'WRITE', 'READWRITE']),
   key: bytes(2),
   range_end: bytes(3),

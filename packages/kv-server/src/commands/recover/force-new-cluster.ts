@@ -24,8 +24,8 @@ export interface Founder {
   readonly member: NodeId;
   /** Names that `--cluster` may still list. */
   readonly names: readonly string[];
-  /** New revisions, lease ids and session ids start above this number; see `floorAt`. */
-  readonly floor: number;
+  /** New revisions, lease ids and session ids start above this number; see `floorAt`. Null: the snapshot has its floor already. */
+  readonly floor: number | null;
   /** The revision up to which the data is known to be committed; null if all of it is. */
   readonly committed: number | null;
   /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
@@ -73,7 +73,8 @@ export async function forceNewCluster(
   const directoryId = randomId(random);
   const member = laterId(founder.name, directoryId);
   const identity = randomId(random);
-  const index = logIndex(kept.index + 2);
+  const { floor, committed } = founder;
+  const index = logIndex(kept.index + (floor === null ? 1 : 2));
   const place = {
     id: member,
     identity,
@@ -91,13 +92,23 @@ export async function forceNewCluster(
   // them.
   const next = term(Math.max(stored.hardState.term, kept.term) + 1);
   const data = encodeConfiguration(configuration([member]));
-  const succession = encodeSuccession(founder.floor, founder.committed);
+  const successions: Entry[] =
+    floor === null
+      ? []
+      : [
+          {
+            index: logIndex(index - 1),
+            term: next,
+            kind: 'command',
+            data: encodeSuccession(floor, committed),
+          },
+        ];
   await logStore.append({
     hardState: { term: next, votedFor: null },
     entries: [
       // The succession comes first: a node counts as recovered once it is a voter, and power may fail between
       // the two.
-      { index: logIndex(index - 1), term: next, kind: 'command', data: succession },
+      ...successions,
       { index, term: next, kind: 'configuration', data },
       ...(founder.disablesAccess === true
         ? [disableAccessAt({ index: logIndex(index + 1), term: next })]
@@ -108,7 +119,7 @@ export async function forceNewCluster(
     identity,
     member,
     kept,
-    isAheadOfClock: highestIn(stored, founder.committed ?? 0) >= founder.floor,
+    isAheadOfClock: floor !== null && highestIn(stored, committed ?? 0) >= floor,
   };
 }
 

@@ -5,9 +5,14 @@ import { floorAbove, floorAt } from '../../machine/entries/succession.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { forceNewCluster } from '../recover/force-new-cluster.ts';
 
-export interface SuccessorOptions {
-  /** The name of the first node. */
+/** The only member of a restored cluster. */
+export interface FirstNode {
   readonly name: string;
+  /** Names that `--cluster` may list. Default: only `name`. */
+  readonly names?: readonly string[] | undefined;
+}
+
+export interface SuccessorOptions extends FirstNode {
   readonly keepsAccess: boolean;
   /** The minimum gap between the backup's revision and new revisions. */
   readonly skip: number;
@@ -28,7 +33,7 @@ export interface Successor {
 export async function writeSuccessor(
   storage: Storage,
   machine: KvStateMachine,
-  { name, keepsAccess, skip, random, clock }: SuccessorOptions,
+  { name, names = [name], keepsAccess, skip, random, clock }: SuccessorOptions,
 ): Promise<Successor> {
   const byClock = floorAt(clock.wallNow());
   const index = logIndex(Math.max(1, machine.lastIndex));
@@ -39,6 +44,6 @@ export async function writeSuccessor(
   const member = nodeId(name);
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
-  await forceNewCluster(storage, { name, member, names: [name], floor, committed: null }, random);
+  await forceNewCluster(storage, { name, member, names, floor, committed: null }, random);
   return { floor, isAheadOfClock: floor > byClock };
 }

@@ -19,6 +19,7 @@ import {
   type KeyRecord,
 } from './record-page.ts';
 import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
+import type { RevisionGap } from './revision-gap.ts';
 
 const NOTHING = new Uint8Array(0);
 
@@ -56,6 +57,7 @@ export class KeyValueStore {
    * Keeps history from this revision on in memory for a reader on this replica, even after it is compacted.
    */
   heldFrom = Infinity;
+  gap: RevisionGap | undefined;
   /** Called, between transactions, while the changes up to a revision can be read for the last time. */
   onForget: (revision: number) => void = () => undefined;
   /**

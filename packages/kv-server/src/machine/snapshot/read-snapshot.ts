@@ -9,6 +9,7 @@ import { Access } from '../access/access.ts';
 import { Leases } from '../leases/leases.ts';
 import { REPLY_FORMAT } from '../sessions/reply-format.ts';
 import { RecordPages } from '../keys/record-pages.ts';
+import type { RevisionGap } from '../keys/revision-gap.ts';
 import { NEWEST_LEVEL, SUCCESSION_LEVEL } from '../entries/level.ts';
 import { parseSettings, type Settings } from '../entries/settings.ts';
 import {
@@ -109,6 +110,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
   const store = new KeyValueStore(secret, revision, records, leases);
   const more = (name: string, otherwise: number): number => (isFirst ? otherwise : whole(name, fields[name]));
   const ofLevel5 = (name: string): number => (level >= SUCCESSION_LEVEL ? whole(name, fields[name]) : 0);
+  store.gap = gapIn(fields['gap']);
   leases.take(more('chosenLease', 0));
   const keepsOrder = fields['keepsOrder'] === true;
   // The store is still empty, so this finishes at once; each key is then inserted in order as it is read.
@@ -144,6 +146,12 @@ function accessIn(value: unknown): Access {
   } catch (cause) {
     throw new SnapshotError('the users and their rights are not readable', { cause });
   }
+}
+
+function gapIn(value: unknown): RevisionGap | undefined {
+  if (value === undefined) return undefined;
+  const { after, before } = (value ?? {}) as Partial<RevisionGap>;
+  return { after: whole('the start of the gap', after), before: whole('the end of the gap', before) };
 }
 
 function marksIn(value: unknown): readonly HistoryCheckpoint[] {

@@ -5,6 +5,7 @@ import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import type { CapturedAccess } from '../access/access.ts';
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
+import type { RevisionGap } from '../keys/revision-gap.ts';
 import type { Settings } from '../entries/settings.ts';
 import { FORMAT, RECORD, RecordWriter } from './snapshot-records.ts';
 
@@ -31,6 +32,7 @@ export interface Captured {
   readonly compacted: number;
   /** The floor of the latest succession; 0 if there was none. */
   readonly floor: number;
+  readonly gap?: RevisionGap | undefined;
   /** A new session's id minus the index of its entry. */
   readonly sessionBase: number;
   readonly marks: readonly HistoryCheckpoint[];
@@ -112,6 +114,7 @@ function headerOf(state: Captured): unknown {
     chosenLease,
     keepsOrder,
     leases: leases.length,
+    gap: state.gap,
     ...(level >= SUCCESSION_LEVEL ? { compacted, floor, sessionBase } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };

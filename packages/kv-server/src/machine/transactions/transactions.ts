@@ -7,6 +7,7 @@ import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { LEASE_OVERHEAD_BYTES } from '../keys/overhead.ts';
+import { isInGap } from '../keys/revision-gap.ts';
 import { Refused } from '../refused.ts';
 import {
   copiedBy,
@@ -185,13 +186,14 @@ export class Transactions {
   }
 
   #checkRevision(revision: number): void {
-    const { revision: newest, since } = this.#store;
+    const { revision: newest, since, gap } = this.#store;
     if (revision > newest)
       throw new Refused(
         'future_revision',
         `revision ${revision} is in the future; the store is at ${newest}`,
       );
     if (revision !== 0 && revision < since) throw compacted(revision, since);
+    if (isInGap(gap, revision)) throw compacted(revision, gap.before);
   }
 
   #write(action: Extract<Action, { do: 'put' | 'append' }>): WrittenOutcome {

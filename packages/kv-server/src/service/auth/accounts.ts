@@ -11,15 +11,21 @@ import { TooManyPasswords } from './passwords.ts';
 import type { Privileges } from './privileges.ts';
 
 export const MIN_PASSWORD = 8;
+const BCRYPT_LEVEL = 5;
 const SALT_BYTES = 16;
 const TOKEN_ID_BYTES = 6;
 const SECRET_BYTES = 32;
+
+/** A password that its owner has hashed. */
+export interface BcryptHash {
+  readonly bcrypt: string;
+}
 
 /** A change to a user; omitted fields stay as they are. */
 export interface UserChange {
   readonly name: string;
   /** Null removes the password, so that the user authenticates only by token or certificate. */
-  readonly password?: string | null | undefined;
+  readonly password?: string | BcryptHash | null | undefined;
   readonly roles?: readonly string[] | undefined;
   /** Precondition: the user must not exist yet (`new`), or must exist (`there`). */
   readonly when?: 'new' | 'there' | undefined;
@@ -65,15 +71,21 @@ export class Accounts {
   /** Needs the root role, except that a user who authenticated by password may change that password. */
   async setUser(
     caller: Caller,
-    { name, password, roles, when, isAnyLength = false }: UserChange,
+    { name, password: given, roles, when, isAnyLength = false }: UserChange,
   ): Promise<void> {
+    const isHashed = typeof given === 'object' && given !== null;
+    const password = isHashed ? given.bcrypt : given;
     // An early check that saves the hashing. The change is authorised again when it is made.
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
       await this.#privileges.requireRoot(caller, 'set-user');
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);
-    const hashed = typeof password === 'string' ? await this.#hash(caller, name, password) : password;
+    if (isHashed && this.#machine.level < BCRYPT_LEVEL)
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      throw refusal('upgrade_incomplete', 'hashed passwords wait until all members can verify them');
+    const hashed =
+      typeof password === 'string' && !isHashed ? await this.#hash(caller, name, password) : password;
     await this.#privileges.request(caller, {
       do: 'set-user',
       name,

@@ -2,6 +2,7 @@
 import { scrypt, timingSafeEqual } from 'node:crypto';
 
 import { FairQueue, type Requester } from '../../admission/fair-queue.ts';
+import { fitsBcrypt, whyUnusable } from './bcrypt.ts';
 
 /** scrypt parameters (RFC 7914) that make guessing expensive: 32 MiB and about 0.1 s per hash. */
 const COST = { N: 32_768, r: 8, p: 3 } as const;
@@ -13,7 +14,7 @@ const THIS_PROGRAM: Requester = ['', ''];
 export class TooManyPasswords extends Error {}
 
 /**
- * Hashes and verifies passwords. Runs one scrypt at a time, so that guessing cannot starve disk I/O of the
+ * Hashes and verifies passwords. New hashes are of scrypt, those from etcd of bcrypt. Runs one at a time, so that guessing cannot starve disk I/O of the
  * thread pool, and queues requesters fairly, so that it cannot keep other clients from logging in.
  */
 export class Passwords {
@@ -24,25 +25,21 @@ export class Passwords {
   /** `salt`: 16 random bytes. */
   async hash(password: string, salt: Uint8Array, requester: Requester = THIS_PROGRAM): Promise<string> {
     const { N, r, p } = COST;
-    const key = await this.#derive(password, salt, COST, requester);
+    const key = await this.#run(requester, () => derive(password, salt, COST));
     return ['scrypt', N, r, p, Buffer.from(salt).toString('base64'), key.toString('base64')].join('$');
   }
 
   async fits(password: string, hashed: string, requester: Requester = THIS_PROGRAM): Promise<boolean> {
+    if (whyUnusable(hashed) === null) return await this.#run(requester, () => fitsBcrypt(password, hashed));
     const [kind, N, r, p, salt, key] = hashed.split('$');
     if (kind !== 'scrypt' || salt === undefined || key === undefined) return false;
     const cost = { N: Number(N), r: Number(r), p: Number(p) };
-    const derived = await this.#derive(password, Buffer.from(salt, 'base64'), cost, requester);
+    const derived = await this.#run(requester, () => derive(password, Buffer.from(salt, 'base64'), cost));
     const expected = Buffer.from(key, 'base64');
     return derived.length === expected.length && timingSafeEqual(derived, expected);
   }
 
-  async #derive(
-    password: string,
-    salt: Uint8Array,
-    cost: { N: number; r: number; p: number },
-    requester: Requester,
-  ): Promise<Buffer> {
+  async #run<Result>(requester: Requester, work: () => Promise<Result>): Promise<Result> {
     if (this.#isRunning) {
       const isAdmitted = await new Promise<boolean>((resolve) =>
         this.#waiting.add(requester, resolve)?.(false),
@@ -51,16 +48,24 @@ export class Passwords {
     }
     this.#isRunning = true;
     try {
-      return await new Promise<Buffer>((resolve, reject) => {
-        const maxmem = 256 * cost.N * cost.r;
-        scrypt(password.normalize('NFC'), salt, KEY_BYTES, { ...cost, maxmem }, (error, key) =>
-          error === null ? resolve(key) : reject(error),
-        );
-      });
+      return await work();
     } finally {
       const next = this.#waiting.take();
       if (next === undefined) this.#isRunning = false;
       else next(true);
     }
   }
+}
+
+function derive(
+  password: string,
+  salt: Uint8Array,
+  cost: { N: number; r: number; p: number },
+): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const maxmem = 256 * cost.N * cost.r;
+    scrypt(password.normalize('NFC'), salt, KEY_BYTES, { ...cost, maxmem }, (error, key) =>
+      error === null ? resolve(key) : reject(error),
+    );
+  });
 }

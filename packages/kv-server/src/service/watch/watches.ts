@@ -5,6 +5,7 @@ import { ScanScheduler } from '../../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
 import { keyToString } from '../../machine/bytes.ts';
 import type { RecordLocation } from '../../machine/keys/record-pages.ts';
+import { followsGap } from '../../machine/keys/revision-gap.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { MAX_REVISION_BYTES, readChanges } from '../../machine/transactions/changes.ts';
 import { compacted } from '../../machine/transactions/transactions.ts';
@@ -297,6 +298,8 @@ export class Watches {
     const { store, revision } = this.#machine;
     const { since } = waiter;
     if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
+    if (followsGap(store.gap, since))
+      return this.#end(group, waiter, historyLost(since, store.gap.before - 1));
     let page: WatchPage | null;
     try {
       page = this.#pageCache.find(group, since, revision) ?? this.#read(group, since);

@@ -1,0 +1,119 @@
+import { systemRandom } from '@seaworthy/core';
+
+import { isLeaseId, numberOfLease } from '../../../api/etcd/lease-ids.ts';
+import { keyValue } from '../../../api/etcd/messages.ts';
+import type { Int } from '../../../api/grpc/proto-writer.ts';
+import { keyToString } from '../../../machine/bytes.ts';
+import { INITIAL_HISTORY } from '../../../machine/entries/settings.ts';
+import { KeyValueStore } from '../../../machine/keys/key-value-store.ts';
+import { KEY_OVERHEAD_BYTES } from '../../../machine/keys/overhead.ts';
+import { deletedAt, keyOf, MAX_VERSION, type KeyRecord } from '../../../machine/keys/record-page.ts';
+import type { BoltFile } from './bolt-file.ts';
+import { damaged } from './etcd-snapshot-error.ts';
+import { quoted } from './findings.ts';
+import { decodeRecord, isTombstone, revisionIn } from './records.ts';
+
+/** etcd's keys and their latest changes. Revisions are in the store's numbering, one below etcd's. */
+export interface EtcdKeys {
+  readonly store: KeyValueStore;
+  /** The keys that are too large for any server, which the store lacks. */
+  readonly oversized: readonly string[];
+}
+
+/** No read could return a key that, with its value, is larger. */
+export const MAX_RECORD_BYTES = 4_194_304;
+
+/** Reads the bucket `key`, which holds every change since the last compaction in the order of revisions. */
+export function readKeys(database: BoltFile): EtcdKeys {
+  // etcd allows histories that the store does not, such as two changes of a key at one revision.
+  return read(database, INITIAL_HISTORY.historyBytes) ?? (read(database, 0) as EtcdKeys);
+}
+
+/**
+ * Goes from the newest change to the oldest. The first `historyBytes` become the history; of the others, the
+ * first of each key is its state before that history. Null if the store cannot hold that history.
+ */
+function read(database: BoltFile, historyBytes: number): EtcdKeys | null {
+  const compacted = compactedRevision(database);
+  const [newest] = database.descending('key');
+  // A compaction may have removed the deletions that were the last changes.
+  const revision = Math.max(compacted, newest === undefined ? 0 : revisionIn(newest.key) - 1);
+  const store = new KeyValueStore([systemRandom.uint32(), systemRandom.uint32()], revision);
+  const fits = ({ keyAndValue }: KeyRecord): boolean => keyAndValue.length <= MAX_RECORD_BYTES;
+  const history: KeyRecord[] = [];
+  const absent = new Set<string>();
+  const oversized: string[] = [];
+  const addUnlessReplaced = (record: KeyRecord): void => {
+    const key = keyOf(record);
+    if (store.get(key) !== null || absent.has(keyToString(key))) return;
+    if (record.version > 0 && fits(record)) return void store.restore(record);
+    absent.add(keyToString(key));
+    if (record.version > 0) oversized.push(quoted(key));
+  };
+  let since = compacted;
+  let bytesLeft = historyBytes;
+  for (const record of changesIn(database)) {
+    if (record.modRevision > since) {
+      bytesLeft -= record.keyAndValue.length + KEY_OVERHEAD_BYTES;
+      if (bytesLeft >= 0 && fits(record)) {
+        history.push(record);
+        continue;
+      }
+      since = record.modRevision;
+      // The history has all changes of a revision or none.
+      const partial = history.splice(history.findLastIndex((later) => later.modRevision > since) + 1);
+      partial.forEach(addUnlessReplaced);
+    }
+    addUnlessReplaced(record);
+  }
+  store.keepHistory(since);
+  // A key that is too large may have been replaced or deleted within the history.
+  if (oversized.length > 0 && history.length > 0) return null;
+  return history.reverse().every((change) => store.replay(change)) ? { store, oversized } : null;
+}
+
+/** A compaction that was scheduled may already have removed changes. */
+function compactedRevision(database: BoltFile): number {
+  const revisions = ['scheduledCompactRev', 'finishedCompactRev'].map((name) => {
+    const value = database.get('meta', name);
+    return value === null ? 0 : revisionIn(value) - 1;
+  });
+  return Math.max(0, ...revisions);
+}
+
+function* changesIn(database: BoltFile): Generator<KeyRecord, void, undefined> {
+  for (const entry of database.descending('key')) {
+    // `etcdutl snapshot restore --bump-revision` leaves an entry without a key.
+    if (entry.value.length === 0) continue;
+    const revision = revisionIn(entry.key);
+    const what = `the change at revision ${revision}`;
+    const { key, value, create_revision, mod_revision, version, lease } = decodeRecord(
+      keyValue,
+      entry.value,
+      what,
+    );
+    const isValid = isTombstone(entry.key)
+      ? version === 0
+      : Number(mod_revision) === revision &&
+        create_revision > 1 &&
+        create_revision <= mod_revision &&
+        version > 0 &&
+        version <= MAX_VERSION;
+    if (!isValid || key.length === 0) throw damaged(`${what} is not valid`);
+    const content = { keyLength: key.length, keyAndValue: Buffer.concat([key, value]) };
+    if (version === 0) yield { ...deletedAt(revision - 1), ...content };
+    else
+      yield {
+        createRevision: Number(create_revision) - 1,
+        modRevision: revision - 1,
+        version: Number(version),
+        lease: leaseNumber(lease),
+        ...content,
+      };
+  }
+}
+
+/** A lease with a negative id is refused if it still exists, so only old versions of keys lose theirs. */
+function leaseNumber(id: Int): number {
+  return isLeaseId(id) ? numberOfLease(id) : 0;
+}

@@ -1,0 +1,37 @@
+import { encodeLeaseId, isLeaseId, numberOfLease } from '../../../api/etcd/lease-ids.ts';
+import type { CapturedLease } from '../../../machine/snapshot/write-snapshot.ts';
+import { MAX_LEASES } from '../../../machine/transactions/limits.ts';
+import type { BoltFile } from './bolt-file.ts';
+import { damaged } from './etcd-snapshot-error.ts';
+import type { Findings } from './findings.ts';
+import { decodeRecord, storedLease } from './records.ts';
+
+/** etcd grants no longer lease. */
+const MAX_SECONDS = 9_000_000_000;
+
+/**
+ * The leases in the order of their numbers. Each gets its full TTL from the first start on, even if etcd has noted a
+ * shorter remainder: its holder may have renewed it since, and relies on that.
+ */
+export function readLeases(
+  database: BoltFile,
+  isInherited: boolean,
+  findings: Findings,
+): readonly CapturedLease[] {
+  const leases = new Map<number, CapturedLease>();
+  for (const { key, value } of database.descending('lease')) {
+    const { id, seconds } = decodeRecord(storedLease, value, 'a lease');
+    if (key.length !== 8 || key.readBigInt64BE() !== BigInt(id) || seconds < 1 || seconds > MAX_SECONDS)
+      throw damaged(`the lease ${id.toString(16)} is not valid`);
+    if (!isLeaseId(id)) {
+      findings.refuse('leases with a negative id', id.toString(16));
+      continue;
+    }
+    const number = numberOfLease(id);
+    if (leases.has(number)) findings.refuse("leases whose id has the hash of another's", id.toString(16));
+    const alias = number === id ? null : encodeLeaseId(BigInt(id));
+    leases.set(number, { id: number, ttlMs: 1_000 * Number(seconds), endsAt: null, alias, isInherited });
+  }
+  if (leases.size > MAX_LEASES) findings.refuse(`more than ${MAX_LEASES} leases`, String(leases.size));
+  return [...leases.values()].sort((a, b) => a.id - b.id);
+}

@@ -1,0 +1,101 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+
+import { BackupError } from '@seaworthy/client/backup';
+import { systemRandom } from '@seaworthy/core';
+import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
+
+import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
+import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
+import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { isBoltFile } from './etcd/bolt-meta.ts';
+import { EtcdSnapshotError } from './etcd/etcd-snapshot-error.ts';
+import { loadEtcdSnapshot } from './etcd/load-etcd-snapshot.ts';
+import { loadBackup } from './load-backup.ts';
+import type { Source, SourceOptions } from './source.ts';
+import type { FirstNode, Successor } from './write-successor.ts';
+
+/** Leaves 10^15 revisions before numbers stop being exact: 35 years at a million a second. */
+const MAX_FLOOR = 2 ** 53 - 2 ** 50;
+
+/** The folder in a data directory that holds a restore until it is complete. */
+export const UNFINISHED = 'restoring';
+const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
+
+/** Options that contradict each other, the file or the directory. */
+export class RestoreMistake extends Error {}
+
+export interface RestoredNode extends FirstNode {
+  readonly directory: string;
+  readonly cluster: string;
+}
+
+/** What a restore has moved. */
+export interface Restored extends Pick<Source, 'summary' | 'details' | 'warnings'> {
+  /** The revision at which the cluster goes on, as the clients of the old cluster count. */
+  readonly floor: number;
+}
+
+/** Makes a data directory for the first node of a new cluster. Writes nothing unless the whole file is good. */
+export async function restoreNode(
+  options: SourceOptions & { readonly node: RestoredNode },
+): Promise<Restored> {
+  const { name, names } = options.node;
+  const { summary, details, warnings, revisionOffset, write } = await loadSource(options);
+  const { floor, isAheadOfClock } = await createNode(options.node, (storage) =>
+    write(storage, { name, names }),
+  );
+  return {
+    summary,
+    details,
+    warnings: isAheadOfClock ? [...warnings, AHEAD_OF_CLOCK] : warnings,
+    floor: floor + revisionOffset,
+  };
+}
+
+/** Reads and checks a backup or a snapshot of etcd, which it tells apart by their content. */
+export async function loadSource(options: SourceOptions): Promise<Source> {
+  const file = await open(options.file, 'r');
+  try {
+    const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
+    if (source.highestNumber + options.skip > MAX_FLOOR)
+      throw new RestoreMistake(`revisions cannot go on above ${MAX_FLOOR}; give fewer --skip-revisions`);
+    return source;
+  } finally {
+    await file.close();
+  }
+}
+
+/** The exit code for an error of a restore; null if the error is a bug. */
+export function restoreExitCode(error: unknown): number | null {
+  if (error instanceof RestoreMistake) return EXIT.configuration;
+  if (error instanceof BackupError || error instanceof SnapshotError || error instanceof EtcdSnapshotError)
+    return EXIT.data;
+  const isOfFiles = error instanceof StorageError || (error instanceof Error && 'syscall' in error);
+  return isOfFiles ? exitCodeOf(error) : null;
+}
+
+async function createNode(
+  { name, directory, cluster }: RestoredNode,
+  fill: (storage: Storage) => Promise<Successor>,
+): Promise<Successor> {
+  if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
+    throw new RestoreMistake(`${directory} has data already; choose another directory, or move it away`);
+  // Stage inside the data directory, which may be a mount point or a link to one.
+  const unfinished = join(directory, UNFINISHED);
+  await rm(unfinished, { recursive: true, force: true });
+  const identity = { clusterId: cluster, nodeId: name };
+  const fileSystem = new NodeFileSystem();
+  const storage = await openStorage({ directory: unfinished, ...identity, fileSystem, random: systemRandom });
+  const successor = await fill(storage).finally(() => storage.close());
+  const move = async (entries: readonly string[]): Promise<void> => {
+    for (const entry of entries) await rename(join(unfinished, entry), join(directory, entry));
+    await fileSystem.syncDirectory(resolve(directory));
+  };
+  // The identity file moves last. A server refuses data without one, so it cannot start on a partial restore.
+  await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
+  await move(['identity']);
+  await rm(unfinished, { recursive: true });
+  return successor;
+}

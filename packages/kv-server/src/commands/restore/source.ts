@@ -1,0 +1,32 @@
+import type { Storage } from '@seaworthy/storage-fs';
+
+import type { FirstNode, Successor } from './write-successor.ts';
+
+export interface SourceOptions {
+  /** A backup, or a snapshot of etcd. */
+  readonly file: string;
+  /** The secret of an encrypted backup. */
+  readonly key: Uint8Array | null;
+  /** The minimum gap between the file's revision and new revisions. */
+  readonly skip: number;
+  readonly keepsAccess: boolean;
+  /** Accepts a database of etcd that has no hash at its end. */
+  readonly skipsHashCheck?: boolean;
+  /** etcd's leases cannot be renewed, like those of a backup. */
+  readonly endsLeases?: boolean;
+}
+
+/** The content of a file that was read and checked completely. */
+export interface Source {
+  /** Such as "2 keys at revision 4 of the cluster seaworthy". */
+  readonly summary: string;
+  /** Further lines about what it holds. */
+  readonly details: readonly string[];
+  readonly warnings: readonly string[];
+  /** No revision, lease id or session id that it has given out is higher. */
+  readonly highestNumber: number;
+  /** What its clients add to the store's revisions. */
+  readonly revisionOffset: number;
+  /** Initializes empty storage as the only member of a new cluster. */
+  readonly write: (storage: Storage, node: FirstNode) => Promise<Successor>;
+}

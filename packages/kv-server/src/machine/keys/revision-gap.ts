@@ -1,0 +1,20 @@
+/**
+ * The revisions between the history that was restored from etcd's snapshot and the new cluster's first one.
+ * etcd may have given them to changes that the snapshot lacks, so they count as compacted.
+ */
+export interface RevisionGap {
+  /** The revision of the snapshot. */
+  readonly after: number;
+  /** The first revision of the new cluster. */
+  readonly before: number;
+}
+
+/** Whether the keys as they were at `revision` are unknown. */
+export function isInGap(gap: RevisionGap | undefined, revision: number): gap is RevisionGap {
+  return gap !== undefined && revision > gap.after && revision < gap.before;
+}
+
+/** Whether a watch from `since` on follows changes that are unknown. It may begin at every revision that a read returns. */
+export function followsGap(gap: RevisionGap | undefined, since: number): gap is RevisionGap {
+  return isInGap(gap, since - 1) && since < gap.before;
+}
