@@ -1,3 +1,4 @@
+import { hashSync } from 'bcryptjs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { startAlone } from '../../testing/server-cluster.ts';
@@ -23,8 +24,24 @@ async function post(path: string, body: object, authorization = ''): Promise<Rec
 it('does not take a hashed password for an empty one', async () => {
   for (const call of ['add', 'changepw'])
     expect(await post(`/v3/auth/user/${call}`, { name: 'a', hashedPassword: 'JDJh' })).toMatchObject({
-      code: 12,
+      code: 3,
     });
+});
+
+it('logs in with the password of a bcrypt hash, and refuses a hash that is too costly', async () => {
+  const base64 = (hash: string): string => Buffer.from(hash).toString('base64');
+  const hashed = (password: string): object => ({
+    name: 'root',
+    hashedPassword: base64(hashSync(password, 4)),
+  });
+  await post('/v3/auth/user/add', hashed('first'));
+  await post('/v3/auth/user/grant', { user: 'root', role: 'root' });
+  const costly = { name: 'root', hashedPassword: base64(hashSync('x', 4).replace('$04$', '$15$')) };
+  expect((await post('/v3/auth/user/changepw', costly))['message']).toContain('the maximum is 14');
+  await post('/v3/auth/enable', {});
+  const { token } = await post('/v3/auth/authenticate', { name: 'root', password: 'first' });
+  expect(await post('/v3/auth/user/changepw', hashed('second'), token)).toHaveProperty('header');
+  expect(await post('/v3/auth/authenticate', { name: 'root', password: 'first' })).toMatchObject({ code: 3 });
 });
 
 it('does not take a permission without keys for one with all keys', async () => {
