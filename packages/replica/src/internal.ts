@@ -6,6 +6,7 @@
  */
 export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
 export { runInSlices } from './digest/run-in-slices.ts';
+export { whyNotJson } from './machine/strict-json.ts';
 export { diskOf, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
 export {

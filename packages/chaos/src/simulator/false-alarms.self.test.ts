@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 
 import { simulate } from './index.ts';
 import { ByteCounter, Counter, counterModel } from './machines.test.support.ts';
+import { chooseMachinePlan } from './plan.ts';
 
 /** What fails here is a bug of the simulator, or of `startReplica`. */
 const seedsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
@@ -68,4 +69,19 @@ it('finds nothing in an upgrade that adds a command at a new level', async () =>
     seeds: seedsFrom(47, 4),
   });
   expect(resets).toBeGreaterThan(0);
+});
+
+it('finds nothing in a client that uses its buffer again while the member is paused', async () => {
+  const faults = [{ type: 'pause', atMs: 1_500, forMs: 400, node: 'follower' }];
+  await simulate({
+    stateMachine: () => new ByteCounter(false),
+    workload: async ({ replica }) => {
+      const bytes = Uint8Array.of(2);
+      const answer = replica().propose(bytes);
+      bytes.fill(1);
+      await answer;
+    },
+    invariants: { 'is even': ({ value }) => value % 2 === 0 },
+    plan: JSON.stringify({ ...chooseMachinePlan(1, { clients: 3, durationMs: 3_000 }), faults }),
+  });
 });

@@ -35,6 +35,7 @@ describe('a state machine', () => {
     ['setTimeout()', () => setTimeout(() => undefined, 1)],
     ['date.getHours()', () => new Date(0).getHours()],
     ['new Date() with a local time', () => new Date('2020-01-01T00:00')],
+    ['Date.parse() without an offset', () => Date.parse('2020/01/05')],
     ['string.localeCompare()', () => 'a'.localeCompare('b')],
   ])('that calls %s is reported with its line', async (name, extra) => {
     const { property, message } = await failureOf({ ...counter, stateMachine: doing(extra) });
@@ -46,6 +47,7 @@ describe('a state machine', () => {
   it('may use UTC and a named locale, and anything without guards', async () => {
     const harmless = (): unknown => [
       new Date('2020-01-01T00:00Z').getUTCHours(),
+      ['2020-01-05', 'Jan 5 2020 UTC', '5 Jan 2020 10:00 +0100', 'never'].map(Date.parse),
       'a'.localeCompare('b', 'en'),
     ];
     const short = { ...counter, seeds: 1, durationMs: 2_000 };
@@ -57,6 +59,61 @@ describe('a state machine', () => {
     const { message, cause } = await failureOf({ ...counter, stateMachine: doing(() => assert.fail('no')) });
     expect(message).toMatch(new RegExp(`apply\\(\\) threw at ${HERE} for the command 1 at index \\d+: no`));
     expect(cause).toBeInstanceOf(assert.AssertionError);
+  });
+
+  it.each<[string, unknown]>([
+    ['an instance of Counter', new Counter()],
+    ['an instance of Map', new Map()],
+    ['Infinity', Infinity],
+  ])('whose snapshot comes to hold %s is reported with its path', async (what, extra) => {
+    class Holding extends Counter {
+      override snapshot(): { value: number; extra: unknown } {
+        return { value: this.value, extra: this.value > 0 ? extra : null };
+      }
+    }
+    const { message } = await failureOf({ ...counter, stateMachine: (): Counter => new Holding() });
+    expect(message).toContain(`snapshot cannot be stored: snapshot().extra is ${what}, which JSON`);
+  });
+
+  it('whose result is not JSON is reported, although the workload catches every error', async () => {
+    const { message } = await failureOf({
+      stateMachine: () => Object.assign(new Counter(), { apply: () => NaN }),
+      workload: (client) => addOne(client).catch(() => undefined),
+    });
+    expect(message).toMatch(/no usable result for the command 1 at index \d+: result is NaN/);
+  });
+
+  it('that throws only after a restore is reported with that cause', async () => {
+    class Fragile extends Counter {
+      #isRestored = false;
+      override apply(amount: number): number {
+        assert(!this.#isRestored);
+        return super.apply(amount);
+      }
+      override restore(snapshot: { value: number }): void {
+        super.restore(snapshot);
+        this.#isRestored = true;
+      }
+    }
+    const { message } = await failureOf({ ...counter, stateMachine: (): Counter => new Fragile() });
+    expect(message).toContain('It does so only after restore()');
+  });
+
+  it('that shares an object with the others is reported with its path', async () => {
+    const empty = { amounts: [] as number[] };
+    class Sharing extends Counter {
+      readonly state = { ...empty };
+      override apply(amount: number): number {
+        return this.state.amounts.push(amount);
+      }
+    }
+    const { message } = await failureOf({ ...counter, stateMachine: (): Counter => new Sharing() });
+    expect(message).toContain('Both hold the same object as stateMachine.state.amounts');
+  });
+
+  it('that an invariant changes is not blamed for it', async () => {
+    const { message } = await failureOf({ ...counter, invariants: { grows: (one) => ++one.value > 0 } });
+    expect(message).toMatch(/^An invariant changed the state .* stateMachine.value was 0, and is 1/);
   });
 
   it('whose snapshot forgets a field is reported with its path, unless that is ignored', async () => {
@@ -172,6 +229,19 @@ describe('a workload', () => {
     });
     expect(property).toBe('at-end');
     expect(message).toMatch(/Likely cause: After an unknown outcome, client \d proposed 1 again/);
+  });
+
+  it('that proposes beside an open record is told that the model missed the proposal', async () => {
+    const { message } = await failureOf({
+      ...counter,
+      model: counterModel,
+      workload: async ({ replica, record }) =>
+        void (await Promise.all([
+          record(0, () => replica().read(({ value }) => value)),
+          replica().propose(1),
+        ])),
+    });
+    expect(message).toMatch(/Likely cause: Client \d proposed 1 .* a record\(\) of its own/);
   });
 
   it('that reads the local copy is reported, with that cause', async () => {

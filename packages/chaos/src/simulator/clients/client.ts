@@ -167,12 +167,18 @@ export class Client {
     options: ProposeOptions | undefined,
     propose: () => Promise<unknown>,
   ): Promise<unknown> {
-    const { id, seen, world } = this.#options;
+    const { id, seen, settings, world } = this.#options;
     const { history } = seen;
     const records = [...this.#records];
     const name = options?.session === undefined ? null : `${options.session}:${options.sequence}`;
     const text = show(toTree(command), Infinity);
     this.#noteRetry(text, name);
+    // More calls than open operations: this one may not belong to any of them.
+    if (settings.model !== undefined && records.length > 0 && this.waits >= records.length)
+      seen.hints.set(
+        'overlap',
+        `Client ${id} proposed ${text.slice(0, 200)}${userLine()} while its record() waited for another call, so the model did not get that proposal. If it is an operation of its own, give it a record() of its own.`,
+      );
     const known = name === null ? undefined : history.named.get(name);
     const operation = known !== undefined ? known : records.length > 0 ? null : history.begin(id, command);
     if (name !== null) history.named.set(name, operation);

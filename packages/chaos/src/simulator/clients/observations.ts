@@ -11,7 +11,7 @@ export class Observations {
   readonly history: History;
   readonly calls: CallNote[] = [];
   /** Likely causes of a failure, by kind. */
-  readonly hints = new Map<'retry' | 'peek', string>();
+  readonly hints = new Map<'retry' | 'peek' | 'overlap', string>();
   reads = 0;
   unknownOutcomes = 0;
   /** The most rounds that a client has begun. */

@@ -7,6 +7,7 @@ import {
   type Replica,
   type ReplicaMember,
 } from '@seaworthy/replica';
+import { whyNotJson } from '@seaworthy/replica/internal';
 
 import type { SimulatedNode } from '../../sim/world/simulated-node.ts';
 import type { ReplicaProcess } from '../machine-world.ts';
@@ -43,6 +44,7 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
 
   propose(command: unknown, options?: ProposeOptions): Promise<unknown> {
     const client = this.#client;
+    const copy = copyOf(command);
     const isLost = client.losesAnswer();
     const text = `propose(${show(toTree(command))}${options?.session === undefined ? '' : `, session ${options.session} sequence ${options.sequence}`})`;
     return client.recordProposal(command, options, () =>
@@ -52,7 +54,7 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
           ? Promise.reject(
               new ReplicaError('level_not_reached', `${this.#node.host} runs the previous release`),
             )
-          : replica.propose(command, bounded),
+          : replica.propose(copy, bounded),
       ),
     );
   }
@@ -123,6 +125,12 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
       ),
     );
   }
+}
+
+/** A replica copies a command at the call, which a paused process gets late. A malformed one is left for it to refuse. */
+function copyOf(command: unknown): unknown {
+  if (command instanceof Uint8Array) return Uint8Array.from(command);
+  return whyNotJson(command, 'command') === null ? JSON.parse(JSON.stringify(command)) : command;
 }
 
 function refuse(method: string): Promise<never> {

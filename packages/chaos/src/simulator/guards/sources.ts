@@ -27,6 +27,10 @@ const LOCAL_TIME = [
   ...UNITS.filter((unit) => unit !== 'Seconds').flatMap((unit) => [`get${unit}`, `set${unit}`]),
   ...['getDay', 'getTimezoneOffset', 'toString', 'toDateString', 'toTimeString'],
 ];
+const ISO_DATE = /^(\d{4}|[+-]\d{6})(-\d\d){0,2}$/;
+const HAS_ZONE = /\d:\d\d.*[+-]\d\d|(?<![a-z])(Z|GMT|UTC?|[ECMP][SD]T)(?![a-z])/i;
+/** Taken before the guards replace it. */
+const parseDate = Date.parse;
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 const RANDOM = ['randomBytes', 'randomUUID', 'randomInt', 'randomFill', 'randomFillSync'];
 
@@ -83,9 +87,10 @@ export function listSources(): readonly Source[] {
   ];
 }
 
-/** Whether `new Date(...args)` takes its arguments for local time, as it does a time of day without an offset. */
+/** Whether `new Date(...args)` takes its arguments for local time, as it does any text without an offset but an ISO date. */
 export function isLocalDate(args: readonly unknown[]): boolean {
   const [text] = args;
   if (args.length > 1) return true;
-  return typeof text === 'string' && /\d:\d\d/.test(text) && !/\d:\d\d.*(Z|GMT|UTC|[+-]\d\d)/i.test(text);
+  if (typeof text !== 'string' || ISO_DATE.test(text) || HAS_ZONE.test(text)) return false;
+  return !Number.isNaN(parseDate(text));
 }

@@ -1,5 +1,6 @@
 import type { Entry } from '@seaworthy/core';
 import type { AnyStateMachine, ApplyContext, BinaryStateMachine, JsonStateMachine } from '@seaworthy/replica';
+import { whyNotJson } from '@seaworthy/replica/internal';
 
 import { messageOf } from '../../errors.ts';
 import type { Guards } from '../guards/guards.ts';
@@ -27,6 +28,8 @@ export interface State {
   readonly digest: ValueTree;
 }
 
+const APPLY_ADVICE = 'That stops every member, again at each restart; return a refusal as a result.';
+
 /** A state machine of the user, of either kind. Its methods run under the guards, and what they throw is reported. */
 export class GuardedMachine {
   readonly user: AnyStateMachine;
@@ -42,18 +45,25 @@ export class GuardedMachine {
     this.isBinary = this.#hasParts || snapshot instanceof Uint8Array;
   }
 
-  /** One result for each command. */
-  apply(commands: readonly Command[]): readonly unknown[] {
+  /** One result for each command. `advice` is what is said if it throws. */
+  apply(commands: readonly Command[], advice = APPLY_ADVICE): readonly unknown[] {
     const [first] = commands as [Command];
     const run = (): unknown =>
       'json' in first
         ? (this.user as JsonStateMachine).apply(JSON.parse(first.json), { ...first.context })
         : (this.user as BinaryStateMachine).apply(commands as readonly Entry[]);
-    const returned = this.#call('apply()', run, () => ` for ${describeCommand(first)}`);
+    const returned = this.#call('apply()', run, () => ` for ${describeCommand(first)}`, ` ${advice}`);
     this.#refusePromise('apply()', returned);
-    if (!this.isBinary) return [returned];
-    if (Array.isArray(returned) && returned.length === commands.length) return returned;
-    return this.#fail('apply() must return an array with one result for each command.');
+    const results: unknown = this.isBinary ? returned : [returned];
+    if (!Array.isArray(results) || results.length !== commands.length)
+      return this.#fail('apply() must return an array with one result for each command.');
+    // A service that turns every error into a status would hide the replica's `invalid_result`.
+    for (const [at, result] of results.entries()) {
+      const why = result === undefined || result instanceof Uint8Array ? null : whyNotJson(result, 'result');
+      if (why !== null)
+        this.#fail(`apply() gave no usable result for ${describeCommand(commands[at] as Command)}: ${why}.`);
+    }
+    return results;
   }
 
   snapshot(): unknown {
@@ -78,25 +88,23 @@ export class GuardedMachine {
 
   state(): State {
     const snapshot = this.#hasParts ? null : this.snapshot();
+    const why = this.isBinary ? null : this.#call('snapshot()', () => whyNotJson(snapshot, 'snapshot()'));
+    if (why !== null) this.#fail(`snapshot cannot be stored: ${why}.`);
     return {
       snapshot: this.isBinary
         ? snapshot === null
           ? null
           : Uint8Array.from(snapshot as Uint8Array)
-        : this.#call('snapshot()', () => JSON.stringify(snapshot ?? null)),
+        : JSON.stringify(snapshot),
       digest: toTree(this.digest()),
       fields: toTree(this.user, this.#context.ignoredFields),
     };
   }
 
-  #call<Value>(method: string, run: () => Value, detail = (): string => ''): Value {
+  #call<Value>(method: string, run: () => Value, detail = (): string => '', advice = ''): Value {
     try {
       return this.#context.guards.inMachine(method, run);
     } catch (error) {
-      const advice =
-        method === 'apply()'
-          ? ' That stops every member, again at each restart; return a refusal as a result.'
-          : '';
       const message = `The state machine's ${method} threw${whereThrown(error)}${detail()}: ${messageOf(error)}.${advice}`;
       this.#context.violate('state-machine', message, error);
       throw error;

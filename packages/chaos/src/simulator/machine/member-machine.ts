@@ -99,7 +99,7 @@ export class MemberMachine {
       : 'apply() must depend on nothing but the state and the command, and snapshot() must hold all of the state.';
     reference.compare(
       { property: 'divergence', who: this.#who(), advice },
-      { commands, results, before, after: this.#state },
+      { machine, commands, results, before, after: this.#state },
     );
     if (!isOld) reference.checkInvariants(machine, () => `on ${name} after ${describeCommand(last)}`);
     return results;

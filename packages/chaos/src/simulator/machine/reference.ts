@@ -2,6 +2,7 @@ import type { AnyStateMachine } from '@seaworthy/replica';
 
 import { messageOf } from '../../errors.ts';
 import { whereThrown } from '../guards/user-line.ts';
+import { findShared } from './find-shared.ts';
 import {
   compareStates,
   describeCommand,
@@ -27,6 +28,7 @@ interface Step {
 
 /** What a batch of commands did to another state machine. A state that is null is not compared. */
 export interface Applied {
+  readonly machine: GuardedMachine;
   readonly commands: readonly Command[];
   readonly results: readonly unknown[];
   readonly before: State | null;
@@ -44,11 +46,13 @@ const COPY: Suspect = {
   property: 'snapshot',
   who: 'A replica that has just restored a snapshot',
   advice:
-    'Something that apply() depends on does not come back from the snapshot, such as a #private field, the order of a collection, or a variable outside the state machine.',
+    'Something that apply() depends on does not come back from the snapshot, such as a #private field, the order of a collection, two references to one object, or a variable outside the state machine.',
 };
 
 /** Every so many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
 const OVERWRITE_EVERY = 4;
+const COPY_THREW =
+  'It does so only after restore(), which must rebuild what a snapshot cannot hold, such as instances of classes and indexes.';
 const IGNORE_ADVICE = 'If that field is not replicated state, name it in ignoreFields.';
 
 /**
@@ -90,7 +94,7 @@ export class Reference {
         'nondeterminism',
         `Two new state machines differ: ${found.path} is ${found.one} in one and ${found.other} in the other. ${IGNORE_ADVICE}`,
       );
-    this.checkInvariants(this.machine, () => 'in the initial state');
+    this.#checkOwnInvariants();
     this.#restoreCopy();
   }
 
@@ -105,14 +109,14 @@ export class Reference {
     this.#steps.set(command.index, { command, before, result, after: this.#state });
     const where = this.#where();
     this.#last = command;
-    this.checkInvariants(this.machine, () => this.#where());
+    this.#checkOwnInvariants();
     if (parts !== null) return void this.#restoreParts(parts, before, where, command);
     if (this.#copy !== null) this.#applyToCopy(this.#copy.machine, this.#copy.state, command);
     this.#restoreCopy();
   }
 
   /** Reports the first result or state in which the suspect differs. */
-  compare({ property, who, advice }: Suspect, { commands, results, before, after }: Applied): void {
+  compare({ property, who, advice }: Suspect, { machine, commands, results, before, after }: Applied): void {
     for (const [position, { index }] of commands.entries()) {
       const step = this.#steps.get(index) as Step;
       const isLast = position === commands.length - 1;
@@ -128,9 +132,14 @@ export class Reference {
         order !== null
           ? `The order of iteration changes through a snapshot: ${order.path} had the keys ${order.one}, and has ${order.other} after restore(). Keep that order in the snapshot, or sort before you iterate.`
           : advice;
+      const shared = findShared(this.machine.user, machine.user, 'stateMachine', this.#options.ignoredFields);
+      const sharing =
+        shared === null
+          ? ''
+          : ` Both hold the same object as ${shared}; if apply() changes it, give each state machine its own.`;
       return this.#options.violate(
         property,
-        `${describeDifference(who, found, `after ${describeCommand(step.command)}`)} ${cause}`,
+        `${describeDifference(who, found, `after ${describeCommand(step.command)}`)} ${cause}${sharing}`,
       );
     }
   }
@@ -154,13 +163,27 @@ export class Reference {
     }
   }
 
+  /** An invariant that sorts in place would else be reported as a mistake of whatever looks at the state next. */
+  #checkOwnInvariants(): void {
+    const { invariants, violate } = this.#options;
+    if (Object.keys(invariants).length === 0) return;
+    this.checkInvariants(this.machine, () => this.#where());
+    const found = compareStates(this.#state, this.machine.state());
+    if (found !== null)
+      violate(
+        'changed-outside-apply',
+        `An invariant changed the state ${this.#where()}: ${found.path} was ${found.one}, and is ${found.other}. Let it work on a copy, as toSorted() does. ${IGNORE_ADVICE}`,
+      );
+  }
+
   #where(): string {
     return this.#last === null ? 'in the initial state' : `after ${describeCommand(this.#last)}`;
   }
 
   #applyToCopy(copy: GuardedMachine, before: State, command: Command): void {
-    const results = copy.apply([command]);
+    const results = copy.apply([command], COPY_THREW);
     this.compare(COPY, {
+      machine: copy,
       commands: [command],
       results,
       before,
