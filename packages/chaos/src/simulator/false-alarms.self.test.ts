@@ -72,7 +72,7 @@ it('finds nothing in an upgrade that adds a command at a new level', async () =>
 });
 
 it('finds nothing in a client that uses its buffer again while the member is paused', async () => {
-  const faults = [{ type: 'pause', atMs: 1_500, forMs: 400, node: 'follower' }];
+  const faults = [1_500, 2_000, 2_500].map((atMs) => ({ type: 'pause', atMs, forMs: 200, node: 'follower' }));
   await simulate({
     stateMachine: () => new ByteCounter(false),
     workload: async ({ replica }) => {
