@@ -21,6 +21,7 @@ import { isClusterId, MAX_CLUSTER_ID_BYTES } from './identity.ts';
 import { NoteFile, type Note } from './note.ts';
 import { FileSnapshotStore } from './snapshot/file-snapshot-store.ts';
 import { FileLogStore } from './wal/file-log-store.ts';
+import { SyncGauge } from './wal/sync-gauge.ts';
 import { warnOfDanger, type WarningListener } from './warnings.ts';
 
 /**
@@ -62,6 +63,8 @@ export interface StorageOptions {
   readonly repair?: boolean;
   /** Is told what an operator should know. Default: damage and shortages go to standard error. */
   readonly onWarning?: WarningListener;
+  /** Is told how many milliseconds each sync of the log or of a snapshot took. It must not throw. */
+  readonly onSync?: (what: 'log' | 'snapshot', ms: number) => void;
 }
 
 /** An open data directory. */
@@ -135,6 +138,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       clusterId,
       onWarning,
       repair,
+      measureSync: (run) => new SyncGauge(clock, (ms) => options.onSync?.('snapshot', ms)).measure(run),
     });
     await snapshotStore.recover();
     const logStore = new FileLogStore({
@@ -146,6 +150,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       segmentsAhead: Math.ceil((options.preallocateBytes ?? segmentBytes) / segmentBytes),
       clock,
       syncEach: sync === 'each',
+      onSync: (ms) => options.onSync?.('log', ms),
       onWarning,
       repair: repair ? { newestSnapshot: () => snapshotStore.newestIndex() } : null,
     });

@@ -13,4 +13,5 @@ export type { PeerHooks, PeerRejection } from './hooks.ts';
 export { DEFAULT_TRANSPORT_LIMITS, type TransportLimits } from './limits.ts';
 export type { LinkStatus } from './messages/link-status.ts';
 export type { PeerAddresses, WebSocketTransportOptions } from './options.ts';
+export type { TrafficObserver } from './traffic-observer.ts';
 export { createWebSocketTransport, type WebSocketTransport } from './web-socket-transport.ts';

@@ -27,6 +27,7 @@ import { PeerBook } from './peer-book.ts';
 import { Asker } from './questions/asker.ts';
 import { IncomingSnapshot } from './snapshot/incoming-snapshot.ts';
 import { OutgoingSnapshot } from './snapshot/outgoing-snapshot.ts';
+import type { TrafficObserver } from './traffic-observer.ts';
 import { WarningGate } from './warning-gate.ts';
 
 /**
@@ -51,6 +52,7 @@ export class WebSocketTransport implements Transport {
   /** Links to nodes that are no peers any more, until they have ended. */
   readonly #dropped = new Set<PeerLink>();
   #handler: TransportHandler | null = null;
+  #observe: (peer: NodeId) => TrafficObserver | null = () => null;
   #opened: Promise<void> | null = null;
   #closed: Promise<void> | null = null;
 
@@ -194,6 +196,7 @@ export class WebSocketTransport implements Transport {
     try {
       const { facts } = await this.#dialler.introduce(connection, to, 'snapshot');
       this.#learn(to, facts);
+      connection.observer = this.#bytesObserver(to);
       await new OutgoingSnapshot(connection, to, this.#resolved.limits).send(offer, read);
     } catch (error) {
       throw error instanceof TransportError ? concerning(to, error) : error;
@@ -214,6 +217,17 @@ export class WebSocketTransport implements Transport {
   /** How the way to each peer stands. */
   links(): readonly LinkStatus[] {
     return [...this.#links.values()].map((link) => link.status());
+  }
+
+  /** Measures the connections with peers that open from now on; `observe` is called once for each. */
+  observeTraffic(observe: (peer: NodeId) => TrafficObserver): void {
+    this.#observe = observe;
+  }
+
+  /** Leaves out the round trips, which only the link to a peer measures. */
+  #bytesObserver(peer: NodeId): TrafficObserver | null {
+    const observer = this.#observe(peer);
+    return observer && { onSent: observer.onSent, onReceived: observer.onReceived };
   }
 
   close(): Promise<void> {
@@ -304,6 +318,7 @@ export class WebSocketTransport implements Transport {
       random,
       limits: this.#resolved.limits,
       frames: this.#frames,
+      observer: () => this.#observe(peer),
       onFacts: (facts) => this.#learn(peer, facts),
       onUnreachable: () => this.#handler?.onUnreachable(peer),
       onWarning,
@@ -328,6 +343,7 @@ export class WebSocketTransport implements Transport {
       return;
     }
     this.#learn(from, facts);
+    connection.observer = this.#bytesObserver(from);
     if (this.#addressesOf(from).length === 0) gate.warn(cannotAnswer(from));
     this.#replaceInbound(inboundKey(channel, from), connection, from);
     void connection.ended.then((reason) => {

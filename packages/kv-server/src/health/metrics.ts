@@ -2,39 +2,24 @@ import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
 import type { NodeStatus } from '@seaworthy/core';
 import type { Certificates, DigestMonitor, Scrubber } from '@seaworthy/replica/internal';
-import { type Metric, Registry, type RegistryContentType } from 'prom-client';
+import { Registry, type RegistryContentType } from 'prom-client';
 
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { KvService } from '../service/kv-service.ts';
 import { usedBytes } from '../util/used-bytes.ts';
-import { ETCD_VERSION } from '../version.ts';
-import type { NodeMonitor } from './node-monitor.ts';
+import { observeAsEtcd, type EtcdMetricSources } from './etcd-metrics.ts';
+import { add, addCounter, addGauge, type AnyRegistry } from './metric-registry.ts';
 
 /** The sources that the metrics are read from at each scrape. */
-export interface MetricSources {
-  /** Null while the node recovers. */
-  readonly status: () => NodeStatus | null;
-  readonly monitor: NodeMonitor;
-  readonly service: KvService;
+export interface MetricSources extends EtcdMetricSources {
   readonly native: { readonly connections: number };
   readonly apis: () => { readonly connections?: number; readonly turnedAway?: number } | null;
-  readonly stateMachine: KvStateMachine;
   readonly certificates: () => readonly Pick<Certificates, 'use' | 'expiry'>[];
 }
-
-/** Of either text format. */
-type AnyRegistry = Registry<RegistryContentType>;
-type Labels = Readonly<Record<string, string>>;
-type Observe = (value: number, labels?: Labels) => void;
-/** Reports a metric's current values, which may be none. */
-type Read = (observe: Observe) => void;
-type Kind = 'counter' | 'gauge' | 'summary';
 
 const EVENT_LOOP_RESOLUTION_MS = 20;
 const MS_PER_SECOND = 1000;
 const NS_PER_MS = 1e6;
 
-/** Metrics that cost nothing until they are scraped; docs/reference/metrics.md lists them. */
+/** Metrics that are read when they are scraped; docs/reference/metrics.md lists them. */
 export class Metrics {
   readonly #registry: AnyRegistry = new Registry<RegistryContentType>();
   readonly #loop: IntervalHistogram;
@@ -197,64 +182,4 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
   gauge('sessions', 'Open sessions', () => stateMachine.sessions);
   gauge('leases', 'Leases', () => stateMachine.leases);
   gauge('watches', 'Open watches', () => service.watching);
-}
-
-/** The metrics that etcd's alerts and dashboards use, under etcd's names. */
-function observeAsEtcd(registry: AnyRegistry, { status, monitor, stateMachine }: MetricSources): void {
-  add(registry, 'gauge', 'etcd_server_version', 'The release of etcd that clients are told', (observe) =>
-    observe(1, { server_version: ETCD_VERSION }),
-  );
-  const gauge = (name: string, help: string, read: () => number | undefined): void =>
-    addGauge(registry, `etcd_${name}`, help, read);
-  const raft = (name: string, read: (status: NodeStatus) => boolean): void =>
-    gauge(`server_${name}`, `As seaworthy_raft_${name}`, () => {
-      const now = status();
-      return now === null ? undefined : Number(read(now));
-    });
-  raft('has_leader', ({ leader }) => leader !== null);
-  raft('is_leader', ({ role }) => role === 'leader');
-  addCounter(registry, 'etcd_server_leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => {
-    return monitor.leaderChanges;
-  });
-  gauge(
-    'mvcc_db_total_size_in_bytes',
-    'As seaworthy_quota_used_bytes',
-    () => stateMachine.store.quotaUsedBytes,
-  );
-  // Absent instead of 0, because alerts divide by it.
-  gauge('server_quota_backend_bytes', 'As seaworthy_quota_bytes; absent without a limit', () => {
-    return stateMachine.quotaBytes || undefined;
-  });
-}
-
-/** A metric with one value, left out while there is none. */
-function addGauge(registry: AnyRegistry, name: string, help: string, read: () => number | undefined): void {
-  add(registry, 'gauge', name, help, once(read));
-}
-
-function addCounter(registry: AnyRegistry, name: string, help: string, read: () => number | undefined): void {
-  add(registry, 'counter', `${name}_total`, help, once(read));
-}
-
-function once(read: () => number | undefined): Read {
-  return (observe) => {
-    const now = read();
-    if (now !== undefined) observe(now);
-  };
-}
-
-/**
- * Registers a metric that is read at scrape time, unlike the library's own. The registry needs only `name`
- * and `get`.
- */
-function add(registry: AnyRegistry, type: Kind, name: string, help: string, read: Read): void {
-  const get = (): Promise<object> => {
-    const values: { value: number; labels: Labels }[] = [];
-    read((value, labels = {}) => values.push({ value, labels }));
-    // In OpenMetrics a counter's name has no `_total`; the library appends it to each sample.
-    const isOpenMetrics = registry.contentType === Registry.OPENMETRICS_CONTENT_TYPE;
-    const called = isOpenMetrics && type === 'counter' ? name.replace(/_total$/, '') : name;
-    return Promise.resolve({ name: called, help, type, aggregator: 'sum', values });
-  };
-  registry.registerMetric({ name, get } as unknown as Metric);
 }

@@ -16,6 +16,7 @@ import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
 import { EventRing } from './event-ring.ts';
 import { MessageRing } from './message-ring.ts';
+import { Meters } from './meters.ts';
 import type { MonitoredLogStore } from './monitored-log-store.ts';
 import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
@@ -59,6 +60,7 @@ export class NodeMonitor {
   /** Recent events, for the live page. */
   readonly events = new EventRing();
   readonly messages: MessageRing;
+  readonly meters = new Meters();
   /** Open client connections. Set once the APIs are open. */
   connections = (): number => 0;
   /** Whether clients are refused until the user root exists. */

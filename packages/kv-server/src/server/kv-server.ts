@@ -16,6 +16,7 @@ import {
   type DigestMonitor,
 } from '@seaworthy/replica/internal';
 
+import { memberIdOf } from '../api/etcd/ids.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
@@ -73,7 +74,8 @@ export class KvServer {
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
-    this.#member = new Member(options, this.#program());
+    const { syncs } = this.#monitor.meters;
+    this.#member = new Member({ ...options, onSync: (what, ms) => syncs[what].observe(ms) }, this.#program());
     this.#monitor.scrubber = () => this.#member.scrubber;
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
@@ -248,8 +250,10 @@ export class KvServer {
         return monitor.log;
       },
       extendHooks: (hooks) => withMemoryFact(withDigests(hooks, this.#digests), this.#options.stateMemory),
-      wrapTransport: (transport) =>
-        tapTransport(transport, (to, message) => monitor.messages.see(to, message)),
+      wrapTransport: (transport) => {
+        monitor.meters.peers.attach(transport);
+        return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
+      },
       onCertificates: (certificates) => this.#keep(certificates),
       onMembership: (membership) => (monitor.membership = membership),
       onNode: (node) => {
@@ -302,6 +306,7 @@ export class KvServer {
       native: this.#native,
       apis: () => this.#listener,
       certificates: () => this.#certificates,
+      memberIdOf,
       stateMachine: this.#stateMachine,
     });
     return this.#metrics.toText(isOpenMetrics);

@@ -8,6 +8,7 @@ import { WatchLimiter } from '../admission/watch-limiter.ts';
 import { etcdMethods } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
+import { meteredMethods } from '../api/grpc/metered-methods.ts';
 import { AllowedOrigins } from '../api/http/allowed-origins.ts';
 import { whyBrowserRefused } from '../api/http/browsers.ts';
 import type { HttpError } from '../api/http/http-error.ts';
@@ -68,7 +69,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   });
   const onViolation = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });
-  const grpc = new GrpcApi({ service, clock, methods: etcd, onViolation, onInternal });
+  const meter = monitor.meters.grpc;
+  const grpc = new GrpcApi({ service, clock, methods: etcd, meter, onViolation, onInternal });
   const seen = { monitor, service, machine };
   const live = {
     feed: new LiveFeed({ clock, probes: () => probesFrom(seen), isOver: () => service.stopping }),
@@ -76,7 +78,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   };
   const app = createHttpApi({
     live,
-    etcd,
+    etcd: meteredMethods(etcd, meter, clock),
     service,
     operations: {
       status: (withHash) => (withHash ? monitor.statusWithHash(service.bulkThrottle) : monitor.status(false)),

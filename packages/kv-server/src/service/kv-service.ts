@@ -35,7 +35,7 @@ import type { KvNode } from './kv-node.ts';
 import { FeatureLevelMonitor } from './leader/feature-level-monitor.ts';
 import { LogTimeTicker } from './leader/log-time-ticker.ts';
 import { LogTime } from './leader/log-time.ts';
-import { Proposer, type WritesDone } from './proposer.ts';
+import { Proposer, type Proposals, type WritesDone } from './proposer.ts';
 import { answerRead, type Read } from './read.ts';
 import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
@@ -158,6 +158,11 @@ export class KvService extends DeprecatedMethods {
   /** Requests that wait for their answers. */
   get inFlight(): number {
     return this.#proposer.inFlight;
+  }
+
+  /** @internal */
+  get proposals(): Readonly<Proposals> {
+    return this.#proposer.proposals;
   }
 
   /** Watches that are open. */

@@ -38,6 +38,13 @@ export interface WritesDone {
   waitedMs: number;
 }
 
+/** Counts writes, each on its own even where several share a log entry. */
+export interface Proposals {
+  pending: number;
+  /** Refused by Raft, or with an unknown outcome. */
+  failed: number;
+}
+
 export interface ProposerOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
@@ -81,6 +88,7 @@ export class Proposer<Read> {
   #blockedLane: Lane | null = null;
   #inFlight = 0;
   #whenDrained: (() => void)[] = [];
+  readonly proposals: Proposals = { pending: 0, failed: 0 };
   /** Set once the node has recovered. */
   node: KvNode | null = null;
 
@@ -141,6 +149,7 @@ export class Proposer<Read> {
   ): void {
     const isAlone = entry === 'own';
     this.#inFlight++;
+    this.proposals.pending++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
     this.#batch.add(command, respond, isLightClient, scanCost, sender);
@@ -218,7 +227,11 @@ export class Proposer<Read> {
         shedder.done(ticket, now);
         done.count += batch.responders.length;
         done.waitedMs += batch.responders.length * (now - ticket.since);
-      } else shedder.giveUp(ticket);
+      } else {
+        shedder.giveUp(ticket);
+        this.proposals.failed += batch.responders.length;
+      }
+      this.proposals.pending -= batch.responders.length;
       onEnd?.();
       batch.responders.forEach((respond, position) => {
         this.#inFlight--;

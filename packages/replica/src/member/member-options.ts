@@ -1,5 +1,5 @@
 import type { Clock, LogStore, NodeId, Random, SnapshotStore, Transport } from '@seaworthy/core';
-import type { DiskSpace, FileSystem } from '@seaworthy/storage-fs';
+import type { DiskSpace, FileSystem, StorageOptions } from '@seaworthy/storage-fs';
 
 import type { Note } from '../members/member-record-store.ts';
 import type { PeerHooks } from '../members/peers.ts';
@@ -57,6 +57,7 @@ export interface MemberOptions extends EngineOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly fileSystem?: FileSystem;
+  readonly onSync?: NonNullable<StorageOptions['onSync']>;
   readonly openStorage?: () => Promise<OpenStorage>;
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   readonly onWarning: (warning: Warning) => void;

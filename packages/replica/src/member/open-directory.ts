@@ -27,7 +27,7 @@ export async function openDirectory(options: MemberOptions, hasOthers: boolean):
 async function openWith(options: MemberOptions, repair: boolean): Promise<Storage> {
   const { dataDirectory, clusterId, id, random, clock } = options;
   return await openStorage({
-    ...given(options, [...LOG_OPTIONS, 'fileSystem']),
+    ...given(options, [...LOG_OPTIONS, 'fileSystem', 'onSync']),
     directory: dataDirectory,
     clusterId,
     nodeId: id,

@@ -7,7 +7,7 @@ import type { WarningListener } from '../warnings.ts';
 import { PARTIAL_NAME, PartialSnapshot } from './partial-snapshot.ts';
 import { corruptSnapshot, isSnapshotName, snapshotName, wrongMeta } from './snapshot-format.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
-import { SnapshotWriter } from './snapshot-writer.ts';
+import { SnapshotWriter, type MeasureSync } from './snapshot-writer.ts';
 
 /** What a snapshot store needs. */
 export interface SnapshotContext {
@@ -16,6 +16,7 @@ export interface SnapshotContext {
   readonly directory: string;
   readonly clusterId: string;
   readonly onWarning: WarningListener;
+  readonly measureSync: MeasureSync;
   /** Whether {@link FileSnapshotStore.latest} sets a damaged snapshot aside and looks for the one before, or fails. */
   readonly repair: boolean;
 }
@@ -133,7 +134,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const file = await this.#attempt('create', temporary, () => fileSystem.open(temporary, 'create'));
     try {
       await withFile(file, temporary, async (open) => {
-        const writer = new SnapshotWriter(open, temporary);
+        const writer = new SnapshotWriter(open, temporary, this.#context.measureSync);
         await writer.begin(clusterId, meta);
         for await (const chunk of chunks) await writer.add(chunk);
         await writer.finish();

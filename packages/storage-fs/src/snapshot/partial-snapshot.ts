@@ -4,7 +4,7 @@ import { attempt, StorageError } from '../errors.ts';
 import type { FileHandle, FileSystem } from '../file-system/file-system.ts';
 import { publish, syncParent, withFile } from '../file-system/whole-files.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
-import { SnapshotWriter } from './snapshot-writer.ts';
+import { SnapshotWriter, type MeasureSync } from './snapshot-writer.ts';
 
 /** The file of the snapshot that is being received, or whose reception was interrupted. There is at most one. */
 export const PARTIAL_NAME = 'receiving.part';
@@ -13,6 +13,7 @@ interface PartialContext {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly clusterId: string;
+  readonly measureSync: MeasureSync;
 }
 
 /**
@@ -56,7 +57,7 @@ export class PartialSnapshot {
     this.#newest = mine;
     const file = await this.#inTurn(mine, () => (offset === 0 ? this.#create() : this.#reopen(meta, offset)));
     await withFile(file, this.#path, async () => {
-      const writer = new SnapshotWriter(file, this.#path);
+      const writer = new SnapshotWriter(file, this.#path, this.#context.measureSync);
       await this.#inTurn(mine, () => this.#begin(writer, file, meta, offset));
       for await (const chunk of chunks) await this.#inTurn(mine, () => writer.add(chunk));
       await this.#inTurn(mine, async () => {

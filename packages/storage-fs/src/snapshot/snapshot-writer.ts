@@ -12,10 +12,14 @@ import {
 /** So much is synced at a time: all at once at the end would hold up the syncs of the log for as long as that takes. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
+/** Runs a sync, and notes how long it took. */
+export type MeasureSync = (sync: () => Promise<void>) => Promise<void>;
+
 /** Writes one snapshot to an open file, front to back. */
 export class SnapshotWriter {
   readonly #file: FileHandle;
   readonly #path: string;
+  readonly #measureSync: MeasureSync;
   readonly #block: Buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   #filled = 0;
   #at = 0;
@@ -24,9 +28,10 @@ export class SnapshotWriter {
   #bytes = 0;
   #checksum = 0;
 
-  constructor(file: FileHandle, path: string) {
+  constructor(file: FileHandle, path: string, measureSync: MeasureSync) {
     this.#file = file;
     this.#path = path;
+    this.#measureSync = measureSync;
   }
 
   /** So many bytes of the file were written; the last chunk, which is not full yet, is not among them. */
@@ -77,7 +82,7 @@ export class SnapshotWriter {
   }
 
   async #sync(): Promise<void> {
-    await attempt('sync', this.#path, () => this.#file.datasync());
+    await attempt('sync', this.#path, () => this.#measureSync(() => this.#file.datasync()));
     this.#synced = this.#at;
   }
 

@@ -6,11 +6,13 @@ const SHARE = 1 / 8;
 /** How long the disk takes to make something durable. */
 export class SyncGauge {
   readonly #clock: Clock;
+  readonly #onSync: ((ms: number) => void) | undefined;
   #averageMs = 0;
   /** When the sync began that is under way; null where none is. */
   #beganMs: number | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, onSync?: (ms: number) => void) {
+    this.#onSync = onSync;
     this.#clock = clock;
   }
 
@@ -26,7 +28,9 @@ export class SyncGauge {
     this.#beganMs = beganMs;
     try {
       await sync();
-      this.#averageMs += (this.#clock.monotonicNow() - beganMs - this.#averageMs) * SHARE;
+      const ms = this.#clock.monotonicNow() - beganMs;
+      this.#averageMs += (ms - this.#averageMs) * SHARE;
+      this.#onSync?.(ms);
     } finally {
       this.#beganMs = null;
     }

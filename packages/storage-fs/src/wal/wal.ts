@@ -27,6 +27,7 @@ import type { Watermark, WatermarkFile } from './watermark.ts';
 
 /** What a log needs to write its files. */
 export interface WalContext {
+  readonly onSync?: (ms: number) => void;
   readonly fileSystem: PatientFileSystem;
   /** The directory of the segments. */
   readonly directory: string;
@@ -93,7 +94,7 @@ export class Wal {
     const [warning, isMissing] = ['space_low', isOutOfSpace] as const;
     this.#space = new Shortage({ clock, onWarning, warning, isMissing, retryMs: RETRY_MS });
     this.#allocator = new SegmentAllocator({ fileSystem, directory, clock, space: this.#space });
-    this.#syncs = new SyncGauge(clock);
+    this.#syncs = new SyncGauge(clock, context.onSync);
     this.#segments = state.segments;
     this.#watermark = state.watermark;
     this.#live = state.live;

@@ -5,6 +5,7 @@ import { badFrame } from '../codec/bytes.ts';
 import { checkedFrame, withChecksum } from '../codec/checksum.ts';
 import { TransportError, type TransportErrorCode } from '../errors.ts';
 import { MAX_TIME_MS, type TransportLimits } from '../limits.ts';
+import type { TrafficObserver } from '../traffic-observer.ts';
 import { closeCodeOf, closeReason, errorCodeOf } from './close-codes.ts';
 import type { Pipe } from './pipe.ts';
 
@@ -24,6 +25,7 @@ export interface Farewell {
 /** One WebSocket, reduced to binary frames, one reason for its end, and the certainty that silence ends it. */
 export class Connection implements Pipe {
   onFrame: (frame: Uint8Array) => void = refuseFrame;
+  observer: TrafficObserver | null = null;
   readonly ended: Promise<TransportError>;
   /** Resolves when the WebSocket handshake is over; rejects when the socket went first. */
   readonly opened: Promise<void>;
@@ -39,6 +41,10 @@ export class Connection implements Pipe {
   #cancelDeadline: Cancel;
   #cancelPing: Cancel = () => undefined;
   #silentPings = 0;
+  #pings = 0;
+  #pongs = 0;
+  /** The one ping whose round trip is being measured. Pongs come in order, so its number tells which is its own. */
+  #timed: { readonly ping: number; readonly since: number } | null = null;
   #sentBytes = 0;
   #backlog = { sentBytes: 0, queuedBytes: 0 };
   #farewell: Farewell | null = null;
@@ -62,6 +68,7 @@ export class Connection implements Pipe {
     const heard = (): void => void (this.#silentPings = 0);
     socket.on('ping', heard);
     socket.on('pong', heard);
+    socket.on('pong', () => this.#onPong());
     socket.on('error', (error) => this.#failed(error));
     this.ended = new Promise((resolve) => {
       socket.on('close', (code, reason) => resolve(this.#closed(code, reason.toString())));
@@ -94,6 +101,7 @@ export class Connection implements Pipe {
     if (!this.open) return;
     const bytes = this.#hasChecksums ? withChecksum(frame) : frame;
     this.#sentBytes += bytes.byteLength;
+    this.observer?.onSent(bytes.byteLength);
     this.#socket.send(bytes);
   }
 
@@ -144,6 +152,7 @@ export class Connection implements Pipe {
   #receive(data: Buffer, isBinary: boolean): void {
     this.#silentPings = 0;
     if (this.#reason !== null) return;
+    this.observer?.onReceived(data.byteLength);
     try {
       if (!isBinary) throw badFrame('expected a binary frame, got text');
       this.onFrame(this.#hasChecksums ? checkedFrame(data) : data);
@@ -162,9 +171,22 @@ export class Connection implements Pipe {
         return;
       }
       this.#silentPings++;
-      if (this.#socket.readyState === OPEN) this.#socket.ping();
+      if (this.#socket.readyState === OPEN) this.#ping();
       this.#schedulePing();
     });
+  }
+
+  #ping(): void {
+    this.#pings++;
+    this.#timed ??= { ping: this.#pings, since: this.#clock.monotonicNow() };
+    this.#socket.ping();
+  }
+
+  #onPong(): void {
+    this.#pongs = Math.min(this.#pongs + 1, this.#pings);
+    if (this.#timed?.ping !== this.#pongs) return;
+    this.observer?.onRoundTrip?.(this.#clock.monotonicNow() - this.#timed.since);
+    this.#timed = null;
   }
 
   /** Whether the socket took some of what it could not take at the last ping, so that the other side must be taking it. */

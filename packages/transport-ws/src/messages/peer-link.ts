@@ -7,6 +7,7 @@ import type { Connection } from '../connection/connection.ts';
 import type { Dialler } from '../connection/dialler.ts';
 import { concerning, TransportError, type TransportErrorCode } from '../errors.ts';
 import type { TransportLimits } from '../limits.ts';
+import type { TrafficObserver } from '../traffic-observer.ts';
 import type { SharedFrames } from './shared-frames.ts';
 import { UnreachableReport } from './unreachable-report.ts';
 import type { LinkStatus } from './link-status.ts';
@@ -20,6 +21,7 @@ export interface PeerLinkOptions {
   readonly random: Random;
   readonly limits: TransportLimits;
   readonly frames: SharedFrames;
+  readonly observer: () => TrafficObserver | null;
   readonly onFacts: (facts: PeerFacts) => void;
   readonly onUnreachable: () => void;
   readonly onWarning: (error: TransportError) => void;
@@ -184,6 +186,7 @@ export class PeerLink {
       const { facts } = await dialler.introduce(connection, peer, 'messages');
       if (!connection.open) return null;
       this.#state = 'open';
+      connection.observer = this.#options.observer();
       onFacts(facts);
       return clock.monotonicNow();
     } catch {

@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { GrpcMeter } from '../../health/grpc-meter.ts';
 import { RateLimiter } from '../../admission/rate-limiter.ts';
 import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
 import { GrpcApi } from './grpc-api.ts';
@@ -113,6 +114,7 @@ beforeEach(async () => {
   } as unknown as GrpcApi;
   apis = await openApis({ grpc });
   later.api = new GrpcApi({
+    meter: new GrpcMeter(),
     service: apis.service,
     clock,
     methods,

@@ -4,6 +4,7 @@ import { TLSSocket } from 'node:tls';
 import type { Clock } from '@seaworthy/core';
 
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import type { Http2Error } from './http2/errors.ts';
@@ -15,6 +16,7 @@ export interface GrpcApiOptions {
   readonly clock: Clock;
   /** By their paths, such as `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlyMap<string, Method>;
+  readonly meter: GrpcMeter;
   /** A client broke the protocol. */
   readonly onViolation: (remote: string, error: Http2Error) => void;
   /** Called with an error that no client caused. */

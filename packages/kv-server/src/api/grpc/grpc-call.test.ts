@@ -2,6 +2,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
 import { RequestMemory } from '../../admission/request-memory.ts';
+import { MethodMeter } from '../../health/grpc-meter.ts';
 import { GrpcCall, type GrpcCallOptions } from './grpc-call.ts';
 
 it.each([
@@ -17,6 +18,7 @@ it.each([
       api: { clock, service: { memory: new RequestMemory(clock, 1_000) } },
       stream: { end: (bytes: Buffer) => (trailers = bytes.toString('latin1')) },
       method: { kind: 'unary', isLongRunning: false },
+      meter: new MethodMeter('/a/b', { kind: 'unary' }),
       headers: { timeoutMs },
       onOver: () => undefined,
     } as unknown as GrpcCallOptions);

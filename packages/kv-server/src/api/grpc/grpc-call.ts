@@ -1,3 +1,4 @@
+import type { MethodMeter } from '../../health/grpc-meter.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import { encodeHeaders } from './http2/hpack.ts';
@@ -6,12 +7,14 @@ import { encodeLong, isLong } from './long-message.ts';
 import { MessageReader, noMemory, UNCOUNTED_BYTES } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
 import type { CallContext, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
-import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError } from './status.ts';
+import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError, type GrpcCode } from './status.ts';
 
 export interface GrpcCallOptions {
   readonly api: GrpcApiOptions;
   readonly stream: Http2Stream;
   readonly method: Method;
+  /** Has counted the start of the call already. */
+  readonly meter: MethodMeter;
   readonly headers: CallHeaders;
   readonly context: CallContext;
   /** Called with the decompressed size of each message from the client. */
@@ -59,6 +62,7 @@ export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
 export class GrpcCall implements StreamListener, Outgoing {
   readonly #options: GrpcCallOptions;
   readonly #reader: MessageReader;
+  readonly #begunAt: number;
   /** The client's deadline. */
   readonly #deadline: number;
   #endsAt: number;
@@ -74,6 +78,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     this.#options = options;
     const isLongRunning = method.kind === 'stream' || method.isLongRunning;
     const now = clock.monotonicNow();
+    this.#begunAt = now;
     this.#deadline = now + headers.timeoutMs;
     this.#endsAt = isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
     this.#reader = new MessageReader(
@@ -113,15 +118,16 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   onAbort(): void {
     if (this.#isOver) return;
-    this.#finish();
+    // A client resets the stream at its deadline, usually before the periodic check sees it.
+    this.#finish(this.isCancelled ? 'deadlineExceeded' : 'canceled');
     this.#incoming?.onGone();
     this.#onGone();
   }
 
   send(response: unknown): void {
-    const { stream, method } = this.#options;
+    const { method } = this.#options;
     try {
-      if (this.#mayWrite()) stream.write(method.response.encodeFramed(response as object));
+      if (this.#mayWrite()) this.#write(method.response.encodeFramed(response as object));
     } catch (error) {
       this.fail(error);
     }
@@ -129,10 +135,16 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   sendShared(shared: SharedFields, own: SharedFields): void {
     try {
-      if (this.#mayWrite()) this.#options.stream.write(shared.framed(own.bytes.length), own.bytes);
+      if (this.#mayWrite()) this.#write(shared.framed(own.bytes.length), own.bytes);
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  #write(...pieces: readonly Uint8Array[]): void {
+    const { stream, meter } = this.#options;
+    for (const { length } of pieces) meter.sentBytes += length;
+    stream.write(...pieces);
   }
 
   #mayWrite(): boolean {
@@ -151,7 +163,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     if (this.#isOver) return;
     this.#begin();
     this.#options.stream.end(DONE);
-    this.#finish();
+    this.#finish('ok');
   }
 
   fail(reason: unknown): void {
@@ -160,7 +172,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     const error = asGrpcError(reason, api.onInternal);
     if (this.#hasHead) stream.end(encodeHeaders(statusOf(error)));
     else refuse(stream, error);
-    this.#finish();
+    this.#finish(error.code);
     this.#incoming?.onGone();
     this.#onGone();
   }
@@ -203,6 +215,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   #onMessage(message: Buffer): void {
     const { method } = this.#options;
     if (this.#isOver) return;
+    this.#options.meter.receivedBytes += message.length;
     this.#options.onMessage(message.length);
     try {
       if (this.isCancelled) throw deadlineExceeded();
@@ -227,7 +240,8 @@ export class GrpcCall implements StreamListener, Outgoing {
         const message = method.response.encodeFramed(response as object);
         // Write before the next query runs, whose backpressure check must count this response.
         stream.answer(HEAD, message, DONE);
-        return this.#finish();
+        this.#options.meter.sentBytes += message.length;
+        return this.#finish('ok');
       })
       .catch((error: unknown) => this.fail(error));
   }
@@ -252,7 +266,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
-    const { api, context, method, stream } = this.#options;
+    const { api, context, method } = this.#options;
     const release = context.hold?.();
     try {
       const work = encodeLong(method.response, response);
@@ -263,14 +277,17 @@ export class GrpcCall implements StreamListener, Outgoing {
         if (this.#isOver) return;
       }
       this.#begin();
-      for (const piece of step.value) stream.write(piece);
+      for (const piece of step.value) this.#write(piece);
       this.end();
     } finally {
       release?.();
     }
   }
 
-  #finish(): void {
+  #finish(code: GrpcCode): void {
+    const { api, meter } = this.#options;
+    // Writing the status can close the connection, which ends the call first.
+    if (!this.#isOver) meter.end(code, api.clock.monotonicNow() - this.#begunAt);
     this.#isOver = true;
     this.#reader.close();
     this.#options.onOver(this);

@@ -95,9 +95,12 @@ export class GrpcConnection implements TrackedConnection {
       return refuse(stream, new GrpcError('internal', 'malformed grpc-timeout'));
     const method = methods.get(read.path);
     if (method === undefined) return refuse(stream, unknown(read.path));
+    const meter = this.#options.meter.begin(read.path, method);
     const waitMs = service.rates?.take(this.#socket.remoteAddress ?? '', 0) ?? 0;
-    if (waitMs > 0)
+    if (waitMs > 0) {
+      meter.end('resourceExhausted', 0);
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
+    }
     const { caller, needsLeader } = read;
     const onProgress = (): void => begun.extendDeadline();
     const whenWritable =
@@ -110,6 +113,7 @@ export class GrpcConnection implements TrackedConnection {
       api: this.#options,
       stream,
       method,
+      meter,
       headers: read,
       context,
       onMessage: this.#onMessage,

@@ -1,0 +1,26 @@
+/** Counts durations in buckets, as a histogram of Prometheus does. */
+export class Histogram {
+  /** The upper bounds of the buckets, in seconds, ascending. */
+  readonly bounds: readonly number[];
+  /** The count of each bucket alone; the last one has no upper bound. */
+  readonly counts: number[];
+  sumSeconds = 0;
+
+  constructor(bounds: readonly number[]) {
+    this.bounds = bounds;
+    this.counts = new Array<number>(bounds.length + 1).fill(0);
+  }
+
+  observe(ms: number): void {
+    const seconds = ms / 1000;
+    let bucket = 0;
+    while (seconds > (this.bounds[bucket] ?? Infinity)) bucket++;
+    this.counts[bucket] = (this.counts[bucket] ?? 0) + 1;
+    this.sumSeconds += seconds;
+  }
+}
+
+/** `count` bounds from `first` on, each twice the one before. */
+export function doubling(first: number, count: number): readonly number[] {
+  return Array.from({ length: count }, (_, step) => first * 2 ** step);
+}

@@ -1,0 +1,12 @@
+import { GrpcMeter } from './grpc-meter.ts';
+import { doubling, Histogram } from './histogram.ts';
+import { PeerMeter } from './peer-meter.ts';
+
+const SYNC_BOUNDS = doubling(0.001, 14);
+
+/** The measurements that are recorded as they happen, because a scrape could not read them from any state. */
+export class Meters {
+  readonly grpc = new GrpcMeter();
+  readonly peers = new PeerMeter();
+  readonly syncs = { log: new Histogram(SYNC_BOUNDS), snapshot: new Histogram(SYNC_BOUNDS) };
+}
