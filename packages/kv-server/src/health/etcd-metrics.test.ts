@@ -53,7 +53,7 @@ it('measures calls over gRPC and the gateway by method and code, and the syncs t
   expect(await scrape()).not.toContain('Invented');
 
   const watch = open('Watch/Watch');
-  watch.write(watchRequest.encodeFramed({ createRequest: { key: Buffer.from('a') } }));
+  watch.write(watchRequest.encodeFramed({ create_request: { key: Buffer.from('a') } }));
   await new Promise((resolve) => watch.once('response', resolve));
   const abort = new AbortController();
   await post('watch', { create_request: { key: btoa('a') } }, abort.signal);
@@ -62,6 +62,6 @@ it('measures calls over gRPC and the gateway by method and code, and the syncs t
   abort.abort();
   await until('both watches to end', async () => (await handled('Watch', 'Canceled')) === 2);
 
-  await server.node?.snapshot();
+  await server.node?.takeSnapshot();
   expect(await valueOf('etcd_disk_backend_commit_duration_seconds_count')).toBeGreaterThan(0);
 });
