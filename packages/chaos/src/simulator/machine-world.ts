@@ -96,6 +96,7 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
       name: host,
       machine: new GuardedMachine(isOld ? upgradeFrom : stateMachine, this.#context),
       isOld,
+      isUpgrade: this.#settings.upgradeFrom !== undefined,
       reference: this.reference,
       violate: this.#context.violate,
       onRestore: () => void this.restores++,

@@ -189,6 +189,26 @@ describe('a state machine', () => {
     expect(property).toBe('snapshot');
   });
 
+  it('whose new release has no default for a new field is reported with that cause', async () => {
+    class Extended extends Counter {
+      resets = 0;
+      override snapshot(): { value: number; resets: number } {
+        return { value: this.value, resets: this.resets };
+      }
+      override restore(snapshot: { value: number }): void {
+        Object.assign(this, { resets: undefined }, snapshot);
+      }
+    }
+    const options = { ...counter, upgradeFrom: () => new Counter() };
+    const { message } = await failureOf({ ...options, stateMachine: (): Counter => new Extended() });
+    expect(message).toContain('is nothing instead of 0. The snapshot may be of the previous release');
+  });
+
+  it('whose previous release gets a new command is reported with that cause', async () => {
+    const { message } = await failureOf({ ...counter, upgradeFrom: doing(() => assert.fail('unknown')) });
+    expect(message).toContain('It runs the previous release; propose a new command with the level');
+  });
+
   it('whose new release answers an old command differently is reported', async () => {
     class Doubling extends Counter {
       override apply(amount: number): number {

@@ -16,10 +16,14 @@ export interface MemberMachineOptions {
   readonly machine: GuardedMachine;
   /** Whether it is of the previous release, whose results are compared, but not its state. */
   readonly isOld: boolean;
+  /** Whether the run begins with the previous release, so that a snapshot may be one of its. */
+  readonly isUpgrade: boolean;
   readonly reference: Reference;
   readonly violate: Violate;
   readonly onRestore: () => void;
 }
+
+const OLD_THREW = 'It runs the previous release; propose a new command with the level of the new one.';
 
 /** The state machine of one process. Checks it against the reference after every command, and for changes by others. */
 export class MemberMachine {
@@ -92,13 +96,10 @@ export class MemberMachine {
     this.#checkExposed();
     for (const command of commands) reference.follow(command);
     const before = isOld ? null : (this.#state ?? machine.state());
-    const results = machine.apply(commands);
+    const results = machine.apply(commands, isOld ? OLD_THREW : undefined);
     this.#state = isOld ? null : machine.state();
-    const advice = isOld
-      ? 'The new release must keep the old behaviour until context.level has risen.'
-      : 'apply() must depend on nothing but the state and the command, and snapshot() must hold all of the state.';
     reference.compare(
-      { property: 'divergence', who: this.#who(), advice },
+      { property: 'divergence', who: this.#who(), advice: this.#advice() },
       { machine, commands, results, before, after: this.#state },
     );
     if (!isOld) reference.checkInvariants(machine, () => `on ${name} after ${describeCommand(last)}`);
@@ -127,6 +128,14 @@ export class MemberMachine {
       'changed-outside-apply',
       `${culprit} changed the state of ${name}: ${found.path} was ${found.one}, and is ${found.other}. Only apply() may change it; propose a command. If that field is not replicated state, name it in ignoreFields.`,
     );
+  }
+
+  #advice(): string {
+    const { isOld, isUpgrade } = this.#options;
+    if (isOld) return 'The new release must keep the old behaviour until context.level has risen.';
+    if (isUpgrade && this.#hasRestored)
+      return 'The snapshot may be of the previous release: a new field needs a default in restore(), and must keep that value until context.level has risen.';
+    return 'apply() must depend on nothing but the state and the command, and snapshot() must hold all of the state.';
   }
 
   #who(): string {

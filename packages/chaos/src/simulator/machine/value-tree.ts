@@ -84,7 +84,8 @@ export function findReordering(one: ValueTree, other: ValueTree, path: string): 
   const at = keys.findIndex((key, position) => key !== otherKeys[position]);
   const list = (all: string[]): string =>
     `${at > 0 ? '…, ' : ''}${all.slice(at, at + SHOWN_CHILDREN).join(', ')}`;
-  const own = at === -1 ? null : { path, one: list(keys), other: list(otherKeys) };
+  const hasSameKeys = keys.length === otherKeys.length && keys.every((key) => other.children.has(key));
+  const own = at === -1 || !hasSameKeys ? null : { path, one: list(keys), other: list(otherKeys) };
   if (own !== null && one.kind !== 'object') return own;
   for (const [key, child] of one.children) {
     const found = findReordering(child, other.children.get(key), path + step(one, key));
