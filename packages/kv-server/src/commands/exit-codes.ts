@@ -23,6 +23,16 @@ export const EXIT = {
   disk: 74,
 } as const;
 
+/** A failure whose cause has told its exit code. */
+export class ExitError extends Error {
+  readonly exitCode: number;
+
+  constructor(exitCode: number, message: string, cause: unknown) {
+    super(message, { cause });
+    this.exitCode = exitCode;
+  }
+}
+
 const STORAGE: Readonly<Record<StorageErrorCode, number>> = {
   invalid_argument: EXIT.configuration,
   locked: EXIT.directory,
@@ -62,6 +72,7 @@ export function exitCodeOf(error: unknown): number {
 }
 
 function knownCode(error: Error): number | null {
+  if (error instanceof ExitError) return error.exitCode;
   if (error instanceof StorageError) return STORAGE[error.code];
   if (error instanceof SnapshotError || error instanceof MembershipError) return EXIT.data;
   if (error instanceof UnreadableEntryError) return EXIT.data;

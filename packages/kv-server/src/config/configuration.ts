@@ -61,6 +61,8 @@ export interface Configuration extends EngineOptions, BrowserOptions {
   /** Peers to join through. Empty if the node waits to be added; null if it does not join. */
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
+  /** What a new cluster starts from. The files need not exist once it runs. */
+  readonly restore?: { readonly file: string; readonly keyFile: string | undefined };
   readonly listenClients: Address;
   readonly listenLines?: Address | undefined;
   readonly listenPeers: Address;
@@ -276,6 +278,8 @@ function checkTogether(reading: Reading): void {
       'cluster',
       `this node, ${nodeId}, is missing in the list of members: ${[...cluster.keys()].join(', ')}`,
     );
+  if (values['restore-key-file'] !== undefined && !reading.isGiven('restore-from'))
+    reading.complain('restore-key-file', 'requires --restore-from');
   if (values.repair === true && !hasOthers(values))
     reading.complain('repair', 'repairing data requires other nodes in the cluster');
   const { 'heartbeat-ms': heartbeat, 'election-timeout-ms': election } = values;
@@ -373,7 +377,7 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 }
 
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
-  const { cluster, join } = options;
+  const { cluster, join, 'restore-from': file } = options;
   // Options that are not set stay absent, so that every release applies the same defaults.
   const history: Partial<Settings> = {
     historyMs: options['history-ms'],
@@ -387,6 +391,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     discover: 'size' in cluster ? null : { at: cluster, expect: options.expect ?? 1 },
     join: join ?? (options['wait-to-be-added'] ? [] : null),
     joinAs: options['join-as'],
+    ...(file === undefined ? {} : { restore: { file, keyFile: options['restore-key-file'] } }),
     listenClients: options['listen-clients'],
     listenLines: options['listen-lines'],
     listenPeers: options['listen-peers'],

@@ -66,6 +66,17 @@ export const configurationSchema = z.strictObject({
     description: 'Start without data and wait until `seaworthy member add` adds this node',
     default: false,
   }),
+  'restore-from': described(path(), {
+    description:
+      'A backup or a snapshot of etcd from which a new cluster starts; give it to all nodes. It is not read while any of them has data',
+    placeholder: 'file',
+    defaultText: 'none',
+  }),
+  'restore-key-file': described(path(), {
+    description: 'File with the secret with which that backup was encrypted',
+    placeholder: 'path',
+    defaultText: 'none',
+  }),
   'listen-clients': described(address(), {
     description: 'Listen address for clients (HTTP and WebSocket)',
     placeholder: 'host:port',

@@ -6,7 +6,7 @@ import { formatAddress, MembershipError, PEER_DETECTION_MS, type Warning } from 
 import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
-import { startServer, type KvServer } from '../../server/kv-server.ts';
+import type { KvServer } from '../../server/kv-server.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { AuditFile } from './audit-file.ts';
@@ -14,6 +14,7 @@ import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
 import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
+import { startOrRestore } from './start-or-restore.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
@@ -104,7 +105,7 @@ class Daemon {
     } = this.#configuration;
     this.#logger.info({ version: VERSION, data: options.dataDirectory }, 'starting');
     const audit = auditLog === null ? null : this.#openAudit(auditLog);
-    const server = await startServer({
+    const server = await startOrRestore(this.#logger, {
       ...options,
       ...(audit === null ? {} : { audit: { write: (record) => audit.write(record), reads } }),
       ...(this.#hasEphemeralPort() ? {} : { advertiseClients }),

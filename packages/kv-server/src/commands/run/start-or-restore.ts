@@ -1,0 +1,85 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import type { Address } from '@seaworthy/replica/internal';
+import type { Logger } from 'pino';
+
+import { createHealthServer } from '../../api/listener/health-server.ts';
+import type { Configuration } from '../../config/configuration.ts';
+import { startServer, type KvServer } from '../../server/kv-server.ts';
+import type { KvServerOptions } from '../../server/server-options.ts';
+import { listenAt } from '../../util/listen.ts';
+import { EXIT, ExitError } from '../exit-codes.ts';
+
+/** What a node without data has in its directory. Without `identity` the rest counts as empty, so that goes first. */
+const BLANK_FILES = ['identity', 'note', 'wal', 'snapshots', 'lock'];
+
+type ServerOptions = KvServerOptions & Pick<Configuration, 'clusterId' | 'members' | 'restore'>;
+
+/**
+ * Starts a server. With `--restore-from`, the backup takes the place of an empty new cluster, and of nothing else:
+ * the bootstrap has then seen every founder without data, and has chosen this node. The others wait for it
+ * meanwhile, as for any founder that does not respond, and then join.
+ */
+export async function startOrRestore(
+  logger: Pick<Logger, 'info' | 'warn'>,
+  { restore, ...options }: ServerOptions,
+): Promise<KvServer> {
+  if (restore === undefined) return await startServer(options);
+  const { nodeId: name, dataDirectory: directory, clusterId: cluster, members } = options;
+  const { restoreExitCode, restoreNode, UNFINISHED } = await import('../restore/restore-node.ts');
+  await dropUnfinished(directory, UNFINISHED);
+  const joined = await startUnlessFirst(options);
+  if (joined !== null) return joined;
+
+  const { file, keyFile } = restore;
+  logger.info({ file }, 'no node has data: restoring');
+  await whileAlive(options.listenHealth, async () => {
+    const key = keyFile === undefined ? null : readFileSync(keyFile);
+    for (const entry of BLANK_FILES) await rm(join(directory, entry), { recursive: true, force: true });
+    const node = { name, directory, cluster, names: [...members.keys()] };
+    const { summary, warnings } = await restoreNode({ file, key, skip: 0, keepsAccess: true, node });
+    for (const warning of warnings) logger.warn(warning);
+    logger.info({ file }, `restored ${summary}`);
+  }).catch((error: unknown) => {
+    throw new ExitError(restoreExitCode(error) ?? EXIT.internal, `cannot restore ${file}`, error);
+  });
+  return await startServer(options);
+}
+
+/** Removes what an interrupted restore has left, which the storage would refuse as foreign. */
+async function dropUnfinished(directory: string, folder: string): Promise<void> {
+  const entries = existsSync(directory) ? readdirSync(directory) : [];
+  if (entries.includes(folder) && !entries.some((entry) => BLANK_FILES.includes(entry)))
+    await rm(join(directory, folder), { recursive: true });
+}
+
+/** Resolves when the server belongs to a cluster; or with null, and stopped, if it would have formed one. */
+async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | null> {
+  let onNewCluster = (): void => undefined;
+  const isFirst = new Promise<boolean>((resolve) => (onNewCluster = () => resolve(true)));
+  const server = await startServer({ ...options, onNewCluster });
+  if (server.node !== null) return server;
+  // `onFailure` reports why a server ends before it is ready.
+  const settled = server.ready().catch(() => undefined);
+  if (!(await Promise.race([isFirst, settled.then(() => false)]))) return server;
+  await server.stop();
+  return null;
+}
+
+/** Answers the liveness probe during `work`, which may take longer than an orchestrator waits. */
+async function whileAlive(address: Address | undefined, work: () => Promise<void>): Promise<void> {
+  if (address === undefined) return await work();
+  const server = createHealthServer(({ url }) =>
+    new URL(url).pathname.startsWith('/livez')
+      ? Response.json({ ok: true })
+      : Response.json({ code: 'busy', error: 'this server is restoring a backup' }, { status: 503 }),
+  );
+  await listenAt(server, address);
+  try {
+    await work();
+  } finally {
+    await new Promise((resolve) => server.close(resolve).closeAllConnections());
+  }
+}

@@ -1,0 +1,56 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { connect } from '@seaworthy/client';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+import { cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
+import { startAlone } from '../testing/server-cluster.ts';
+
+let processCluster: ProcessCluster;
+
+beforeAll(async () => {
+  processCluster = await ProcessCluster.open();
+});
+afterAll(() => processCluster.close());
+
+async function writeBackup(file: string): Promise<void> {
+  const server = await startAlone();
+  const kv = await connect({ endpoints: [server.clientUrl] });
+  try {
+    await kv.put('a', 'of the backup');
+    await kv.backup(file);
+  } finally {
+    await kv.close();
+    await server.end();
+  }
+}
+
+it('--restore-from starts a new cluster, and never replaces a living one', async () => {
+  const file = join(processCluster.directory, 'backup');
+  const nodes = await processCluster.machines('n1', 'n2');
+  const [n1, n2] = nodes;
+  const flags = [...cluster(...nodes), '--restore-from', file];
+
+  // No empty cluster starts in the place of a damaged backup.
+  await writeFile(file, 'no backup');
+  for (const node of nodes) node.start(...flags);
+  expect(await n1.program.exited()).toBe(65);
+  expect(await n2.status()).toBeNull();
+
+  await writeBackup(file);
+  await mkdir(join(n1.directory, 'restoring', 'wal'), { recursive: true });
+  n1.start(...flags);
+  await untilVoters(n2, 'n1', 'n2');
+  const kv = await connect({ endpoints: [n1.url, n2.url], timeoutMs: 60_000 });
+  try {
+    expect((await kv.get('a'))?.text).toBe('of the backup');
+  } finally {
+    await kv.close();
+  }
+
+  await n1.kill();
+  await n1.empty();
+  await n1.start(...flags).says(/trying to join/);
+  expect(n1.log).not.toContain('restoring');
+});
