@@ -14,4 +14,17 @@ function versionOf(manifest: string): string {
 }
 
 /** The etcd version that the server reports; clients enable features by it. */
-export const ETCD_VERSION = '3.4.31';
+export const ETCD_VERSION = '3.6.6';
+
+/** The first feature level at which the store behaves as {@link ETCD_VERSION}. */
+const ETCD_LEVEL = 5;
+
+/**
+ * The etcd versions to report at a feature level. While an older member holds the cluster back, they are those of that
+ * release. Level 1 is that of a node that has applied nothing yet: a client that remembers the answer must not get the old one.
+ */
+export function etcdVersionsAt(level: number): { readonly server: string; readonly cluster: string } {
+  return level > 1 && level < ETCD_LEVEL
+    ? { server: '3.4.31', cluster: '3.4.0' }
+    : { server: ETCD_VERSION, cluster: '3.6.0' };
+}

@@ -48,6 +48,8 @@ export const ERROR_CODES = [
   'already_exists',
   /** While access control is on, at least one user must be able to change it. */
   'root_required',
+  /** An operator has activated the alarm CORRUPT, which refuses all changes; nothing was done. */
+  'store_corrupt',
   /** The server failed unexpectedly. */
   'internal',
 ] as const;

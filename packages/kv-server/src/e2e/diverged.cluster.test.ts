@@ -68,6 +68,9 @@ it('names a server whose data differs on all servers, until it has been replaced
       accept: (text) => text.includes(`the data of ${name} differs from that of the majority`),
     });
     expect(await metricOf(server, 'diverged_members')).toBe(1);
+    expect((await textOf(server, '/health?serializable=true')).includes('ALARM CORRUPT')).toBe(
+      server === damaged,
+    );
     expect(await metricOf(server, 'condition{name="diverged"}')).toBe(1);
   }
   expect(warnings).toHaveLength(3);

@@ -400,6 +400,11 @@ describe("etcd's API", () => {
     ],
     ['HashKV', on('maintenance/hash', 'etcdserverpb.Maintenance/HashKV', messages.hashKvRequest, {}), 'root'],
     [
+      'Downgrade',
+      on('maintenance/downgrade', 'etcdserverpb.Maintenance/Downgrade', messages.downgradeRequest, {}),
+      'root',
+    ],
+    [
       'MoveLeader',
       on(
         'maintenance/transfer-leadership',

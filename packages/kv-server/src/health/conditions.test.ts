@@ -1,6 +1,7 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
+import { Alarms } from '../machine/alarms.ts';
 import { Conditions, type Share } from './conditions.ts';
 
 const GIB = 2 ** 30;
@@ -10,6 +11,7 @@ function setUp() {
   let wallMs = Date.parse('2026-01-01');
   clock.wallNow = () => wallMs + clock.monotonicNow();
   const stateMachine = {
+    alarms: new Alarms(),
     liveBytes: 0,
     quotaBytes: 100,
     store: { quotaUsedBytes: 0, quotaCountsOverhead: false },
@@ -81,6 +83,11 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
     ({ certificate }) => (certificate.revocationsEndAt = Date.parse('2026-01-01T06:00Z')),
     /ends at 2026-01-01T06:00:00.000Z.*Replace ca.crl/,
   ],
+  [
+    'alarm',
+    ({ stateMachine }) => stateMachine.alarms.set({ kind: 'NOSPACE', member: '1' }, true, 5),
+    /alarm NOSPACE/,
+  ],
   ['certificates', ({ certificate }) => (certificate.trouble = 'no file'), /no file/],
   [
     'diverged',
@@ -104,6 +111,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   space.free = space.total;
   memory.used = 1;
   all.diverged.clear();
+  stateMachine.alarms = new Alarms();
   stateMachine.store.quotaUsedBytes = 0;
   stateMachine.liveBytes = 0;
   Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });

@@ -29,7 +29,7 @@ export interface Share {
 
 export interface ConditionsOptions {
   readonly clock: Clock;
-  readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes'> & {
+  readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'alarms'> & {
     readonly store: Pick<KeyValueStore, 'quotaUsedBytes' | 'quotaCountsOverhead'>;
   };
   /** What the process may use. Default: the limit of its container, if it has one. */
@@ -92,6 +92,7 @@ export class Conditions {
       ['clock', () => this.#checkClock()],
       ['certificates', () => this.#checkCertificates()],
       ['diverged', () => this.#checkDigests()],
+      ['alarm', () => this.#checkAlarms()],
     ]);
     this.#measureSpace();
     this.#cancel = every(clock, CHECK_MS, () => this.check());
@@ -189,6 +190,12 @@ export class Conditions {
     if (all.every(([, one]) => one.isOutvoted))
       return `the data of ${names} differs from that of the majority (${when}), so its answers may be wrong. Stop ${names}, move its --data-dir aside, and start it again: it rejoins with the data of the others`;
     return `the data of ${names} differs (${when}), and no majority agrees. Start the members that are down, and delete nothing until you know which is right`;
+  }
+
+  #checkAlarms(): string | null {
+    const kinds = new Set(this.#options.stateMachine.alarms.all.map(({ kind }) => kind));
+    if (kinds.size === 0) return null;
+    return `an operator has activated the alarm ${[...kinds].join(' and ')}, which refuses writes. To end it, run "etcdctl alarm disarm"`;
   }
 
   #checkCertificates(): string | null {

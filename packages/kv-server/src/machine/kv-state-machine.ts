@@ -14,6 +14,7 @@ import { Access } from './access/access.ts';
 import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
 import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/sender.ts';
+import { Alarms } from './alarms.ts';
 import { changeKey } from './change-key.ts';
 import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
@@ -73,6 +74,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #sessions = new Sessions<Reply>(REPLY_FORMAT);
   #settings: Settings = INITIAL_SETTINGS;
   #access = new Access();
+  #alarms = new Alarms();
   #marks = new HistoryCheckpoints();
   #level = 1;
   #keepsOrder = false;
@@ -160,6 +162,11 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#access;
   }
 
+  /** @internal The alarms that an operator has activated. */
+  get alarms(): Alarms {
+    return this.#alarms;
+  }
+
   /** The leases with their keys, which authorization and cost estimates need. */
   get leasedKeys(): Leases {
     return this.#leases;
@@ -226,12 +233,13 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   /**
    * Turns the state into the start of a new cluster whose revisions continue at `revision`, so that clients
-   * do not confuse them with revisions of the old cluster. Ends all sessions and drops the history.
+   * do not confuse them with revisions of the old cluster. Ends all sessions and alarms, and drops the history.
    */
   succeed(revision: number, keepsAccess: boolean): void {
     this.#store.skipTo(revision);
     this.#sessions = new Sessions<Reply>(REPLY_FORMAT);
     this.#marks = new HistoryCheckpoints();
+    this.#alarms = new Alarms();
     if (!keepsAccess) this.#access = new Access();
   }
 
@@ -247,6 +255,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#transactions = new Transactions(restored.store, restored.leases);
       this.#sessions = new Sessions(REPLY_FORMAT, restored.sessions.values());
       this.#access = restored.access;
+      this.#alarms = new Alarms(restored.alarms);
       this.#marks = new HistoryCheckpoints(restored.marks);
       this.#level = restored.level;
       this.#keepsOrder = restored.keepsOrder;
@@ -281,6 +290,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       level: this.#level,
       keepsOrder: this.#keepsOrder,
       access: this.#access.revision === 0 ? null : this.#access.capture(),
+      alarms: this.#alarms.all,
       since: this.#store.changesAfter,
       compacted: this.#store.since,
       floor: this.#floor,
@@ -403,7 +413,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (refused !== null) return refused;
     if (change.do === 'open-session') return this.#openSession(index, change.user);
     try {
-      this.#access.apply(change, this.#logTime, this.#level);
+      if (change.do === 'set-alarm') this.#alarms.set(change.alarm, change.isActive, this.#level);
+      else this.#access.apply(change, this.#logTime, this.#level);
       return this.#answer(true);
     } catch (error) {
       return refusalOf(error);
@@ -470,7 +481,7 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   #change(index: number, command: CommandReader): Reply {
     if (command.op === 'txn') return this.#transact(index, command);
-    return changeKey(this.#store, command, this.#settings.valueBytes);
+    return this.#alarms.whyRefused(command.op) ?? changeKey(this.#store, command, this.#settings.valueBytes);
   }
 
   #transact(index: number, { body, time }: CommandReader): Reply {
@@ -482,6 +493,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     } catch (error) {
       return this.#refuseUnreadable(index, error);
     }
+    const refused = this.#alarms.whyTransactionRefused(transaction);
+    if (refused !== null) return refused;
     if (!this.#keepsOrder && isEmpty(transaction)) this.#keepOrder();
     try {
       const now = time === 0 ? null : this.#logTime;

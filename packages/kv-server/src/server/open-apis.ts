@@ -5,7 +5,7 @@ import type { Address, Certificates } from '@seaworthy/replica/internal';
 import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
 import { WatchLimiter } from '../admission/watch-limiter.ts';
-import { etcdMethods } from '../api/etcd/etcd-api.ts';
+import { createEtcdApi } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
 import { meteredMethods } from '../api/grpc/metered-methods.ts';
@@ -56,12 +56,13 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const message =
     'the open backups were ended, because the old values that they keep fill the memory. Take the backup again';
   backups.limitBy(headroom, () => onWarning({ component: 'server', code: 'backups_ended', message }));
-  const etcd = etcdMethods({
+  const { methods: etcd, health: etcdHealth } = createEtcdApi({
     service,
     machine,
     clock,
     location: () => monitor.location,
     status: () => monitor.status(false),
+    isOutvoted: () => monitor.digests?.diverged.get(monitor.location.node)?.isOutvoted === true,
     changeMembers,
     accounts,
     backups,
@@ -79,12 +80,13 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const app = createHttpApi({
     live,
     etcd: meteredMethods(etcd, meter, clock),
+    etcdHealth,
     service,
     operations: {
       status: (withHash) => (withHash ? monitor.statusWithHash(service.bulkThrottle) : monitor.status(false)),
       doing: () => monitor.activity,
       liveness: () => monitor.liveness(),
-      readiness: () => monitor.readiness(),
+      readiness: () => [...monitor.readiness(), ...etcdHealth.readiness],
       conditions: () => monitor.conditions?.all ?? [],
       metrics: readMetrics,
     },

@@ -9,7 +9,7 @@ import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { permissionTextOf, rangeTextOf } from './permissions.ts';
-import type { EtcdStore } from './store.ts';
+import { isReversed, rangeOf, type EtcdStore } from './store.ts';
 
 /** Lifetime of a token. Clients log in again automatically. */
 const TOKEN_MS = 3_600_000;
@@ -112,7 +112,7 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     RoleGrantPermission: unary(
       messages.roleGrantRequest,
       onlyHeader,
-      change(({ name, perm }, call) => auth.grant(name, perm ?? {}, call)),
+      change(({ name, perm }, call) => auth.grant(name, perm, call)),
     ),
     RoleRevokePermission: unary(
       messages.roleRevokeRequest,
@@ -234,18 +234,19 @@ class EtcdAuth {
     const user = await privileges.userOf(caller);
     const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
     if (!isOwn) await privileges.requireRoot(caller, 'show-role');
-    return this.#role(name)
+    const permissions = this.#role(name);
+    return (name === ROOT ? [EVERYTHING] : permissions)
       .map(permissionOf)
       .sort((a, b) => Buffer.compare(a.key ?? NOTHING, b.key ?? NOTHING));
   }
 
-  async grant(
-    name: string,
-    { permType, key, range_end }: messages.Permission,
-    { caller }: CallContext,
-  ): Promise<void> {
+  async grant(name: string, wanted: messages.Permission | undefined, { caller }: CallContext): Promise<void> {
     await this.#mayChange(caller);
-    const permission = permissionTextOf({ permType, key, range_end });
+    if (wanted === undefined) throw etcdError('invalidArgument', 'permission not given');
+    const { key = NOTHING, range_end = NOTHING } = wanted;
+    if (key.length + range_end.length === 0 || isReversed(rangeOf(key, range_end)))
+      throw etcdError('invalidArgument', 'invalid auth management');
+    const permission = permissionTextOf(wanted);
     this.#role(name);
     await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
@@ -299,6 +300,7 @@ class EtcdAuth {
 }
 
 const NOTHING = new Uint8Array(0);
+const EVERYTHING: PermissionText = { key: '', end: '', read: true, write: true };
 
 /** `hashedPassword` is a bcrypt hash in base64. As in etcd, a password takes precedence. */
 function passwordIn({

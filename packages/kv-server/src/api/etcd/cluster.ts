@@ -7,6 +7,7 @@ import {
 } from '@seaworthy/replica/internal';
 import { isAddress } from '@seaworthy/transport-ws';
 
+import { probeRead } from '../../service/probe-read.ts';
 import { isRefusal } from '../../service/refusals.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
@@ -119,7 +120,15 @@ export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly
   };
   const { memberListResponse, memberRequest } = messages;
   return {
-    MemberList: unary(messages.memberListRequest, memberListResponse, listed),
+    MemberList: unary(messages.memberListRequest, memberListResponse, async ({ linearizable }, call) => {
+      if (linearizable)
+        await asEtcd(store, call, async () => {
+          const why = await probeRead(store.service, false);
+          // eslint-disable-next-line @typescript-eslint/only-throw-error -- asEtcd retries or maps refusals
+          if (why !== null) throw why;
+        });
+      return await listed();
+    }),
     MemberAdd: unary(
       messages.memberAddRequest,
       messages.memberAddResponse,

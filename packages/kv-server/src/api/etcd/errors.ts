@@ -20,6 +20,7 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
   changed_twice: ['invalidArgument', 'duplicate key given in txn request'],
   transaction_too_large: ['invalidArgument', 'too many operations in txn request'],
   quota_exceeded: ['resourceExhausted', 'mvcc: database space exceeded'],
+  store_corrupt: ['dataLoss', 'corrupt cluster'],
   key_not_found: ['invalidArgument', 'key not found'],
   key_too_long: ['invalidArgument', 'request is too large'],
   value_too_large: ['invalidArgument', 'request is too large'],

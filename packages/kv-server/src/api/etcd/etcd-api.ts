@@ -9,13 +9,16 @@ import type { KvService } from '../../service/kv-service.ts';
 import { stream, unary, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
+import { EtcdAlarms } from './alarms.ts';
 import { authMethods } from './auth.ts';
 import { clusterMethods, EtcdMembers } from './cluster.ts';
+import { EtcdHealth } from './health.ts';
 import { kvMethods } from './kv.ts';
 import { leaseMethods } from './lease.ts';
 import { electionMethods, lockMethods } from './lock.ts';
 import { maintenanceMethods } from './maintenance.ts';
 import * as messages from './messages.ts';
+import { rangeStream } from './range-stream.ts';
 import { EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
@@ -25,6 +28,8 @@ export interface EtcdOptions {
   readonly clock: Clock;
   readonly location: () => NodeLocation;
   readonly status: () => ServerStatus | null;
+  /** Whether the data of this member differs from that of the majority. */
+  readonly isOutvoted: () => boolean;
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
@@ -33,16 +38,22 @@ export interface EtcdOptions {
 
 const SERVING = 1;
 
-/** All methods of etcd's v3 API, by the paths that gRPC gives them. */
-export function etcdMethods(options: EtcdOptions): ReadonlyMap<string, Method> {
+export interface EtcdApi {
+  /** All methods of etcd's v3 API, by the paths that gRPC gives them. */
+  readonly methods: ReadonlyMap<string, Method>;
+  readonly health: EtcdHealth;
+}
+
+export function createEtcdApi(options: EtcdOptions): EtcdApi {
   const store = new EtcdStore(options);
+  const alarms = new EtcdAlarms(store, options.isOutvoted);
   const members = new EtcdMembers(store, options.changeMembers);
   const { accounts, backups, status } = options;
   const methods = new Map<string, Method>();
   const add = (service: string, all: Readonly<Record<string, Method>>): void => {
     for (const [name, method] of Object.entries(all)) methods.set(`/${service}/${name}`, method);
   };
-  add('etcdserverpb.KV', kvMethods(store));
+  add('etcdserverpb.KV', { ...kvMethods(store), RangeStream: rangeStream(store) });
   add('etcdserverpb.Watch', {
     Watch: stream(
       messages.watchRequest,
@@ -52,7 +63,7 @@ export function etcdMethods(options: EtcdOptions): ReadonlyMap<string, Method> {
   });
   add('etcdserverpb.Lease', leaseMethods(store));
   add('etcdserverpb.Cluster', clusterMethods(store, members));
-  add('etcdserverpb.Maintenance', maintenanceMethods({ store, members, backups, status }));
+  add('etcdserverpb.Maintenance', maintenanceMethods({ store, members, alarms, backups, status }));
   add('etcdserverpb.Auth', authMethods(store, accounts));
   add('v3lockpb.Lock', lockMethods(store));
   add('v3electionpb.Election', electionMethods(store));
@@ -62,5 +73,9 @@ export function etcdMethods(options: EtcdOptions): ReadonlyMap<string, Method> {
       return Promise.resolve({ status: SERVING });
     }),
   });
-  return methods;
+  const isVoter = (): boolean => {
+    const found = status();
+    return found?.voters.includes(found.node) === true;
+  };
+  return { methods, health: new EtcdHealth({ store, alarms, isVoter }) };
 }

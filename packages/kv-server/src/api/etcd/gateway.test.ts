@@ -1,3 +1,5 @@
+import { get, type IncomingMessage } from 'node:http';
+
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { isAccessCommand } from '../../machine/access/changes.ts';
@@ -35,7 +37,7 @@ describe('etcd as JSON', () => {
     expect(BigInt(member?.ID ?? 0) > 2n ** 53n).toBe(true);
     // A number that JSON.parse would round.
     expect(await post('cluster/member/promote', `{"ID": ${member?.ID}}`)).toMatchObject({
-      status: 412,
+      status: 400,
       body: { error: 'etcdserver: can only promote a learner member' },
     });
   });
@@ -46,6 +48,11 @@ describe('etcd as JSON', () => {
     ['kv/put', '{"key": "?"}', 400],
     ['kv/range', '{"key": 1}', 400],
     ['kv/range', '{}', 400],
+    ['kv/put', '{"key": "YQ="}', 400],
+    ['kv/put', '{"key": "YQ"} {"key": "Yg"}', 400],
+    ['kv/range', '{"key": "YQ", "sort_order": 7}', 400],
+    ['auth/role/grant', '{"name": "r"}', 400],
+    ['maintenance/downgrade', '{"version": "3.5"}', 400],
     ['kv/txn', `{"success": [${'{},'.repeat(40_000)}{}]}`, 400],
     ['kv/txn', `${'{"success":[{"request_txn":'.repeat(200)}{}${'}]}'.repeat(200)}`, 400],
     ['lease/revoke', '{"ID": "5"}', 404],
@@ -60,7 +67,10 @@ describe('etcd as JSON', () => {
     const ID = '8934567890123456789';
     const put = { key: base64('leased'), value: base64('v'), lease: ID };
     expect(await post('lease/grant', `{"ID": ${ID}, "TTL": 50}`)).toMatchObject({ body: { ID, TTL: '50' } });
-    expect(await post('lease/grant', `{"ID": "${ID}", "TTL": 50}`)).toMatchObject({ status: 412 });
+    expect(await post('lease/grant', `{"ID": "${ID}", "TTL": 50}`)).toMatchObject({
+      status: 400,
+      body: { code: 9 },
+    });
     expect(await post('kv/put', JSON.stringify(put))).toMatchObject({ status: 200 });
     expect(await post('kv/range', JSON.stringify({ key: put.key }))).toMatchObject({
       body: { kvs: [{ lease: ID }] },
@@ -107,8 +117,68 @@ describe('etcd as JSON', () => {
 
   it('serves health and version by GET, and nothing else', async () => {
     expect(await (await fetch(`${server.clientUrl}/health`)).json()).toEqual({ health: 'true' });
-    expect(await (await fetch(`${server.clientUrl}/version`)).json()).toMatchObject({ etcdcluster: '3.4.0' });
+    expect(await (await fetch(`${server.clientUrl}/version`)).json()).toMatchObject({ etcdcluster: '3.6.0' });
     expect((await fetch(`${server.clientUrl}/v3/kv/put`)).status).toBe(405);
+  });
+
+  it('keeps idle connections open', async () => {
+    const response = await new Promise<IncomingMessage>((resolve) =>
+      get(`${server.clientUrl}/version`, resolve),
+    );
+    response.resume();
+    // Node names its timeout in this header.
+    expect([response.headers.connection, response.headers['keep-alive']]).toEqual(['keep-alive', undefined]);
+  });
+
+  it('reads base64 without padding, numbers with an exponent, and several messages of a stream', async () => {
+    await post('kv/put', '{"key": "YQ", "value": "-_8"}');
+    expect(await post('kv/range', '{"key": "YQ==", "limit": "1e1", "sort_order": "unknown"}')).toMatchObject({
+      body: { kvs: [{ value: '+/8=' }] },
+    });
+    const renewals = await fetch(`${server.clientUrl}/v3/lease/keepalive`, {
+      method: 'POST',
+      body: '{"ID":1} {"ID":2}',
+    });
+    expect((await renewals.text()).match(/"ID":"\d"/g)).toEqual(['"ID":"1"', '"ID":"2"']);
+  });
+
+  it('has the fields of etcd 3.6', async () => {
+    expect(await post('maintenance/status', '')).toMatchObject({
+      body: { version: '3.6.6', storageVersion: '3.6.0', downgradeInfo: {} },
+    });
+    expect(await post('maintenance/hashkv', '{"revision": 1}')).toMatchObject({
+      body: { hash_revision: '1', compact_revision: '-1' },
+    });
+    expect(await post('cluster/member/list', '{"linearizable": true}')).toHaveProperty(
+      'body.members.length',
+      1,
+    );
+  });
+
+  it('shows an alarm at every API and health path until it is disarmed', async () => {
+    const alarm = { memberID: '18446744073709551615', alarm: 'CORRUPT' };
+    const paths = [
+      '/health',
+      '/readyz',
+      '/readyz/data_corruption',
+      '/health?exclude=CORRUPT',
+      '/readyz?exclude=data_corruption',
+      '/readyz/linearizable_read',
+      '/livez',
+    ];
+    const statuses = (): Promise<number[]> =>
+      Promise.all(paths.map(async (path) => (await fetch(server.clientUrl + path)).status));
+    await post('maintenance/alarm', JSON.stringify({ action: 'ACTIVATE', ...alarm }));
+    expect(await post('maintenance/alarm', '')).toMatchObject({ body: { alarms: [alarm] } });
+    expect(await post('kv/put', '{"key": "YQ"}')).toMatchObject({
+      body: { code: 15, message: 'etcdserver: corrupt cluster' },
+    });
+    const deleted = await fetch(`${server.clientUrl}/v1/kv/a`, { method: 'DELETE' });
+    expect(await deleted.json()).toMatchObject({ code: 'store_corrupt' });
+    expect(await statuses()).toEqual([503, 503, 503, 200, 200, 200, 200]);
+    await post('maintenance/alarm', JSON.stringify({ action: 'DEACTIVATE', ...alarm }));
+    expect(await post('kv/put', '{"key": "YQ"}')).toMatchObject({ status: 200 });
+    expect(await statuses()).toEqual(paths.map(() => 200));
   });
 
   it('shows a range of several pages as it is at its position in a transaction', async () => {

@@ -4,7 +4,6 @@ import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
 import { alwaysWritable } from '../../admission/when-writable.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { ETCD_VERSION } from '../../version.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
@@ -41,6 +40,8 @@ export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
   'maintenance/status': 'etcdserverpb.Maintenance/Status',
   'maintenance/defragment': 'etcdserverpb.Maintenance/Defragment',
   'maintenance/hash': 'etcdserverpb.Maintenance/HashKV',
+  'maintenance/hashkv': 'etcdserverpb.Maintenance/HashKV',
+  'maintenance/downgrade': 'etcdserverpb.Maintenance/Downgrade',
   'maintenance/snapshot': 'etcdserverpb.Maintenance/Snapshot',
   'maintenance/transfer-leadership': 'etcdserverpb.Maintenance/MoveLeader',
   'auth/enable': 'etcdserverpb.Auth/AuthEnable',
@@ -71,14 +72,14 @@ export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
 
 const STATUS: Readonly<Record<GrpcCode, number>> = {
   ok: 200,
-  canceled: 408,
+  canceled: 499,
   unknown: 500,
   invalidArgument: 400,
   deadlineExceeded: 504,
   notFound: 404,
   permissionDenied: 403,
   resourceExhausted: 429,
-  failedPrecondition: 412,
+  failedPrecondition: 400,
   outOfRange: 400,
   unimplemented: 501,
   internal: 500,
@@ -86,6 +87,9 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
   dataLoss: 500,
   unauthenticated: 401,
 };
+
+/** The most messages in the body of a stream. They are all handled in one tick. */
+const MAX_STREAM_MESSAGES = 1_000;
 
 export interface GatewayOptions {
   readonly service: KvService;
@@ -95,8 +99,8 @@ export interface GatewayOptions {
 }
 
 /** The routes of etcd's JSON gateway, which serves the gRPC methods as JSON over HTTP. */
-export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: GatewayOptions): void {
-  const { methods, service } = options;
+export function addEtcdRoutes(app: Pick<Hono, 'post' | 'all'>, options: GatewayOptions): void {
+  const { methods } = options;
   for (const [path, name] of Object.entries(GATEWAY_PATHS)) {
     const method = methods.get(`/${name}`);
     if (method === undefined) throw new RangeError(`there is no method ${name}`);
@@ -109,11 +113,6 @@ export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: 
       );
     }
   }
-  app.get('/version', () => Response.json({ etcdserver: ETCD_VERSION, etcdcluster: '3.4.0' }));
-  app.get('/health', () => {
-    const isHealthy = service.leader !== null;
-    return Response.json({ health: String(isHealthy) }, { status: isHealthy ? 200 : 503 });
-  });
 }
 
 async function answer(context: Context, method: Method, options: GatewayOptions): Promise<Response> {
@@ -124,7 +123,8 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
   if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
   try {
-    const request = fromJson(method.request, await jsonIn(body, options.service));
+    const values = await jsonIn(body, method, options.service);
+    const requests = values.map((value) => fromJson(method.request, value));
     const { signal } = context.req.raw;
     // etcd's gateway forwards headers with this prefix as gRPC metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
@@ -134,10 +134,10 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
       whenWritable: alwaysWritable,
       isCancelled: () => signal.aborted,
     };
-    if (method.kind === 'stream') return answerInLines(method, request, call, options.onInternal);
+    if (method.kind === 'stream') return answerInLines(method, requests, call, options.onInternal);
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
-    const response = await method.answer(request, call, onGone);
+    const response = await method.answer(requests[0], call, onGone);
     if (isLong(response))
       return answerInSteps(longJson(method.response, response as Record<string, unknown>), options);
     return Response.json(toJson(method.response, response as object));
@@ -178,9 +178,12 @@ function etcdCallerIn(context: Context): Caller {
   return authorization === undefined ? caller : { ...caller, authorization: withScheme(authorization) };
 }
 
-async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
+/** The messages in a body. That of a stream may have several, one after another. */
+async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Promise<readonly unknown[]> {
   try {
-    return bytes.length === 0 ? {} : await readExactJson(bytes, throttleOf(service));
+    return bytes.length === 0
+      ? [{}]
+      : await readExactJson(bytes, throttleOf(service), kind === 'stream' ? MAX_STREAM_MESSAGES : 1);
   } catch (error) {
     throw error instanceof ApiError ? new GrpcError('invalidArgument', error.message) : error;
   }
@@ -189,7 +192,7 @@ async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
 /** Answers with one line of JSON for each message, as they come. */
 function answerInLines(
   method: StreamMethod,
-  request: unknown,
+  requests: readonly unknown[],
   call: CallContext,
   onInternal: GatewayOptions['onInternal'],
 ): Response {
@@ -221,13 +224,13 @@ function answerInLines(
         fail: (error) => {
           if (isOver) return;
           const { code, message } = asGrpcError(error, onInternal);
-          write({ error: { grpc_code: GRPC[code], http_code: STATUS[code], message } });
+          write({ error: { code: GRPC[code], grpc_code: GRPC[code], http_code: STATUS[code], message } });
           end();
           incoming?.onGone();
         },
       };
       incoming = method.open(outgoing, { ...call, whenWritable: backpressure.take });
-      incoming.onMessage(request);
+      for (const request of requests) if (!isOver) incoming.onMessage(request);
       incoming.onEnd();
     },
     pull: () => backpressure.resume(),

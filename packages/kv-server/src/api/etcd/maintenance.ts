@@ -4,10 +4,10 @@ import type { Outcome } from '@seaworthy/client/wire';
 
 import type { ServerStatus } from '../../health/status.ts';
 import type { Backups } from '../../service/backups.ts';
-import { ETCD_VERSION } from '../../version.ts';
+import { etcdVersionsAt } from '../../version.ts';
 import { stream, unary, type CallContext, type Method } from '../grpc/method.ts';
-import { GrpcError } from '../grpc/status.ts';
 import { only } from '../shared/store-calls.ts';
+import type { EtcdAlarms } from './alarms.ts';
 import type { EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
@@ -19,17 +19,17 @@ import { nearestWhole } from './whole-number.ts';
 export interface MaintenanceOptions {
   readonly store: EtcdStore;
   readonly members: EtcdMembers;
+  readonly alarms: EtcdAlarms;
   readonly backups: Backups;
   /** Null while the node recovers. */
   readonly status: () => ServerStatus | null;
 }
 
-const GET = 0;
-const ACTIVATE = 1;
+const NEVER_COMPACTED = -1;
 
 /** The methods of `etcdserverpb.Maintenance`. */
 export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record<string, Method>> {
-  const { store, members, backups } = options;
+  const { store, members, alarms, backups } = options;
   const { machine, service } = store;
   return {
     Status: unary(messages.nothing, messages.statusResponse, () => {
@@ -37,31 +37,55 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
       if (status === null) throw etcdError('unavailable', 'server stopped');
       const errors = [
         ...(status.leader === null ? ['etcdserver: no leader'] : []),
-        ...(machine.store.isFull ? ['alarm:NOSPACE '] : []),
+        ...alarms.all.map(
+          ({ kind, member }) => `${member === '0' ? '' : `memberID:${member} `}alarm:${kind} `,
+        ),
       ];
+      const versions = etcdVersionsAt(machine.level);
       return Promise.resolve({
         header: store.header(),
-        version: ETCD_VERSION,
+        version: versions.server,
+        storageVersion: versions.cluster,
+        downgradeInfo: {},
+        dbSizeQuota: machine.quotaBytes,
         dbSize: machine.heldBytes,
         dbSizeInUse: machine.liveBytes,
         leader: status.leader === null ? 0 : memberIdOf(status.leader),
-        raftIndex: status.last,
+        raftIndex: status.commit,
         raftTerm: status.term,
         raftAppliedIndex: machine.lastIndex,
         errors,
         isLearner: !status.voters.includes(status.node),
       });
     }),
-    Alarm: unary(messages.alarmRequest, messages.alarmResponse, async ({ action }, call) => {
-      if (action !== GET) await members.requireRoot(call, 'alarm');
-      if (action === ACTIVATE)
-        throw new GrpcError(
-          'unimplemented',
-          'alarms reflect the state of the store and cannot be activated manually',
-        );
-      const alarm = { memberID: store.memberId, alarm: messages.ALARM.noSpace };
-      return { header: store.header(), alarms: machine.store.isFull ? [alarm] : [] };
+    Alarm: unary(messages.alarmRequest, messages.alarmResponse, async (request, call) => {
+      const found = await alarms.answer(request, call);
+      return {
+        header: store.header(),
+        alarms: found.map(({ kind, member }) => ({
+          memberID: member === '0' ? 0 : BigInt(member),
+          alarm: messages.ALARM_KINDS.indexOf(kind),
+        })),
+      };
     }),
+    // No version is a valid target, so there is never a downgrade to cancel.
+    Downgrade: unary(
+      messages.downgradeRequest,
+      messages.downgradeResponse,
+      async ({ action, version }, call) => {
+        await members.requireRoot(call, 'downgrade');
+        if (messages.DOWNGRADE_ACTIONS[action] === 'CANCEL')
+          return {
+            header: store.header(),
+            version: etcdVersionsAt(machine.level).cluster.replace(/\.0$/, ''),
+          };
+        const isVersion = /^\d+\.\d+(?:\.\d+)?$/.test(version);
+        throw etcdError(
+          'invalidArgument',
+          isVersion ? 'invalid downgrade target version' : 'wrong downgrade target version format',
+        );
+      },
+    ),
     // A no-op: memory and files are reclaimed continuously.
     Defragment: unary(messages.nothing, messages.onlyHeader, async (_, call) => {
       await members.requireRoot(call, 'defragment');
@@ -75,7 +99,9 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
       await members.requireRoot(call, 'hash');
       const wanted = revision <= 0 ? machine.revision : nearestWhole(revision) - 1;
       const hash = await hashAt(store, wanted, call);
-      return { header: store.header(), hash, compact_revision: machine.store.since + 1 };
+      const { since } = machine.store;
+      const compact_revision = since === 0 ? NEVER_COMPACTED : since + 1;
+      return { header: store.header(), hash, compact_revision, hash_revision: wanted + 1 };
     }),
     Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, call) => {
       let isWanted = true;
@@ -88,7 +114,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
           store.clock,
         )) {
           if (!isWanted) return;
-          outgoing.send({ header: store.header(), blob });
+          outgoing.send({ header: store.header(), blob, version: etcdVersionsAt(machine.level).cluster });
           // Backpressure: wait for the client to read before sending the next chunk.
           await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
         }
@@ -110,6 +136,8 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
 
 /** A checksum of all keys at a revision, which all members that have it agree on. */
 async function hashAt(store: EtcdStore, revision: number, call: CallContext): Promise<number> {
+  // The store is empty then, and a read at 0 would be one at the newest revision.
+  if (revision === 0) return 0;
   const all = { do: 'get', limit: 0, revision, reverse: false, want: 'values' } as const;
   const end = new Uint8Array(0);
   let hash = 0;

@@ -77,6 +77,8 @@ export const rangeResponse = new MessageType({
 });
 export type RangeResponse = Draft<typeof rangeResponse.fields>;
 
+export const rangeStreamResponse = new MessageType({ range_response: message(1, rangeResponse) });
+
 export const putRequest = new MessageType({
   key: bytes(1),
   value: bytes(2),
@@ -271,11 +273,12 @@ export const memberListResponse = new MessageType({
 
 // Maintenance
 
-export const ALARM = { none: 0, noSpace: 1 } as const;
-const alarmKind = (number: number): Field<number> => oneOf(number, ['NONE', 'NOSPACE', 'CORRUPT']);
+export const ALARM_KINDS = ['NONE', 'NOSPACE', 'CORRUPT'] as const;
+export const ALARM_ACTIONS = ['GET', 'ACTIVATE', 'DEACTIVATE'] as const;
+const alarmKind = (number: number): Field<number> => oneOf(number, ALARM_KINDS);
 
 export const alarmRequest = new MessageType({
-  action: oneOf(1, ['GET', 'ACTIVATE', 'DEACTIVATE']),
+  action: oneOf(1, ALARM_ACTIONS),
   memberID: uint64(2),
   alarm: alarmKind(3),
 });
@@ -294,6 +297,9 @@ export const statusResponse = new MessageType({
   errors: list(string(8)),
   dbSizeInUse: int64(9),
   isLearner: bool(10),
+  storageVersion: string(11),
+  dbSizeQuota: int64(12),
+  downgradeInfo: message(13, new MessageType({ enabled: bool(1), targetVersion: string(2) })),
 });
 export const hashResponse = new MessageType({ header: message(1, header), hash: uint32(2) });
 export const hashKvRequest = new MessageType({ revision: int64(1) });
@@ -301,12 +307,17 @@ export const hashKvResponse = new MessageType({
   header: message(1, header),
   hash: uint32(2),
   compact_revision: int64(3),
+  hash_revision: int64(4),
 });
 export const snapshotResponse = new MessageType({
   header: message(1, header),
   remaining_bytes: uint64(2),
   blob: bytes(3),
+  version: string(4),
 });
+export const DOWNGRADE_ACTIONS = ['VALIDATE', 'ENABLE', 'CANCEL'] as const;
+export const downgradeRequest = new MessageType({ action: oneOf(1, DOWNGRADE_ACTIONS), version: string(2) });
+export const downgradeResponse = new MessageType({ header: message(1, header), version: string(2) });
 export const moveLeaderRequest = new MessageType({ targetID: uint64(1) });
 
 // Auth

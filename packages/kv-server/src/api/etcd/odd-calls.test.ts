@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startAlone } from '../../testing/server-cluster.ts';
 import type { Field, MessageType } from '../grpc/message-type.ts';
 import { GRPC } from '../grpc/status.ts';
-import { etcdMethods, type EtcdOptions } from './etcd-api.ts';
+import { createEtcdApi, type EtcdOptions } from './etcd-api.ts';
 
 /** Methods that would lock the test out, or spend long hashing passwords. */
 const LEFT_OUT = /AuthEnable|UserAdd|UserChangePassword/;
@@ -41,7 +41,7 @@ it('answers odd messages to every method without an internal error, and keeps no
   const client: ClientHttp2Session = connect(server.clientUrl);
   onTestFinished(server.end);
   const internal: string[] = [];
-  const methods = [...etcdMethods({ clock: systemClock } as EtcdOptions)].filter(
+  const methods = [...createEtcdApi({ clock: systemClock } as EtcdOptions).methods].filter(
     ([path]) => !LEFT_OUT.test(path),
   );
   for (let round = 0; round < 20; round++)

@@ -27,8 +27,10 @@ const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
 const KEYS_PER_TICK = 4_096;
 const NOTHING = new Uint8Array(0);
 
-export function checkRange({ key }: RangeRequest): void {
+export function checkRange({ key, sort_order, sort_target }: RangeRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
+  if (sort_order < SORT.none || sort_order > SORT.descend || TARGETS[sort_target] === undefined)
+    throw etcdError('invalidArgument', 'invalid sort option');
 }
 
 /**
@@ -253,7 +255,7 @@ function endsBefore({ key: from, end }: KeyRange, key: Uint8Array): boolean {
   return end.length > 0 && Buffer.compare(end, key) <= 0;
 }
 
-function isFiltered(request: RangeRequest): boolean {
+export function isFiltered(request: RangeRequest): boolean {
   const { min_mod_revision, max_mod_revision, min_create_revision, max_create_revision } = request;
   return [min_mod_revision, max_mod_revision, min_create_revision, max_create_revision].some(
     (revision) => Number(revision) !== 0,

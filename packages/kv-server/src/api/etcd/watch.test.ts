@@ -1,52 +1,27 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
-import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { alwaysWritable } from '../../admission/when-writable.ts';
-import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
-import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import { hashOfSecret } from '../../service/auth/authenticator.ts';
-import { KvService } from '../../service/kv-service.ts';
+import type { KvService } from '../../service/kv-service.ts';
 import { refusal } from '../../service/refusals.ts';
-import { FakeNode } from '../../testing/fake-node.ts';
-import type { CallContext, Outgoing } from '../grpc/method.ts';
+import type { OpenWatch } from '../../service/watch/watches.ts';
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import type { Outgoing } from '../grpc/method.ts';
 import { only } from '../shared/store-calls.ts';
 import { authMethods } from './auth.ts';
 import { etcdError } from './errors.ts';
 import { leaseMethods } from './lease.ts';
 import { watchRequest, type WatchResponse } from './messages.ts';
-import { EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const KEY = Buffer.from('k');
 const PUT = only({ do: 'put', key: KEY, value: KEY, lease: 0, previous: false });
-const ANONYMOUS: CallContext = {
-  caller: { door: 'grpc', from: '' },
-  needsLeader: false,
-  whenWritable: alwaysWritable,
-};
 
 function setUp() {
-  const clock = new VirtualClock();
-  const machine = new KvStateMachine();
-  const node = new FakeNode(machine, clock);
-  const options = { limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS, findUrl: () => null };
-  const service = new KvService({ stateMachine: machine, clock, ...options });
-  service.attach(node);
-  clock.runDeferred();
-  const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
-  const store = new EtcdStore({ service, machine, clock, location });
-  /** Runs all pending work without advancing the clock. */
-  const respond = async (): Promise<void> => {
-    for (let tick = 0; tick < 100; tick++) {
-      await Promise.resolve();
-      clock.runDeferred();
-    }
-  };
-  const done = async <Result>(promise: Promise<Result>): Promise<Result> =>
-    (await Promise.all([promise, respond()]))[0];
+  const etcd = virtualEtcd();
+  const { store, respond } = etcd;
   const watch = async (start_revision: number, call = ANONYMOUS) => {
     const heard = outgoing<WatchResponse>();
     const request = watchRequest.complete({ create_request: { key: KEY, start_revision } });
@@ -54,7 +29,7 @@ function setUp() {
     await respond();
     return heard;
   };
-  return { clock, node, service, store, respond, done, watch };
+  return { ...etcd, watch };
 }
 
 function outgoing<Message>() {
@@ -181,6 +156,56 @@ it('answers a thousand requests for progress that come together once', async () 
     stream.onMessage(watchRequest.complete({ progress_request: {} }));
   await respond();
   expect(heard.send).toHaveBeenCalledOnce();
+});
+
+describe('progress', () => {
+  const PROGRESS = watchRequest.complete({ progress_request: {} });
+
+  it('is not reported to a watch from a future revision', async () => {
+    const { clock, store, respond } = setUp();
+    const heard = outgoing<WatchResponse>();
+    const stream = new WatchStream(store, heard, ANONYMOUS);
+    stream.onMessage(
+      watchRequest.complete({ create_request: { key: KEY, start_revision: 9, progress_notify: true } }),
+    );
+    await respond();
+    stream.onMessage(PROGRESS);
+    await respond();
+    clock.advance(31_000);
+    await respond();
+    expect(heard.send.mock.calls).toMatchObject([[{ created: true }]]);
+  });
+
+  it('is never older than an event that the stream has carried', async () => {
+    const { clock, service, store, done, respond } = setUp();
+    const openWatch = vi.spyOn(service, 'openWatch');
+    const heard = outgoing<WatchResponse>();
+    const stream = new WatchStream(store, heard, ANONYMOUS);
+    for (const key of [Buffer.from('other'), KEY])
+      stream.onMessage(watchRequest.complete({ create_request: { key } }));
+    await respond();
+    await done(store.transact(PUT, ANONYMOUS));
+    expect(heard.sendShared).toHaveBeenCalledOnce();
+    const lagging = vi.spyOn(openWatch.mock.results[0]?.value as OpenWatch, 'told', 'get').mockReturnValue(0);
+    heard.send.mockClear();
+    stream.onMessage(PROGRESS);
+    await respond();
+    lagging.mockRestore();
+    clock.advance(10);
+    expect(heard.send.mock.calls).toMatchObject([[{ watch_id: -1, header: { revision: 2 } }]]);
+  });
+});
+
+it('refuses a watch from a negative revision', async () => {
+  expect((await setUp().watch(-1)).send.mock.calls).toMatchObject([
+    [
+      {
+        watch_id: -1,
+        canceled: true,
+        cancel_reason: 'etcdserver: mvcc: required revision has been compacted',
+      },
+    ],
+  ]);
 });
 
 it('refuses a watch on a key that is too long before it keeps it', () => {

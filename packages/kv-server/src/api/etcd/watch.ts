@@ -26,6 +26,8 @@ const MAX_RETRIES = 20;
 export const MAX_WATCHERS = 16_384;
 /** The `watch_id` of a response that belongs to no single watch. */
 const NO_ID = -1;
+/** Below every revision. */
+const NOT_CAUGHT_UP = -1;
 
 /** Encoded responses by watch result. Identical watches get the same result object, so it is encoded once. */
 const responseCache = new WeakMap<Uint8Array, WatchResponses>();
@@ -108,6 +110,8 @@ export class WatchStream implements Incoming<WatchRequest> {
       return this.#refuse('etcdserver: request is too large');
     const key = request.key.length === 0 ? Buffer.alloc(1) : Buffer.from(request.key);
     const range = rangeOf(key, Buffer.from(request.range_end));
+    if (request.start_revision < 0)
+      return this.#refuse('etcdserver: mvcc: required revision has been compacted');
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
     if (this.#watchers.has(request.watch_id) && request.watch_id !== 0)
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
@@ -176,8 +180,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
     const deliveredUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(deliveredUpTo), watch_id: id, created: true });
-    if (start < 0) this.#cancelCompacted(watcher, this.#store.machine.store.changesAfter + 1);
-    else this.#open(watcher);
+    this.#open(watcher);
   }
 
   #open(watcher: Watcher): void {
@@ -216,7 +219,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     const { request, id } = watcher;
     const isMute = request.skipsPuts && request.skipsDeletes;
     if (result !== undefined && result.length > 0 && !isMute) this.#send(watcher, result, revision);
-    else if (request.progress_notify)
+    // A watch from a future revision has made no progress yet.
+    else if (request.progress_notify && revision <= this.#store.machine.revision)
       this.#outgoing.send({ header: this.#store.header(revision), watch_id: id });
     if (!hasMore && !this.#isOver) this.#open(watcher);
   }
@@ -277,21 +281,22 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /**
-   * Once all watchers have caught up, sends the revision up to which all of them have received every change.
+   * Once all watchers have caught up, sends the revision up to which all of them have received every change. Clients
+   * resume every watch of the stream after that revision, so none may have received or asked for only later ones.
    */
   #sendProgress(): void {
     if (this.#isOver) return;
-    let revision = this.#store.machine.revision;
+    const newest = this.#store.machine.revision;
+    let [revision, furthest] = [newest, 0];
     for (const { open, since } of this.#watchers.values()) {
-      const delivered = since === 0 ? null : (open?.told ?? null);
-      if (delivered === null) {
-        this.#store.clock.schedule(CHECK_MS, () => this.#sendProgress());
-        return;
-      }
-      revision = Math.min(revision, delivered);
+      revision = Math.min(revision, (since === 0 ? null : open?.told) ?? NOT_CAUGHT_UP);
+      furthest = Math.max(furthest, since - 1);
     }
+    if (furthest <= newest && revision < furthest)
+      return void this.#store.clock.schedule(CHECK_MS, () => this.#sendProgress());
     this.#progressWanted = false;
-    this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
+    // As in etcd, the request is dropped while a watcher waits for a future revision.
+    if (furthest <= newest) this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
   }
 }
 
@@ -306,6 +311,8 @@ function optionsOf({
   return { start_revision, progress_notify, prev_kv, fragment, skipsPuts, skipsDeletes };
 }
 
+/** etcd words a denial as the Go client prints a gRPC error. */
 function reasonOf({ code, message }: GrpcError): string {
-  return code === 'permissionDenied' ? `rpc error: code = PermissionDenied desc = ${message}` : message;
+  if (!DENIALS.has(code) && message !== 'etcdserver: user name is empty') return message;
+  return `rpc error: code = ${code.charAt(0).toUpperCase()}${code.slice(1)} desc = ${message}`;
 }

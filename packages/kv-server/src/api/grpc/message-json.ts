@@ -11,6 +11,10 @@ import type { Int } from './proto-writer.ts';
 
 const MAX_DEPTH = 32;
 
+const WHOLE = /^-?\d{1,20}$/;
+/** Such as "1e3" or "5.0", with few enough digits to be exact. */
+const SCIENTIFIC = /^-?\d{1,8}(?:\.\d{1,7})?(?:[eE][-+]?\d{1,2})?$/;
+
 /**
  * Decodes a message by protobuf's JSON mapping: bytes in base64, 64-bit integers also as strings. Throws
  * {@link GrpcError}.
@@ -28,12 +32,22 @@ function readMessage(type: MessageType, value: unknown, where: string, depth: nu
   for (const [name, field] of Object.entries(type.fields)) {
     const text = Object.hasOwn(given, name) ? name : camel(name);
     const found = Object.hasOwn(given, text) ? given[text] : undefined;
-    if (found === undefined || found === null) continue;
+    if (found === undefined || found === null || isUnknownName(field, found)) continue;
     if (!field.isList) read[name] = readValue(field, found, name, depth);
-    else if (Array.isArray(found)) read[name] = found.map((each) => readValue(field, each, name, depth));
+    else if (Array.isArray(found))
+      read[name] = found
+        .filter((each) => !isUnknownName(field, each))
+        .map((each) => readValue(field, each, name, depth));
     else throw invalid(`expected ${name} to be a list`);
   }
   return read;
+}
+
+/** As in etcd, an unknown name of an enum's value is ignored like an unknown field. */
+function isUnknownName({ kind, names }: Field, value: unknown): boolean {
+  return (
+    kind === 'enum' && typeof value === 'string' && names?.includes(value) !== true && !WHOLE.test(value)
+  );
 }
 
 function readValue(field: Field, value: unknown, name: string, depth: number): unknown {
@@ -61,15 +75,18 @@ function readValue(field: Field, value: unknown, name: string, depth: number): u
 
 function readBytes(value: unknown, name: string): Uint8Array {
   const isBase64 =
-    typeof value === 'string' && value.length % 4 === 0 && /^[A-Za-z0-9+/_-]*={0,2}$/.test(value);
+    typeof value === 'string' &&
+    (value.endsWith('=') ? value.length % 4 === 0 : value.length % 4 !== 1) &&
+    /^[A-Za-z0-9+/_-]*={0,2}$/.test(value);
   if (!isBase64) throw invalid(`expected ${name} to be base64`);
   return Buffer.from(value, 'base64');
 }
 
 function readInt(value: unknown, name: string): Int {
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value;
-  if (typeof value !== 'string' || !/^-?\d{1,20}$/.test(value))
-    throw invalid(`expected ${name} to be a whole number`);
+  if (typeof value === 'string' && SCIENTIFIC.test(value) && Number.isSafeInteger(Number(value)))
+    return Number(value);
+  if (typeof value !== 'string' || !WHOLE.test(value)) throw invalid(`expected ${name} to be a whole number`);
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : BigInt(value);
 }

@@ -25,6 +25,7 @@ const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   lease_exists: 409,
   already_exists: 409,
   root_required: 409,
+  store_corrupt: 409,
   not_a_number: 409,
   number_too_large: 409,
   session_expired: 410,

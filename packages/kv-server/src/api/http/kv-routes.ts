@@ -61,6 +61,7 @@ const WRITE_ERRORS = [
   'unsupported_condition',
   'upgrade_incomplete',
   'quota_exceeded',
+  'store_corrupt',
   'outcome_unknown',
 ] as const;
 const VALUE_ERRORS = [

@@ -25,7 +25,18 @@ export interface Operations {
 }
 
 const OPEN_METRICS = 'application/openmetrics-text';
-const verbose = z.object({ verbose: z.string().optional().openapi({ description: 'Lists the checks.' }) });
+const healthQuery = z.object({
+  verbose: z.string().optional().openapi({ description: 'Lists the checks.' }),
+  exclude: z
+    .string()
+    .optional()
+    .openapi({ description: 'Leaves out the check of this name. May be repeated.' }),
+});
+/** etcd's names for checks of `/readyz`. */
+const ETCD_NAMES: Readonly<Record<string, string>> = {
+  leader: 'linearizable_read',
+  'caught-up': 'non_learner',
+};
 const statusQuery = z.object({ hash: z.enum(['true', 'false']).optional() });
 
 /** The routes of status, health checks and metrics. */
@@ -89,14 +100,17 @@ function addHealthRoute(
       method: 'get',
       path,
       summary,
-      request: { query: verbose },
+      request: { query: healthQuery },
       errors: ['not_ready'],
       responses: {
         200: { description: 'All checks pass', content: { 'application/json': { schema: readinessAnswer } } },
       },
     },
     ({ req }) => {
-      const checks = readChecks();
+      const excluded = req.queries('exclude') ?? [];
+      const checks = readChecks().filter(
+        ({ name }) => !excluded.includes(name) && !excluded.includes(ETCD_NAMES[name] ?? name),
+      );
       const conditions = path === '/readyz' ? { conditions: operations.conditions?.() ?? [] } : {};
       const details = req.query('verbose') === undefined ? {} : { checks, ...conditions };
       const failed = checks.filter((check) => !check.ok);

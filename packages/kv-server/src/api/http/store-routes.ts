@@ -45,6 +45,7 @@ export function addStoreRoutes(router: Router, service: KvService): void {
         'lease_not_found',
         'lease_exists',
         'quota_exceeded',
+        'store_corrupt',
       ],
       responses: ok(schemas.transactionAnswer, 'The result of the transaction'),
     },

@@ -73,6 +73,7 @@ export interface ClientListenerOptions {
 
 export const HEADERS_TIMEOUT_MS = 10_000;
 export const REQUEST_TIMEOUT_MS = 60_000;
+const TCP_KEEPALIVE_MS = 30_000;
 export const MAX_HEADER_BYTES = 32_768;
 
 /** The listeners that serve clients. */
@@ -202,6 +203,11 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     requestTimeout: REQUEST_TIMEOUT_MS,
     maxHeaderSize: MAX_HEADER_BYTES,
     noDelay: true,
+    // As in etcd, an idle connection stays open: a request that crosses its closing is lost. The connection limiter
+    // evicts idle ones when it must, and TCP keepalive finds the dead ones.
+    keepAliveTimeout: 0,
+    keepAlive: true,
+    keepAliveInitialDelay: TCP_KEEPALIVE_MS,
     IncomingMessage: ClientRequest,
   });
   server.on('request', (request, response) => answer(request, response));
@@ -299,7 +305,7 @@ function acceptAt(
  * Health checks bypass the queues: a supervisor that gets no response for a second may restart the server.
  */
 function isHealthCheck({ url }: IncomingMessage): boolean {
-  return url !== undefined && /^\/(?:livez|readyz)(?:\?|$)/.test(url);
+  return url !== undefined && /^\/(?:(?:livez|readyz)(?:\/\w+)?|health)(?:\?|$)/.test(url);
 }
 
 function answerAtOnce(response: ServerResponse, { status, headers, body }: HttpError): void {

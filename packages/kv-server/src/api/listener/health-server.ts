@@ -5,7 +5,7 @@ import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { HttpError } from '../http/http-error.ts';
 import type { ClientListenerOptions } from './client-listener.ts';
 
-const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
+const PATHS = /^\/(?:(?:livez|readyz)(?:\/\w+)?|health|metrics)$/;
 /** Probes and scrapers are few, and do not need persistent connections. */
 const MAX_CONNECTIONS = 32;
 
@@ -16,9 +16,9 @@ const MAX_CONNECTIONS = 32;
 export function createHealthServer(fetch: ClientListenerOptions['fetch']): Server {
   const listen = getRequestListener(
     (request, bindings) =>
-      PATHS.has(new URL(request.url).pathname)
+      PATHS.test(new URL(request.url).pathname)
         ? fetch(request, bindings as HttpBindings)
-        : new HttpError('not_found', 'this port is for /livez, /readyz and /metrics').toResponse(),
+        : new HttpError('not_found', 'this port is for /livez, /readyz, /health and /metrics').toResponse(),
     { overrideGlobalObjects: false },
   );
   const server = createServer((request, response) => void listen(request, response));

@@ -328,7 +328,21 @@ describe('operations over HTTP', () => {
       '/v1/watch',
     ]);
     const { put } = (body['paths'] as Record<string, { put: { responses: object } }>)['/v1/kv/{key}'] ?? {};
-    const statuses = ['200', '307', '400', '404', '410', '412', '413', '414', '415', '500', '501', '503'];
+    const statuses = [
+      '200',
+      '307',
+      '400',
+      '404',
+      '409',
+      '410',
+      '412',
+      '413',
+      '414',
+      '415',
+      '500',
+      '501',
+      '503',
+    ];
     expect(Object.keys(put?.responses ?? {})).toEqual([...statuses, '504', '507', 'default']);
     expect(body).toMatchObject({
       openapi: '3.1.0',

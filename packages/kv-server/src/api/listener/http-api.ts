@@ -8,6 +8,7 @@ import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
+import type { EtcdHealth } from '../etcd/health.ts';
 import type { Method } from '../grpc/method.ts';
 import { addAccessRoutes } from '../http/access-routes.ts';
 import { addBackupRoutes } from '../http/backup-routes.ts';
@@ -38,6 +39,8 @@ export interface HttpApiOptions {
   readonly backups?: Backups;
   /** The methods of etcd's JSON gateway. Default: no gateway. */
   readonly etcd?: ReadonlyMap<string, Method>;
+  /** @internal Serves etcd's version and health checks. Default: none. */
+  readonly etcdHealth?: EtcdHealth;
   /** The data sources of the live page. Default: no page. */
   readonly live?: { readonly feed: LiveFeed; readonly look: (since: number) => NodeReport };
   /** Called with an error that no client caused. */
@@ -61,6 +64,7 @@ export function createHttpApi({
   accounts,
   backups,
   etcd,
+  etcdHealth,
   live,
   onInternal,
   watchers = new WatchLimiter(),
@@ -94,6 +98,7 @@ export function createHttpApi({
     },
   );
   if (etcd !== undefined) addEtcdRoutes(router.app, { service, methods: etcd, onInternal });
+  etcdHealth?.addRoutes(router.app);
   if (live !== undefined) addLiveRoutes(router.app, live.feed, live.look);
   router.finish(onInternal);
   return router.app;

@@ -52,7 +52,7 @@ export class JsonDocument {
 export async function readDocument(body: Uint8Array, throttle: Throttle): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
   const reader = new DocumentReader(body, false);
-  const root = await runInSteps(reader.read(), throttle);
+  const [root] = await runInSteps(reader.read(1), throttle);
   const { encoding, keyEncoding } = (root ?? {}) as Record<string, unknown>;
   const isBase64 = encoding === 'base64' || keyEncoding === 'base64';
   const long: LongString[] = [];
@@ -66,13 +66,18 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 
 /**
  * Parses JSON with the same limits, for protobuf's JSON mapping: strings get no placeholders, and integers of
- * 16 digits or more become strings, so that 64-bit ids stay exact. Overwrites `body`. Throws
+ * 16 digits or more become strings, so that 64-bit ids stay exact. Resolves with up to `most` values
+ * that follow one another. Overwrites `body`. Throws
  * {@link ApiError}.
  */
-export async function readExactJson(body: Uint8Array, throttle: Throttle): Promise<unknown> {
+export async function readExactJson(
+  body: Uint8Array,
+  throttle: Throttle,
+  most = 1,
+): Promise<readonly unknown[]> {
   const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);
   const json = hasMark ? body.subarray(BYTE_ORDER_MARK.length) : body;
-  return await runInSteps(new DocumentReader(json, true).read(), throttle);
+  return await runInSteps(new DocumentReader(json, true).read(most), throttle);
 }
 
 class DocumentReader {
@@ -88,10 +93,11 @@ class DocumentReader {
     this.#reader = new JsonReader(body);
   }
 
-  *read(): Work<unknown> {
-    const root = yield* this.#value(0);
+  *read(most: number): Work<readonly unknown[]> {
+    const roots = [yield* this.#value(0)];
+    while (roots.length < most && this.#reader.next() !== '') roots.push(yield* this.#value(0));
     this.#reader.end();
-    return root;
+    return roots;
   }
 
   *#value(depth: number): Work<unknown> {

@@ -128,7 +128,11 @@ export class Access {
   }
 
   /** Makes a change at a log time, or throws {@link Refused}. */
-  apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number, level: number): void {
+  apply(
+    change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>,
+    now: number,
+    level: number,
+  ): void {
     if (level >= 4 && change.do === 'add-token') this.#evictTokens(now, level);
     if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
     this.#make(change, now);
@@ -170,7 +174,7 @@ export class Access {
     this.#revision++;
   }
 
-  #make(change: Exclude<AccessChange, { do: 'open-session' }>, now: number): void {
+  #make(change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>, now: number): void {
     switch (change.do) {
       case 'enable':
         this.#keepRoot(this.#users);

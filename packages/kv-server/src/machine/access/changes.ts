@@ -1,6 +1,7 @@
 import { COMMAND_HEADER_BYTES, type KeyRange } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
+import { alarmSchema } from '../alarms.ts';
 import type { Permission } from './rights.ts';
 
 /** The most roles that one user can have. */
@@ -65,6 +66,8 @@ const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('delete-token'), id: name }),
   /** Opens a session that belongs to a user, so that other users cannot read its remembered answers. */
   z.strictObject({ do: z.literal('open-session'), user: name }),
+  /** From level 5 on. It is among these changes because only root may make it. */
+  z.strictObject({ do: z.literal('set-alarm'), alarm: alarmSchema, isActive: z.boolean() }),
 ]);
 
 export type AccessChange = z.infer<typeof change>;

@@ -3,7 +3,7 @@
  * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
  * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
- * that still renew leases, overhead in the quota, a limit for answers, checkpoints.
+ * that still renew leases, overhead in the quota, a limit for answers, checkpoints, alarms.
  */
 export const NEWEST_LEVEL = 5;
 

@@ -6,6 +6,7 @@ import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import { KeyValueStore } from '../keys/key-value-store.ts';
 import { deletedAt, keyOf, type KeyRecord } from '../keys/record-page.ts';
 import { Access } from '../access/access.ts';
+import { alarmSchema, type Alarm } from '../alarms.ts';
 import { Leases } from '../leases/leases.ts';
 import { REPLY_FORMAT } from '../sessions/reply-format.ts';
 import { RecordPages } from '../keys/record-pages.ts';
@@ -35,6 +36,7 @@ export interface RestoredState {
   readonly level: number;
   readonly keepsOrder: boolean;
   readonly access: Access;
+  readonly alarms: readonly Alarm[];
   readonly floor: number;
   readonly sessionBase: number;
 }
@@ -121,6 +123,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
     level,
     keepsOrder,
     access: accessIn(fields['access']),
+    alarms: alarmsIn(fields['alarms'] ?? []),
     logTime,
     lastIndex: whole('lastIndex', fields['lastIndex']),
     settings,
@@ -152,6 +155,12 @@ function gapIn(value: unknown): RevisionGap | undefined {
   if (value === undefined) return undefined;
   const { after, before } = (value ?? {}) as Partial<RevisionGap>;
   return { after: whole('the start of the gap', after), before: whole('the end of the gap', before) };
+}
+
+function alarmsIn(value: unknown): readonly Alarm[] {
+  const { data } = alarmSchema.array().safeParse(value);
+  if (data === undefined) throw new SnapshotError('the alarms are not readable');
+  return data;
 }
 
 function marksIn(value: unknown): readonly HistoryCheckpoint[] {

@@ -21,7 +21,7 @@ export class SnapshotError extends Error {
  * That is version 1, which a cluster of feature level 1 writes. Version 2 has more in its header (level, since, changes, marks,
  * chosenLease, keepsOrder, leases). All leases come first, each with its alias if it has one; then the keys as they were at revision `since`, and all changes from there on
  * in their order, each with its lease; then the sessions, each with the name of its owner. Where there are users, the header has them,
- * too (access).
+ * too (access); likewise active alarms (alarms).
  */
 export const FORMAT = 'seaworthy-kv';
 export const FORMAT_VERSION = 2;

@@ -3,6 +3,7 @@ import type { Session } from '@seaworthy/replica/internal';
 
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import type { CapturedAccess } from '../access/access.ts';
+import type { Alarm } from '../alarms.ts';
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
 import type { RevisionGap } from '../keys/revision-gap.ts';
@@ -24,6 +25,8 @@ export interface Captured {
   readonly level: number;
   /** Null if access control was never configured. */
   readonly access: CapturedAccess | null;
+  /** The alarms that are active. Default: none. */
+  readonly alarms?: readonly Alarm[];
   /** Whether all replicas keep their keys in order. */
   readonly keepsOrder: boolean;
   /** Keys are written as they were at this revision, and all changes after it. */
@@ -116,6 +119,7 @@ function headerOf(state: Captured): unknown {
     leases: leases.length,
     gap: state.gap,
     ...(level >= SUCCESSION_LEVEL ? { compacted, floor, sessionBase } : {}),
+    ...((state.alarms ?? []).length > 0 ? { alarms: state.alarms } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };
 }

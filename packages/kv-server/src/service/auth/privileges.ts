@@ -127,7 +127,7 @@ export class Privileges {
     begin: (respond: ReplyCallback) => void,
   ): Promise<void> {
     const why = whyInvalid(change);
-    const name = 'name' in change ? change.name : 'id' in change ? change.id : '';
+    const name = subjectOf(change);
     await settled((respond) => {
       if (why !== null) return respond({ ok: false, refusal: refusal('invalid_request', why) });
       begin((reply) => {
@@ -137,6 +137,11 @@ export class Privileges {
       });
     });
   }
+}
+
+function subjectOf(change: AccessChange): string {
+  if (change.do === 'set-alarm') return `${change.alarm.kind} ${change.isActive ? 'on' : 'off'}`;
+  return 'name' in change ? change.name : 'id' in change ? change.id : '';
 }
 
 function partsOf(what: string, name: string): readonly AuditedPart[] {

@@ -1,0 +1,96 @@
+import { nodeId, term } from '@seaworthy/core';
+import { Hono } from 'hono';
+import { expect, it, vi } from 'vitest';
+
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import type { GrpcError } from '../grpc/status.ts';
+import { only } from '../shared/store-calls.ts';
+import { EtcdAlarms } from './alarms.ts';
+import { EtcdHealth } from './health.ts';
+import { ALARM_ACTIONS, ALARM_KINDS } from './messages.ts';
+
+const KEY = Buffer.from('k');
+
+function setUp() {
+  const etcd = virtualEtcd();
+  const { store, done } = etcd;
+  const alarms = new EtcdAlarms(store, () => false);
+  const ask = (action: (typeof ALARM_ACTIONS)[number], kind: (typeof ALARM_KINDS)[number], memberID = 5) =>
+    done(
+      alarms.answer(
+        { action: ALARM_ACTIONS.indexOf(action), alarm: ALARM_KINDS.indexOf(kind), memberID },
+        ANONYMOUS,
+      ),
+    );
+  const app = new Hono();
+  new EtcdHealth({ store, alarms, isVoter: () => true }).addRoutes(app);
+  const get = async (path: string): Promise<string> => await (await app.request(path)).text();
+  return { ...etcd, ask, get };
+}
+
+it.each([
+  ['NOSPACE', 'quota_exceeded', 'ok'],
+  ['CORRUPT', 'store_corrupt', 'store_corrupt'],
+] as const)(
+  'refuses writes, but no renewal, until every alarm %s is disarmed',
+  async (kind, adding, removing) => {
+    const { store, done, ask } = setUp();
+    const outcomeOf = (work: Promise<unknown>): Promise<unknown> =>
+      done(
+        work.then(
+          () => 'ok',
+          (error: unknown) => (error as GrpcError).reason,
+        ),
+      );
+    const run = (...actions: Parameters<typeof only>): Promise<unknown> =>
+      outcomeOf(store.transact(only(...actions), ANONYMOUS));
+    const put = (): Promise<unknown> =>
+      outcomeOf(store.execute({ op: 'put', key: KEY, value: KEY }, ANONYMOUS));
+    await run({ do: 'grant', lease: 7, ttlMs: 60_000 });
+    await ask('ACTIVATE', kind, 1);
+    await ask('ACTIVATE', kind, 2);
+    await ask('DEACTIVATE', kind, 1);
+    expect(await put()).toBe(adding);
+    expect(await run({ do: 'grant', lease: 0, ttlMs: 1 })).toBe(adding);
+    expect(await run({ do: 'choose', ...only({ do: 'add', key: KEY, amount: 1 }) })).toBe(adding);
+    expect(await run({ do: 'renew', lease: 7 })).toBe('ok');
+    expect(await run({ do: 'revoke', lease: 7 })).toBe(removing);
+    expect(await ask('DEACTIVATE', kind, 2)).toEqual([{ kind, member: '2' }]);
+    expect(await ask('DEACTIVATE', kind, 2)).toEqual([]);
+    expect(await put()).toBe('ok');
+  },
+);
+
+it('keeps alarms in snapshots, and ends them at a restore', async () => {
+  const { store, ask } = setUp();
+  await ask('ACTIVATE', 'CORRUPT');
+  const copy = new KvStateMachine();
+  await copy.restore(store.machine.snapshot());
+  expect(copy.alarms.all).toEqual([{ kind: 'CORRUPT', member: '5' }]);
+  copy.succeed(100, true);
+  expect(copy.alarms.all).toEqual([]);
+});
+
+it('reports 3.4, and logs no alarm, while an older member holds the feature level back', async () => {
+  const { store, ask, get } = setUp();
+  vi.spyOn(store.machine, 'level', 'get').mockReturnValue(4);
+  const { lastIndex } = store.machine;
+  await expect(ask('ACTIVATE', 'NOSPACE')).rejects.toThrow('etcdserver: not capable');
+  expect(store.machine.lastIndex).toBe(lastIndex);
+  expect(await get('/version')).toContain('"etcdserver":"3.4.31"');
+});
+
+it('is unhealthy while no majority confirms a read, unless a serializable one is enough', async () => {
+  const { clock, node, respond, get } = setUp();
+  node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+  node.held = true;
+  const answers = Promise.all(['/health', '/readyz/linearizable_read', '/health?serializable=true'].map(get));
+  await respond();
+  clock.advance(5_000);
+  expect(await answers).toEqual([
+    '{"health":"false","reason":"RANGE ERROR:no answer within 5000 ms"}',
+    '[-]linearizable_read failed: no answer within 5000 ms\n',
+    '{"health":"true"}',
+  ]);
+});

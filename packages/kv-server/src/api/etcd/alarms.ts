@@ -1,0 +1,60 @@
+import { ALARM_LEVEL, type Alarm } from '../../machine/alarms.ts';
+import { probeRead } from '../../service/probe-read.ts';
+import type { Message } from '../grpc/message-type.ts';
+import type { CallContext } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
+import { asEtcd } from './cluster.ts';
+import { etcdError } from './errors.ts';
+import { ALARM_ACTIONS, ALARM_KINDS, type alarmRequest } from './messages.ts';
+import type { EtcdStore } from './store.ts';
+
+/**
+ * The alarms that this member reports: those that were activated, and two about itself that end with their cause. It
+ * reports CORRUPT if the majority has other data. That refuses no write, as the majority is sound.
+ */
+export class EtcdAlarms {
+  readonly #store: EtcdStore;
+  readonly #isOutvoted: () => boolean;
+
+  constructor(store: EtcdStore, isOutvoted: () => boolean) {
+    this.#store = store;
+    this.#isOutvoted = isOutvoted;
+  }
+
+  get all(): readonly Alarm[] {
+    const { machine, memberId } = this.#store;
+    const member = String(memberId);
+    const all = [...machine.alarms.all];
+    const add = (kind: Alarm['kind']): void => {
+      if (!all.some((alarm) => alarm.kind === kind && alarm.member === member)) all.push({ kind, member });
+    };
+    if (this.#isOutvoted()) add('CORRUPT');
+    if (machine.store.isFull) add('NOSPACE');
+    return all;
+  }
+
+  /** Resolves with the alarms that a request lists, activates or disarms. Rejects with a `GrpcError`. */
+  async answer(request: Message<typeof alarmRequest.fields>, call: CallContext): Promise<readonly Alarm[]> {
+    const store = this.#store;
+    const { machine, service } = store;
+    const action = ALARM_ACTIONS[request.action];
+    const kind = ALARM_KINDS[request.alarm];
+    if (action === undefined || kind === undefined)
+      throw new GrpcError('invalidArgument', 'the alarm or the action is unknown');
+    // A change through another member must be seen here. Without a leader, what this member knows still helps.
+    if (service.leader !== null) await probeRead(service, false);
+    if (action === 'GET') return this.all.filter((alarm) => kind === 'NONE' || alarm.kind === kind);
+    await asEtcd(store, call, () => service.privileges.requireRoot(call.caller, 'alarm'));
+    if (kind === 'NONE') return [];
+    const alarm = { kind, member: String(BigInt.asUintN(64, BigInt(request.memberID))) };
+    const isActive = action === 'ACTIVATE';
+    await asEtcd(store, call, () => service.privileges.catchUp());
+    if (!isActive && !machine.alarms.all.some((each) => each.kind === kind && each.member === alarm.member))
+      return [];
+    // An older member would stop at the entry.
+    if (machine.level < ALARM_LEVEL) throw etcdError('failedPrecondition', 'not capable');
+    const change = { do: 'set-alarm', alarm, isActive } as const;
+    await asEtcd(store, call, () => service.privileges.request(call.caller, change));
+    return [alarm];
+  }
+}

@@ -1,0 +1,86 @@
+import type { Hono } from 'hono';
+
+import type { Check } from '../../health/status.ts';
+import { probeRead } from '../../service/probe-read.ts';
+import { etcdVersionsAt } from '../../version.ts';
+import type { EtcdAlarms } from './alarms.ts';
+import type { EtcdStore } from './store.ts';
+
+/** A read that takes longer fails its check. */
+const READ_TIMEOUT_MS = 5_000;
+
+export interface EtcdHealthOptions {
+  readonly store: EtcdStore;
+  readonly alarms: EtcdAlarms;
+  readonly isVoter: () => boolean;
+}
+
+/** etcd's plain HTTP paths: `/version`, `/health`, and the single checks under `/livez` and `/readyz`. */
+export class EtcdHealth {
+  readonly #options: EtcdHealthOptions;
+
+  constructor(options: EtcdHealthOptions) {
+    this.#options = options;
+  }
+
+  /** What `/readyz` checks besides its own: an activated CORRUPT alarm makes every member unready. */
+  get readiness(): readonly Check[] {
+    const isActive = this.#options.store.machine.alarms.has('CORRUPT');
+    return isActive ? [{ name: 'data_corruption', ok: false, detail: CORRUPT }] : [];
+  }
+
+  addRoutes(app: Pick<Hono, 'get'>): void {
+    const { store, alarms, isVoter } = this.#options;
+    app.get('/version', () => {
+      const { server, cluster } = etcdVersionsAt(store.machine.level);
+      return Response.json({ etcdserver: server, etcdcluster: cluster, storage: cluster });
+    });
+    app.get('/health', async ({ req }) => {
+      const reason = await this.#whyUnhealthy(
+        req.queries('exclude') ?? [],
+        req.query('serializable') === 'true',
+      );
+      if (reason === null) return Response.json({ health: 'true' });
+      return Response.json({ health: 'false', reason }, { status: 503 });
+    });
+    const addCheck = (
+      root: string,
+      name: string,
+      whyFailed: () => Promise<string | null> | string | null,
+    ): void =>
+      void app.get(`/${root}/${name}`, async ({ req }) => {
+        const why = await whyFailed();
+        if (why !== null) return new Response(`[-]${name} failed: ${why}\n`, { status: 503 });
+        return new Response(req.query('verbose') === undefined ? 'ok\n' : `[+]${name} ok\nok\n`);
+      });
+    addCheck('livez', 'serializable_read', () => this.#whyNoRead(true));
+    addCheck('readyz', 'serializable_read', () => this.#whyNoRead(true));
+    addCheck('readyz', 'linearizable_read', () => this.#whyNoRead(false));
+    addCheck('readyz', 'non_learner', () => (isVoter() ? null : 'not supported for learner'));
+    addCheck('readyz', 'data_corruption', () =>
+      alarms.all.some(({ kind }) => kind === 'CORRUPT') ? CORRUPT : null,
+    );
+  }
+
+  async #whyUnhealthy(excluded: readonly string[], serializable: boolean): Promise<string | null> {
+    const { store, alarms } = this.#options;
+    if (!serializable && store.service.leader === null) return 'RAFT NO LEADER';
+    // The read comes first, so that this member has applied the alarms that were acknowledged.
+    const why = await this.#whyNoRead(serializable);
+    const alarm = alarms.all.find(({ kind }) => !excluded.includes(kind));
+    if (alarm !== undefined) return `ALARM ${alarm.kind}`;
+    return why === null ? null : `RANGE ERROR:${why}`;
+  }
+
+  #whyNoRead(serializable: boolean): Promise<string | null> {
+    const { service, clock } = this.#options.store;
+    return new Promise((resolve, reject) => {
+      const cancel = clock.schedule(READ_TIMEOUT_MS, () => resolve(`no answer within ${READ_TIMEOUT_MS} ms`));
+      probeRead(service, serializable)
+        .then((why) => resolve(why?.message ?? null), reject)
+        .finally(cancel);
+    });
+  }
+}
+
+const CORRUPT = 'alarm activated: CORRUPT';

@@ -1,0 +1,71 @@
+import type { Action, Operation, Reply, Transaction } from '@seaworthy/client/wire';
+import { z } from 'zod';
+
+import { Refused } from './refused.ts';
+import { refusal } from './replies.ts';
+
+/** The feature level from which alarms can be activated. */
+export const ALARM_LEVEL = 5;
+/** The most alarms that can be active. */
+export const MAX_ALARMS = 256;
+
+export const alarmSchema = z.strictObject({
+  kind: z.enum(['NOSPACE', 'CORRUPT']),
+  /** The member that the alarm names, as etcd's 64-bit id in decimal. It affects all members alike. */
+  member: z.string().regex(/^\d{1,20}$/),
+});
+
+export type Alarm = Readonly<z.infer<typeof alarmSchema>>;
+
+const DISARM = 'until "etcdctl alarm disarm"';
+const NO_SPACE = refusal('quota_exceeded', `the alarm NOSPACE refuses puts and new leases ${DISARM}`);
+const CORRUPT = refusal('store_corrupt', `the alarm CORRUPT refuses all changes ${DISARM}`);
+
+const STORING: ReadonlySet<Operation | Action['do']> = new Set(['put', 'append', 'cas', 'add', 'grant']);
+/** Renewals are in neither set: an alarm must not end the locks that are held. */
+const REMOVING: ReadonlySet<Operation | Action['do']> = new Set(['delete', 'revoke', 'compact']);
+
+/** The alarms that an operator has activated, as in etcd. They refuse writes until they are disarmed. */
+export class Alarms {
+  #all: readonly Alarm[];
+
+  constructor(all: readonly Alarm[] = []) {
+    this.#all = all;
+  }
+
+  /** In the order of their activation. The list never changes; it is replaced. */
+  get all(): readonly Alarm[] {
+    return this.#all;
+  }
+
+  has(kind: Alarm['kind']): boolean {
+    return this.#all.some((alarm) => alarm.kind === kind);
+  }
+
+  /** Activates or disarms an alarm, or throws {@link Refused}. */
+  set({ kind, member }: Alarm, isActive: boolean, level: number): void {
+    if (level < ALARM_LEVEL)
+      throw new Refused('upgrade_incomplete', 'alarms wait until all members know them');
+    const others = this.#all.filter((alarm) => alarm.kind !== kind || alarm.member !== member);
+    if (isActive && others.length >= MAX_ALARMS)
+      throw new Refused('invalid_request', `${MAX_ALARMS} alarms are active already, which is the maximum`);
+    this.#all = isActive ? [...others, { kind, member }] : others;
+  }
+
+  /** The reply to an operation that an alarm refuses; else null. */
+  whyRefused(operation: Operation | Action['do']): Reply | null {
+    if (this.#all.length === 0) return null;
+    if (STORING.has(operation)) return this.has('CORRUPT') ? CORRUPT : NO_SPACE;
+    return REMOVING.has(operation) && this.has('CORRUPT') ? CORRUPT : null;
+  }
+
+  /** {@link whyRefused} for the actions of all branches, whichever would be taken. */
+  whyTransactionRefused(transaction: Transaction): Reply | null {
+    if (this.#all.length === 0) return null;
+    for (const action of [...transaction.then, ...transaction.else]) {
+      const why = action.do === 'choose' ? this.whyTransactionRefused(action) : this.whyRefused(action.do);
+      if (why !== null) return why;
+    }
+    return null;
+  }
+}
