@@ -1,23 +1,31 @@
 // Sends the same requests, made by chance, to an etcd and to this server, and compares the answers letter by letter, but for ids.
-// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000]   (needs etcd-server of Debian)
+// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000] [--etcd PROGRAM]   (3.4 to 3.6; default: etcd on the path)
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
 
-import { startEtcd } from './bench/clusters/etcd.mjs';
+import { etcdVersion, startEtcd } from './bench/clusters/etcd.mjs';
 import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 import { Requests } from './compare/requests.mjs';
 import { Watch } from './compare/watch.mjs';
 
 const { values: flags } = parseArgs({
-  options: { seeds: { type: 'string', default: '1..5' }, requests: { type: 'string', default: '2000' } },
+  options: {
+    seeds: { type: 'string', default: '1..5' },
+    requests: { type: 'string', default: '2000' },
+    etcd: { type: 'string', default: 'etcd' },
+  },
 });
 /** Changes nothing, and waits for a leader. */
 const READY = { path: 'kv/txn', body: {} };
 /** Of each seed. */
 const SHOWN = 6;
 const [from, to = from] = flags.seeds.split('..').map(Number);
+const version = await etcdVersion(flags.etcd);
+if (version === undefined)
+  throw new Error(`${flags.etcd} cannot be run; install etcd, or name it with --etcd`);
+console.log(`comparing with etcd ${version}`);
 
 async function ask(endpoint, { path, body }) {
   const response = await fetch(`http://${endpoint}/v3/${path}`, {
@@ -25,6 +33,14 @@ async function ask(endpoint, { path, body }) {
     body: JSON.stringify(body),
   });
   return { status: response.status, body: withoutIds(await response.json()) };
+}
+
+/** Translates what etcd's versions answer differently to what this server answers. */
+function translated({ status, body }) {
+  // Before 3.5, a failed precondition has a status of its own.
+  if (status === 412 && version.startsWith('3.4.')) return { status: 400, body };
+  // From 3.6 on, an error's message is not repeated as `error`.
+  return status >= 400 ? { status, body: { error: body.message, ...body } } : { status, body };
 }
 
 /** What differs between any two clusters. */
@@ -54,7 +70,8 @@ async function compare(seed, clusters) {
   const watches = [];
   for (let count = Number(flags.requests); count > 0; count--) {
     const request = requests.next();
-    const answers = await Promise.all(endpoints.map((endpoint) => ask(endpoint, request)));
+    const [theirs, ours] = await Promise.all(endpoints.map((endpoint) => ask(endpoint, request)));
+    const answers = [translated(theirs), ours];
     if (!isDeepStrictEqual(...answers) && !haveTwoReasons(request, answers))
       different.push({ request, answers });
     requests.saw(answers[0].body);
@@ -81,7 +98,7 @@ let failed = 0;
 for (let seed = from; seed <= to; seed++)
   await inDirectory(undefined, async (directory) => {
     const clusters = await Promise.all([
-      startEtcd(directory, { nodes: 1 }),
+      startEtcd(directory, { nodes: 1, program: flags.etcd }),
       startSeaworthy(directory, { nodes: 1 }),
     ]);
     const isReady = async () => (await ask(clusters[1].endpoints[0], READY)).status === 200 || undefined;

@@ -9,13 +9,13 @@ import { spawnProgram, stop } from '../processes.mjs';
 const run = promisify(execFile);
 
 /** The installed version, or undefined. */
-export async function etcdVersion() {
-  const printed = await run('etcd', ['--version']).catch(() => undefined);
+export async function etcdVersion(program = 'etcd') {
+  const printed = await run(program, ['--version']).catch(() => undefined);
   return printed?.stdout.split('\n')[0].replace('etcd Version: ', '');
 }
 
 /** etcd with its default settings. The load goes straight to its leader, which suits it best. */
-export async function startEtcd(directory, { nodes = 3 } = {}) {
+export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {}) {
   const ports = await freePorts(2 * nodes);
   const members = Array.from({ length: nodes }, (_, position) => ({
     name: `e${position + 1}`,
@@ -24,7 +24,7 @@ export async function startEtcd(directory, { nodes = 3 } = {}) {
   }));
   const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
   const processes = members.map(({ name, port, peer }) =>
-    spawnProgram('etcd', [
+    spawnProgram(program, [
       ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
       ...['--listen-client-urls', `http://127.0.0.1:${port}`],

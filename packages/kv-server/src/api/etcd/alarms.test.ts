@@ -1,3 +1,4 @@
+import type { Action } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { Hono } from 'hono';
 import { expect, it, vi } from 'vitest';
@@ -43,8 +44,7 @@ it.each([
           (error: unknown) => (error as GrpcError).reason,
         ),
       );
-    const run = (...actions: Parameters<typeof only>): Promise<unknown> =>
-      outcomeOf(store.transact(only(...actions), ANONYMOUS));
+    const run = (action: Action): Promise<unknown> => outcomeOf(store.transact(only(action), ANONYMOUS));
     const put = (): Promise<unknown> =>
       outcomeOf(store.execute({ op: 'put', key: KEY, value: KEY }, ANONYMOUS));
     await run({ do: 'grant', lease: 7, ttlMs: 60_000 });
