@@ -115,6 +115,16 @@ const SCENARIOS = {
     first: { flags: ['--keep-entries', '10'] },
     run: (place) => fillAndUse(place, puts(place.kv, MIB, 16), 6),
   },
+  history: {
+    first: { flags: ['--keep-entries', '10'] },
+    async run(place) {
+      const { cluster, kv, say } = place;
+      const value = randomBytes(MIB);
+      await repeat({ write: () => kv.put('hot', value), width: 8 }, MEBIBYTES / 4);
+      await say(`the history of an empty store has ${inMib(await cluster.metric('n1', 'history_bytes'))}`);
+      await fillAndUse(place, puts(kv, MIB, 16), 1);
+    },
+  },
   medium: { run: (place) => fillAndUse(place, puts(place.kv, 4096, 2048), 4) },
   tiny: { run: (place) => fillAndUse(place, puts(place.kv, 0, 8192), 1) },
   leases: {

@@ -38,7 +38,7 @@ export type { ReplyCallback } from './util/reply-callback.ts';
 export type { RateLimits } from './admission/rate-limiter.ts';
 export type { FindUrl } from './service/refusals.ts';
 export { KvStateMachine, type StateLayout } from './machine/kv-state-machine.ts';
-export { INITIAL_SETTINGS, type Settings } from './machine/entries/settings.ts';
+export { DEFAULT_SETTINGS, INITIAL_SETTINGS, type Settings } from './machine/entries/settings.ts';
 export { SnapshotError } from './machine/snapshot/snapshot-records.ts';
 export { VERSION } from './version.ts';
 

@@ -11,8 +11,9 @@ export interface Limits {
 }
 
 export const DEFAULT_LIMITS: Limits = {
-  keyBytes: 4096,
-  valueBytes: 1_048_576,
+  keyBytes: 65_536,
+  // What a request to etcd may have.
+  valueBytes: 1_572_864,
   frameBytes: 4_194_304,
   inFlight: 16_384,
 };

@@ -1,6 +1,12 @@
 import { ByteReader } from './byte-reader.ts';
 import { WireError } from './errors.ts';
-import { decodeTransaction, readTransaction, type Action, type Transaction } from './transaction.ts';
+import {
+  decodeTransaction,
+  readTransaction,
+  WIDE_SHAPE,
+  type Action,
+  type Transaction,
+} from './transaction.ts';
 
 /*
  * Servers of release 0.1.0 accept overlong numbers and read them as NaN, so logs and snapshots may hold them. Those servers carry out
@@ -24,7 +30,7 @@ export function loggedLeaseTime(ms: number): number {
  */
 export function decodeLoggedTransaction(bytes: Uint8Array): Transaction {
   try {
-    return decodeTransaction(bytes);
+    return decodeTransaction(bytes, undefined, WIDE_SHAPE);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return repaired(readTransaction(new ByteReader(bytes, true)));

@@ -128,6 +128,17 @@ export const MAX_ACTIONS = 1_024;
 export const MAX_DEPTH = 8;
 const MAX_ALIAS_BYTES = 64;
 
+/** @internal Limits on the actions and comparisons of a transaction, nested ones included, and on its depth. */
+export interface TransactionShape {
+  readonly actions: number;
+  readonly depth: number;
+}
+
+/** @internal What every release reads. */
+export const NATIVE_SHAPE: TransactionShape = { actions: MAX_ACTIONS, depth: MAX_DEPTH };
+/** @internal What the log may hold from feature level 5 on, for the etcd API. */
+export const WIDE_SHAPE: TransactionShape = { actions: 8_192, depth: 128 };
+
 /** @internal A range begins with its kind: 0 a single key, 1 up to a key, 2 without end. */
 export function writeRange(writer: ByteWriter, { key, end }: KeyRange): void {
   writer.byte(end === null ? 0 : end.length > 0 ? 1 : 2);
@@ -240,21 +251,28 @@ function writeAction(writer: ByteWriter, action: Action): void {
  *
  * @internal
  */
-export function decodeTransaction(bytes: Uint8Array, limits?: Limits): Transaction {
-  return readTransaction(new ByteReader(bytes), limits);
+export function decodeTransaction(bytes: Uint8Array, limits?: Limits, shape?: TransactionShape): Transaction {
+  return readTransaction(new ByteReader(bytes), limits, shape);
 }
 
 /** @internal */
-export function readTransaction(reader: ByteReader, limits?: Limits): Transaction {
-  return new TransactionReader(reader, limits).read();
+export function readTransaction(
+  reader: ByteReader,
+  limits?: Limits,
+  shape: TransactionShape = NATIVE_SHAPE,
+): Transaction {
+  return new TransactionReader(reader, limits, shape).read();
 }
 
 class TransactionReader {
   readonly #reader: ByteReader;
   readonly #limits: Limits | undefined;
-  #left = MAX_ACTIONS;
+  readonly #shape: TransactionShape;
+  #left: number;
 
-  constructor(reader: ByteReader, limits: Limits | undefined) {
+  constructor(reader: ByteReader, limits: Limits | undefined, shape: TransactionShape) {
+    this.#shape = shape;
+    this.#left = shape.actions;
     this.#reader = reader;
     this.#limits = limits;
   }
@@ -266,8 +284,11 @@ class TransactionReader {
   }
 
   #transaction(depth: number): Transaction {
-    if (depth > MAX_DEPTH)
-      throw new WireError('transaction_too_large', `transactions are nested deeper than ${MAX_DEPTH}`);
+    if (depth > this.#shape.depth)
+      throw new WireError(
+        'transaction_too_large',
+        `transactions are nested deeper than ${this.#shape.depth}`,
+      );
     return {
       if: this.#list(() => this.#comparison()),
       then: this.#list(() => this.#action(depth)),
@@ -281,7 +302,7 @@ class TransactionReader {
     if (this.#left < 0)
       throw new WireError(
         'transaction_too_large',
-        `a transaction has at most ${MAX_ACTIONS} comparisons and actions`,
+        `a transaction has at most ${this.#shape.actions} comparisons and actions`,
       );
     const items: Item[] = [];
     while (items.length < count) items.push(read());

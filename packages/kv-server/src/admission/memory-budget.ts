@@ -49,9 +49,11 @@ export function stateMemoryOf(memoryBytes: number, buffers: Partial<NodeBuffers>
 /** `settings` with unset limits filled in, for members that have `stateMemory` each. */
 export function settingsWithin(stateMemory: number, settings: Settings): Settings {
   const { maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } = settings;
-  if (settings.quotaBytes !== undefined) return { ...settings, maxAnswerMemoryBytes };
-  const quotaBytes = Math.max(minQuotaOf(stateMemory), quotaThatFits(stateMemory, settings));
-  return { ...settings, maxAnswerMemoryBytes, quotaBytes, quotaCountsOverhead: true };
+  const fitting = Math.max(0, quotaThatFits(stateMemory, settings));
+  const pool = settings.historyBytes === undefined ? { historyPoolBytes: fitting } : {};
+  const filled = { ...pool, ...settings, maxAnswerMemoryBytes };
+  if (settings.quotaBytes !== undefined) return filled;
+  return { ...filled, quotaBytes: Math.max(minQuotaOf(stateMemory), fitting), quotaCountsOverhead: true };
 }
 
 /**

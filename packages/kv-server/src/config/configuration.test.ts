@@ -162,8 +162,17 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--advertise-peers=b:1'] }).advertisePeers).toEqual({ host: 'b', port: 1 });
   });
 
+  it('lowers the default sizes where the frame has no room for them', () => {
+    expect(good().limits).toMatchObject({ keyBytes: 65_536, valueBytes: 1_572_864 });
+    expect(good({ argv: ['--max-frame-bytes=2200000'] }).limits).toMatchObject({
+      keyBytes: 4096,
+      valueBytes: 1_048_576,
+    });
+    expect(good({ argv: ['--max-value-bytes=2090000'] }).limits).toMatchObject({ keyBytes: 4096 });
+  });
+
   it('leaves the history settings at their defaults unless they are set', () => {
-    expect(Object.keys(good().settings)).not.toContain('historyMs');
+    expect(Object.keys(good().settings)).not.toContain('historyBytes');
     const argv = ['--history-ms=60000', '--history-bytes', '0', '--max-store-bytes=1000000'];
     expect(good({ argv }).settings).toMatchObject({
       historyMs: 60_000,

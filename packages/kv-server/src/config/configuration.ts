@@ -14,7 +14,7 @@ import {
 
 import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
-import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { BrowserOptions } from '../server/server-options.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
@@ -35,6 +35,7 @@ import {
 } from './option-reader.ts';
 import { path, type Members } from './option-types.ts';
 import { readRootPassword } from './root-password.ts';
+import { defaultSizes, frameBytesFor } from './request-sizes.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 
 const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
@@ -48,8 +49,6 @@ const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
   'SEAWORTHY_PARENT',
 ]);
 const MIN_SECRET_BYTES = 16;
-/** The bytes that a frame needs besides one key and two values, the most that one request carries. */
-const FRAME_OVERHEAD_BYTES = 64;
 
 /** A checked configuration of a server. */
 export interface Configuration extends EngineOptions, BrowserOptions {
@@ -194,7 +193,7 @@ class Reading {
   }
 
   /** Reads one option, once. An option that is not set gets `derived`, or else the schema's default. */
-  read(name: OptionName, derived?: string): void {
+  read(name: OptionName, derived?: string | number): void {
     if (this.#read.has(name)) return;
     this.#read.add(name);
     const given = this.#find(name) ?? {
@@ -248,7 +247,22 @@ function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput
   const buffers = values['memory-bytes'] === undefined ? null : buffersFor(values['memory-bytes']);
   reading.read('max-request-memory-bytes', buffers?.maxRequestMemoryBytes.toString());
   reading.read('max-log-memory-bytes', buffers?.maxLogMemoryBytes.toString());
+  readSizes(reading);
   for (const name of Object.keys(shape) as OptionName[]) reading.read(name);
+}
+
+function readSizes(reading: Reading): void {
+  for (const name of ['max-key-bytes', 'max-value-bytes'] as const)
+    if (reading.isGiven(name)) reading.read(name);
+  reading.read('max-frame-bytes');
+  const {
+    'max-key-bytes': keyBytes,
+    'max-value-bytes': valueBytes,
+    'max-frame-bytes': frame = 0,
+  } = reading.values;
+  const sizes = defaultSizes(frame, keyBytes, valueBytes);
+  reading.read('max-key-bytes', sizes.keyBytes);
+  reading.read('max-value-bytes', sizes.valueBytes);
 }
 
 /** The members that `--cluster` names; undefined where it is a DNS name. */
@@ -290,7 +304,7 @@ function checkTogether(reading: Reading): void {
     );
   const { 'max-key-bytes': key, 'max-value-bytes': value, 'max-frame-bytes': frame } = values;
   if (key === undefined || value === undefined || frame === undefined) return;
-  const needed = key + 2 * value + FRAME_OVERHEAD_BYTES;
+  const needed = frameBytesFor({ keyBytes: key, valueBytes: value });
   if (frame < needed)
     reading.complain(
       'max-frame-bytes',
@@ -378,9 +392,8 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
   const { cluster, join, 'restore-from': file } = options;
-  // Options that are not set stay absent, so that every release applies the same defaults.
+  // Options that are not set stay absent, so that the leader derives them from the memory.
   const history: Partial<Settings> = {
-    historyMs: options['history-ms'],
     historyBytes: options['history-bytes'],
     quotaBytes: options['max-store-bytes'],
   };
@@ -426,11 +439,13 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
       burstMs: options['rate-burst-ms'],
     },
     settings: {
-      ...INITIAL_SETTINGS,
+      ...DEFAULT_SETTINGS,
       valueBytes: options['max-value-bytes'],
       sessionTtlMs: options['session-ttl-ms'],
       maxSessions: options['max-sessions'],
-      ...given(history, ['historyMs', 'historyBytes', 'quotaBytes']),
+      historyMs: options['history-ms'],
+      maxTransactionKeys: options['max-transaction-keys'],
+      ...given(history, ['historyBytes', 'quotaBytes']),
     },
     auditLog: options['audit-log'] ?? null,
     auditReads: options['audit-reads'],

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { DEFAULT_LOG_MEMORY_BYTES } from '../admission/memory-budget.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
-import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { DEFAULT_SETTINGS } from '../machine/entries/settings.ts';
 import { DEFAULT_COMPARE_EVERY_MS } from '../server/server-options.ts';
 import { described } from './option-reader.ts';
 import {
@@ -233,7 +233,7 @@ export const configurationSchema = z.strictObject({
     placeholder: 'ms',
     default: DEFAULT_COMPARE_EVERY_MS,
   }),
-  'max-key-bytes': described(wholeNumber(1, 65_536), {
+  'max-key-bytes': described(wholeNumber(1, 1.5 * MIB), {
     description: 'Maximum size of a key',
     placeholder: 'bytes',
     default: DEFAULT_LIMITS.keyBytes,
@@ -241,7 +241,13 @@ export const configurationSchema = z.strictObject({
   'max-value-bytes': described(wholeNumber(1, 4 * MIB), {
     description: 'Maximum size of a value. Replicated: the setting of the leader applies',
     placeholder: 'bytes',
-    default: INITIAL_SETTINGS.valueBytes,
+    default: DEFAULT_SETTINGS.valueBytes,
+  }),
+  'max-transaction-keys': described(wholeNumber(10_000, 10_000_000), {
+    description:
+      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Replicated',
+    placeholder: 'n',
+    default: DEFAULT_SETTINGS.maxTransactionKeys,
   }),
   'max-frame-bytes': described(wholeNumber(1024, 64 * MIB), {
     description: 'Maximum size of a WebSocket frame or HTTP body of a client',
@@ -303,22 +309,22 @@ export const configurationSchema = z.strictObject({
   'max-sessions': described(wholeNumber(1, 1_000_000), {
     description: 'Maximum number of sessions; beyond it, the least recently used one expires. Replicated',
     placeholder: 'n',
-    default: INITIAL_SETTINGS.maxSessions,
+    default: DEFAULT_SETTINGS.maxSessions,
   }),
   'session-ttl-ms': described(wholeNumber(1000, 31_536_000_000), {
     description: 'Idle time after which a session expires. Replicated',
     placeholder: 'ms',
-    default: INITIAL_SETTINGS.sessionTtlMs,
+    default: DEFAULT_SETTINGS.sessionTtlMs,
   }),
   'history-ms': described(wholeNumber(0, 31_536_000_000), {
     description: 'Time for which old revisions can be read and watched. Replicated',
     placeholder: 'ms',
-    defaultText: `\`${INITIAL_HISTORY.historyMs}\``,
+    default: DEFAULT_SETTINGS.historyMs,
   }),
   'history-bytes': described(wholeNumber(0, 65_536 * MIB), {
     description: 'Maximum memory for old revisions; beyond it, the oldest are forgotten early. Replicated',
     placeholder: 'bytes',
-    defaultText: `\`${INITIAL_HISTORY.historyBytes}\``,
+    defaultText: 'follows from the memory that the store leaves free',
   }),
   'max-store-bytes': described(wholeNumber(0, 65_536 * MIB), {
     description: 'Maximum size of all keys and values; 0 means no limit. Replicated',

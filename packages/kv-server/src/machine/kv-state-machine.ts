@@ -4,6 +4,7 @@ import {
   CommandReader,
   decodeLoggedTransaction,
   decodeTransaction,
+  WIDE_SHAPE,
   WireError,
   type Answer,
   type Reply,
@@ -31,6 +32,7 @@ import {
 import { floorAbove, successionIn, type Succession } from './entries/succession.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
+import { limitHistory } from './keys/history-limit.ts';
 import { HistoryCheckpoints } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
@@ -188,7 +190,11 @@ export class KvStateMachine implements StateMachine<Replies> {
    */
   query(body: Uint8Array, now: number = this.#logTime): Reply {
     try {
-      const { succeeded, outcomes } = this.#transactions.read(decodeTransaction(body), now);
+      const { succeeded, outcomes } = this.#transactions.read(
+        decodeTransaction(body, undefined, WIDE_SHAPE),
+        now,
+        this,
+      );
       return resultOf(succeeded, this.revision, outcomes);
     } catch (error) {
       return refusalOf(error);
@@ -342,8 +348,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** At least once for each entry of the log: doing it for each put would make all of them dearer. */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
-    if (this.#level > 1)
-      this.#store.limitHistory(this.#settings.historyBytes ?? INITIAL_HISTORY.historyBytes);
+    if (this.#level > 1) limitHistory(this.#store, this.#settings);
   }
 
   #applyCommand(index: number, data: Uint8Array, start: number, end: number, sender: Sender | null): Reply {

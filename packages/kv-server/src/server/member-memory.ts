@@ -44,8 +44,10 @@ export function fitToMembers(settings: Settings, { stateMemory, others, current 
   // The absent member may be the smallest, and must be able to rejoin, so no limit rises meanwhile.
   const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
     settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
+  const { historyPoolBytes: pool } = fitted;
   return {
     ...fitted,
+    ...(pool === undefined ? {} : { historyPoolBytes: Math.min(pool, current.historyPoolBytes ?? Infinity) }),
     quotaBytes: noHigher('quotaBytes'),
     maxAnswerMemoryBytes: noHigher('maxAnswerMemoryBytes'),
   };

@@ -28,7 +28,7 @@ import type { RateLimits } from '../admission/rate-limiter.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import type { NativeApi } from '../api/native/native-api.ts';
-import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
@@ -142,6 +142,7 @@ export interface KvServerOptions extends EngineOptions {
   readonly tracing?: TracingOptions | undefined;
   /** The audit log. Default: none. */
   readonly audit?: AuditOptions | undefined;
+  /** Default: `DEFAULT_SETTINGS`, with 64 MiB of history unless {@link KvServerOptions.memoryBytes} is given. */
   readonly settings?: Settings;
   readonly layout?: StateLayout;
   readonly authorise?: Authorise;
@@ -220,6 +221,8 @@ type OptionalParts =
   | 'repair';
 
 const ANY_LOCAL: Address = { host: '127.0.0.1', port: 0 };
+/** The history of a server that does not know its memory. */
+const EMBEDDED_HISTORY_BYTES = 64 * 1_048_576;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
 export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 
@@ -242,7 +245,11 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
     compareEveryMs: DEFAULT_COMPARE_EVERY_MS,
     layout: {},
-    settings: { ...INITIAL_SETTINGS, valueBytes: limits.valueBytes },
+    settings: {
+      ...DEFAULT_SETTINGS,
+      valueBytes: limits.valueBytes,
+      ...(memoryBytes === undefined ? { historyBytes: EMBEDDED_HISTORY_BYTES } : {}),
+    },
     clock: systemClock,
     random: systemRandom,
     onEvent: () => undefined,

@@ -301,7 +301,7 @@ export class KvService extends DeprecatedMethods {
   ): void {
     const { caller, forwardWrites = false, whenWritable = alwaysWritable } = context;
     const { body, isSerializable } = this.#request;
-    const request = this.#readBody(op, body);
+    const request = this.#readBody(op, body, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') {
       this.#watch({ ...request.watch, stays: false }, encoded, respond, { caller });
@@ -324,13 +324,13 @@ export class KvService extends DeprecatedMethods {
     else go();
   }
 
-  #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array): BodyRequest {
+  #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array, isWide = false): BodyRequest {
     const { findUrl, stateMachine } = this.#options;
     // A server without a leader may be waiting to be added, and then does not know the cluster's feature
     // level.
     if (stateMachine.level === 1 && this.#leader === null)
       return { op: 'refused', refusal: notLeading(null, findUrl) };
-    return readBody(op, body, this.limits, stateMachine);
+    return readBody(op, body, this.limits, stateMachine, isWide);
   }
 
   #takeWrite(

@@ -2,6 +2,8 @@ import {
   decodeTransaction,
   decodeWatch,
   isReadOnly,
+  NATIVE_SHAPE,
+  WIDE_SHAPE,
   WireError,
   type Action,
   type Limits,
@@ -10,6 +12,7 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
+import { WORK_LIMITS_LEVEL } from '../machine/entries/level.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { whyTooMuchWork } from '../machine/transactions/limits.ts';
 import { refusal } from './refusals.ts';
@@ -27,6 +30,7 @@ export function readBody(
   body: Uint8Array,
   limits: Limits,
   machine: KvStateMachine,
+  isWide: boolean,
 ): BodyRequest {
   const { level } = machine;
   if (level < 2) {
@@ -35,7 +39,8 @@ export function readBody(
   }
   try {
     if (op === 'watch') return { op, watch: decodeWatch(body, limits) };
-    const transaction = decodeTransaction(body, limits);
+    const shape = isWide && level >= WORK_LIMITS_LEVEL ? WIDE_SHAPE : NATIVE_SHAPE;
+    const transaction = decodeTransaction(body, limits, shape);
     if (op === 'query' && !isReadOnly(transaction))
       throw new WireError('invalid_request', 'a query changes nothing; send a txn');
     if (level < 3 && isOfLevel3(transaction))

@@ -18,6 +18,8 @@ export interface RequestContext {
    * true.
    */
   readonly isLightClient?: boolean;
+  /** @internal Whether a transaction may be as wide and deep as the etcd API allows. Default false. */
+  readonly isWide?: boolean;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
 }

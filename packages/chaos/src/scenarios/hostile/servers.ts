@@ -6,6 +6,7 @@ import { NodeProcess } from '../../environment/processes/node-process.ts';
 import type { NodeCommand } from '../../environment/system.ts';
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { ServerPorts } from './kind.ts';
+import { LONGEST_KEY } from './kinds/odd-requests.ts';
 
 const IDS = ['n1', 'n2', 'n3'] as const;
 const MIB = 1_048_576;
@@ -16,6 +17,8 @@ export const LIMITS = { descriptors: 512, heapMib: 192 } as const;
 const FLAGS = [
   ...['--max-request-memory-bytes', String(32 * MIB)],
   ...['--max-log-memory-bytes', String(16 * MIB)],
+  ...['--history-bytes', String(16 * MIB)],
+  ...['--max-key-bytes', String(LONGEST_KEY)],
   ...['--snapshot-every-entries', '50000'],
 ];
 

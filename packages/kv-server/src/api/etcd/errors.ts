@@ -32,13 +32,24 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
   root_required: ['invalidArgument', 'invalid auth management'],
 };
 
+/** The error for a key of `bytes`, where `most` are allowed. */
+export function keyTooLong(bytes: number, most: number): string {
+  return `etcdserver: request is too large${detailOf('key_too_long', `the key has ${bytes} bytes; the maximum is ${most}`)}`;
+}
+
+/** Explains the limits that etcd does not have. No client of etcd can rely on the text there. */
+function detailOf(code: ErrorCode, message: string): string {
+  if (code === 'key_too_long') return `: ${message} (--max-key-bytes)`;
+  return code === 'transaction_too_large' ? `: ${message}` : '';
+}
+
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
 export function errorOf({ code, message, leader }: ErrorReply, hasCredentials: boolean): GrpcError {
   if (code === 'not_leader')
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !hasCredentials)
     return etcdError('invalidArgument', 'user name is empty');
-  const known = TEXTS[code];
-  if (known !== undefined) return etcdError(...known, code);
+  const [status, text] = TEXTS[code] ?? [];
+  if (status !== undefined) return etcdError(status, `${text}${detailOf(code, message)}`, code);
   return etcdError(code === 'internal' ? 'internal' : 'invalidArgument', message);
 }

@@ -1,9 +1,10 @@
-import type { Outcome } from '@seaworthy/client/wire';
+import type { Outcome, Transaction } from '@seaworthy/client/wire';
 
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
+import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
@@ -120,6 +121,18 @@ export async function deleteRange(
     const { outcomes, revision } = await store.transact(only(action), call);
     return { header: store.header(revision), ...deleteResponse(store, outcomes[0]) };
   } catch (error) {
+    if (isAnswerTooLarge(error)) {
+      const success = [
+        {
+          request_delete_range: request,
+          request_range: undefined,
+          request_put: undefined,
+          request_txn: undefined,
+        },
+      ];
+      const { header, responses } = await txn(store, { compare: [], success, failure: [] }, call);
+      return { ...responses?.[0]?.response_delete_range, ...(header === undefined ? {} : { header }) };
+    }
     const isTooLarge = error instanceof GrpcError && error.reason === 'transaction_too_large';
     if (!isTooLarge || request.prev_kv) throw error;
     return await deleteInPieces(store, action.range, call);
@@ -165,12 +178,34 @@ export async function txn(
     const at = { written, store, call, revision, isChanged: written === null, answered: { bytes: 0 } };
     return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
   };
-  if (mayChange)
+  const run = async (
+    transaction: Transaction,
+    respond: (done: Done) => Promise<messages.TxnResponse>,
+  ): Promise<messages.TxnResponse> => {
     // Pin the history first: the transaction may delete more than the history retains, and must still return
     // what it read before.
-    return await store.history.during(async () => await finish(await store.transact(plan.transaction, call)));
-  const done = await store.query(plan.transaction, isSerializable(request), call);
-  return await store.history.during(() => finish(done));
+    if (mayChange)
+      return await store.history.during(async () => await respond(await store.transact(transaction, call)));
+    const done = await store.query(transaction, isSerializable(request), call);
+    return await store.history.during(() => respond(done));
+  };
+  let hasRun = false;
+  try {
+    return await run(plan.transaction, (done) => {
+      hasRun = true;
+      return finish(done);
+    });
+  } catch (error) {
+    // A page that is read after the transaction may be refused too, which must not repeat its writes.
+    if (hasRun || !isAnswerTooLarge(error)) throw error;
+  }
+  return await run(withoutReads(plan.transaction), async (done) => {
+    const outcomes = withUnreadRanges(plan.transaction, done.succeeded, done.outcomes);
+    return await new PreviousKeys(store, call, done.revision).addTo(
+      await finish({ ...done, outcomes }),
+      request,
+    );
+  });
 }
 
 /** A transaction is serializable if all its operations are serializable ranges. */

@@ -24,14 +24,13 @@ describe('ids of leases', () => {
     expect(numbers.every((number) => Number.isSafeInteger(number) && mayBeLong(number))).toBe(true);
   });
 
-  it.each([0, -1, -(2n ** 60n), 2n ** 63n])('are never %s', (id) => {
+  it.each([0, -(2n ** 63n) - 1n, 2n ** 63n])('are never %s', (id) => {
     expect(isLeaseId(id)).toBe(false);
   });
 
-  it('can be read again', () => {
-    const id = 2n ** 63n - 1n;
+  it.each([2n ** 63n - 1n, -(2n ** 63n), -5])('can be read again: %s', (id) => {
     expect(isLeaseId(id)).toBe(true);
-    expect(decodeLeaseId(numberOfLease(id), encodeLeaseId(id))).toBe(id);
+    expect(decodeLeaseId(numberOfLease(id), encodeLeaseId(id))).toBe(BigInt(id));
   });
 
   it.each([null, Uint8Array.of(1), new Uint8Array(64), encodeLeaseId(5n), encodeLeaseId(2n ** 60n)])(

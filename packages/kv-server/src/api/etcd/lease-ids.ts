@@ -6,21 +6,22 @@ const LEAST_ALIAS = BigInt(Number.MAX_SAFE_INTEGER) + 1n;
 const ALIAS_BYTES = 8;
 const END_OF_ALIASES = 2n ** 63n;
 
-/** Whether `id` is a valid etcd lease id: positive, and at most 63 bits. */
+/** Whether `id` is a valid etcd lease id: a signed integer of 64 bits, but not 0. */
 export function isLeaseId(id: Int): boolean {
-  return typeof id === 'number' ? id > 0 : id >= LEAST_ALIAS && id < END_OF_ALIASES;
+  if (typeof id === 'number') return id !== 0;
+  return (id >= LEAST_ALIAS && id < END_OF_ALIASES) || (id < 0 && id >= -END_OF_ALIASES);
 }
 
 /**
- * Maps an etcd lease id, which must pass {@link isLeaseId}, to this store's lease number. Ids that are not
+ * Maps an etcd lease id, which must pass {@link isLeaseId}, to this store's lease number. Ids that are negative or not
  * safe integers are hashed. All servers must agree, so the mapping must never change. Two random long ids
  * collide less often than once in 10^15.
  */
 export function numberOfLease(id: Int): number {
-  if (typeof id === 'number') return id;
+  if (typeof id === 'number' && id >= 0) return id;
   // The SplitMix64 finalizer: similar ids, such as those that one etcd generates, map to very different
   // numbers.
-  let mixed = id;
+  let mixed = BigInt.asUintN(64, BigInt(id));
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 30n)) * 0xbf58_476d_1ce4_e5b9n);
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 27n)) * 0x94d0_49bb_1331_11ebn);
   mixed ^= mixed >> 31n;
@@ -32,10 +33,10 @@ export function mayBeLong(lease: number): boolean {
   return lease >= FIRST_LONG_LEASE;
 }
 
-/** Encodes a long id as the alias that the store keeps with the lease. */
-export function encodeLeaseId(id: bigint): Uint8Array {
+/** Encodes a hashed id as the alias that the store keeps with the lease. */
+export function encodeLeaseId(id: Int): Uint8Array {
   const bytes = Buffer.alloc(ALIAS_BYTES);
-  bytes.writeBigUInt64BE(id);
+  bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(id)));
   return bytes;
 }
 
@@ -45,6 +46,6 @@ export function encodeLeaseId(id: bigint): Uint8Array {
  */
 export function decodeLeaseId(lease: number, alias: Uint8Array | null): Int {
   if (alias?.length !== ALIAS_BYTES) return lease;
-  const id = Buffer.from(alias.buffer, alias.byteOffset, ALIAS_BYTES).readBigUInt64BE();
+  const id = Buffer.from(alias.buffer, alias.byteOffset, ALIAS_BYTES).readBigInt64BE();
   return isLeaseId(id) && numberOfLease(id) === lease ? id : lease;
 }

@@ -77,9 +77,9 @@ export async function grant(
   call: CallContext,
 ): Promise<{ readonly revision: number; readonly lease: Lease }> {
   if (seconds > MAX_SECONDS) throw etcdError('outOfRange', 'too large lease TTL');
-  if (id !== 0 && !isLeaseId(id)) throw etcdError('invalidArgument', 'lease IDs are not negative');
+  if (id !== 0 && !isLeaseId(id)) throw etcdError('invalidArgument', 'lease IDs have 64 bits');
   const ttlMs = 1_000 * Math.max(MIN_SECONDS, Number(seconds));
-  const alias = typeof id === 'bigint' ? { alias: encodeLeaseId(id) } : {};
+  const alias = numberOfLease(id) !== id ? { alias: encodeLeaseId(id) } : {};
   const action = { do: 'grant', lease: numberOfLease(id), ttlMs, ...alias } as const;
   const { outcomes, revision } = await store.transact(only(action), call);
   return { revision, lease: outcomes[0] as Lease };

@@ -63,12 +63,12 @@ function call(method: string, message: Buffer, headers: Readonly<Record<string, 
 describe('protobuf', () => {
   it.each([
     ['conditions', 'KV/Txn', Buffer.alloc(2_000_000, Buffer.of(0x0a, 0)), TOO_MANY],
-    ['unknown fields', 'KV/Put', Buffer.alloc(2_000_000, Buffer.of(0x78, 0)), 'more than 16384 fields'],
+    ['unknown fields', 'KV/Put', Buffer.alloc(2_000_000, Buffer.of(0x78, 0)), 'more than 65536 fields'],
     [
       'packed filters',
       'Watch/Watch',
       Buffer.concat([Buffer.of(0x0a, 0x84, 0x80, 0x40, 0x2a, 0x80, 0x80, 0x40), Buffer.alloc(2 ** 20)]),
-      'more than 16384 fields',
+      'more than 65536 fields',
     ],
   ])('with a million %s is refused before they are read', async (_, method, message, text) => {
     const read = vi.spyOn(ProtoReader.prototype, 'varint');

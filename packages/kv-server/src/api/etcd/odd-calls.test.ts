@@ -13,7 +13,7 @@ import { createEtcdApi, type EtcdOptions } from './etcd-api.ts';
 /** Methods that would lock the test out, or spend long hashing passwords. */
 const LEFT_OUT = /AuthEnable|UserAdd|UserChangePassword/;
 const VALUES = {
-  bytes: ['', 'a', 'a', 'a/1', 'z', '\0', 'x'.repeat(4_097)].map((text) => Buffer.from(text)),
+  bytes: ['', 'a', 'a', 'a/1', 'z', '\0', 'x'.repeat(65_537)].map((text) => Buffer.from(text)),
   string: ['', 'a', 'root', '\0', '__proto__'],
   int64: [0, 0, 1, 2, 30, -1, 2 ** 53 - 1, 2n ** 63n - 1n, -(2n ** 63n)],
   uint64: [0, 1, 2n ** 64n - 1n],

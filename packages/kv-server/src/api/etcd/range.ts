@@ -240,7 +240,7 @@ async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise
  * Returns a test of whether a key is in any of the ranges. Keys must be tested in ascending order: the ranges
  * are swept once.
  */
-function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
+export function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
   const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
   let at = 0;
   return (key) => {

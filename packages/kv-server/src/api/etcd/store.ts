@@ -232,6 +232,7 @@ export class EtcdStore {
           service.execute(encodeCommand(operation, idempotencyKey), respond, {
             caller,
             forwardWrites: true,
+            isWide: true,
             whenWritable,
           });
         } catch (error) {

@@ -1,6 +1,5 @@
 import {
-  MAX_ACTIONS,
-  MAX_DEPTH,
+  WIDE_SHAPE,
   type Action,
   type Comparison,
   type KeyRange,
@@ -91,8 +90,13 @@ function checkParts(
 ): void {
   total.count += compare.length + success.length + failure.length;
   const longest = Math.max(compare.length, success.length, failure.length);
-  if (longest > MAX_OPERATIONS || total.count > MAX_ACTIONS || depth > MAX_DEPTH)
+  if (longest > MAX_OPERATIONS || depth > WIDE_SHAPE.depth)
     throw etcdError('invalidArgument', 'too many operations in txn request');
+  if (total.count > WIDE_SHAPE.actions)
+    throw etcdError(
+      'invalidArgument',
+      `too many operations in txn request: more than ${WIDE_SHAPE.actions} in all`,
+    );
   if (compare.some(({ key }) => key.length === 0)) throw etcdError('invalidArgument', 'key is not provided');
   for (const { request_range, request_put, request_delete_range, request_txn } of [...success, ...failure]) {
     if (request_range !== undefined) checkRange(request_range);
@@ -258,15 +262,16 @@ function comparisonOf(compare: Compare): Comparison {
     case 'MOD':
       return { range, aspect: 'modRevision', ...revisionAs(relation, Number(compare.mod_revision ?? 0)) };
     case 'LEASE':
-      return { range, aspect: 'lease', ...numberAs(relation, leaseNumber(compare.lease ?? 0)) };
+      return { range, aspect: 'lease', ...numberAs(relation, leaseNumber(compare.lease ?? 0, relation)) };
     default:
       return { range, aspect: 'version', ...numberAs(relation, Number(compare.version ?? 0)) };
   }
 }
 
-/** An invalid lease id matches no lease, but still compares by its numeric value. */
-function leaseNumber(id: Int): number {
-  return isLeaseId(id) ? numberOfLease(id) : Number(id);
+/** A negative id stays below the others, except where it is to be matched. */
+function leaseNumber(id: Int, relation: Relation): number {
+  const isOrdered = relation === 'less' || relation === 'greater';
+  return isLeaseId(id) && !(isOrdered && id < 0) ? numberOfLease(id) : Number(id);
 }
 
 type Measure = Pick<Comparison, 'relation' | 'operand'>;

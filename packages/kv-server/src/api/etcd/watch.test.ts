@@ -213,6 +213,12 @@ it('refuses a watch on a key that is too long before it keeps it', () => {
   const create_request = { key: Buffer.alloc(DEFAULT_LIMITS.keyBytes + 1) };
   new WatchStream(setUp().store, heard, ANONYMOUS).onMessage(watchRequest.complete({ create_request }));
   expect(heard.send.mock.calls).toMatchObject([
-    [{ canceled: true, cancel_reason: 'etcdserver: request is too large' }],
+    [
+      {
+        canceled: true,
+        cancel_reason:
+          'etcdserver: request is too large: the key has 65537 bytes; the maximum is 65536 (--max-key-bytes)',
+      },
+    ],
   ]);
 });

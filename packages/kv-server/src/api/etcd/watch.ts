@@ -6,7 +6,7 @@ import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
-import { errorOf, etcdError } from './errors.ts';
+import { errorOf, etcdError, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
 import { isReversed, isTransient, pastLogin, rangeOf, type EtcdStore } from './store.ts';
 import { WatchResponses } from './watch-responses.ts';
@@ -106,8 +106,9 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   #create(request: WatchCreate): void {
-    if (Math.max(request.key.length, request.range_end.length) > this.#store.service.limits.keyBytes)
-      return this.#refuse('etcdserver: request is too large');
+    const longest = Math.max(request.key.length, request.range_end.length);
+    const { keyBytes } = this.#store.service.limits;
+    if (longest > keyBytes) return this.#refuse(keyTooLong(longest, keyBytes));
     const key = request.key.length === 0 ? Buffer.alloc(1) : Buffer.from(request.key);
     const range = rangeOf(key, Buffer.from(request.range_end));
     if (request.start_revision < 0)

@@ -1,5 +1,6 @@
 import {
   isDefault,
+  MAX_MESSAGE_DEPTH,
   type Draft,
   type Field,
   type Fields,
@@ -8,8 +9,6 @@ import {
 } from './message-type.ts';
 import { GrpcError } from './status.ts';
 import type { Int } from './proto-writer.ts';
-
-const MAX_DEPTH = 32;
 
 const WHOLE = /^-?\d{1,20}$/;
 /** Such as "1e3" or "5.0", with few enough digits to be exact. */
@@ -26,7 +25,7 @@ export function fromJson<All extends Fields>(type: MessageType<All>, value: unkn
 function readMessage(type: MessageType, value: unknown, where: string, depth: number): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw invalid(`expected ${where} to be an object`);
-  if (depth > MAX_DEPTH) throw invalid('messages are nested too deep');
+  if (depth > MAX_MESSAGE_DEPTH) throw invalid('messages are nested too deep');
   const given = value as Readonly<Record<string, unknown>>;
   const read = type.decode(Buffer.alloc(0)) as Record<string, unknown>;
   for (const [name, field] of Object.entries(type.fields)) {

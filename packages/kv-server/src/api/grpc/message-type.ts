@@ -91,12 +91,13 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
   enum: 0,
   message: undefined,
 };
-const MAX_DEPTH = 32;
+/** Two for each level of the deepest transaction, and its operations. */
+export const MAX_MESSAGE_DEPTH = 260;
 /**
- * Fields and list items of one request, nested and unknown ones included. The largest transaction has fewer.
+ * Fields and list items of one request, nested and unknown ones included. That is eight for each operation of the largest transaction.
  * Two bytes can decode to an object of a hundred, so the limit on bytes bounds neither time nor memory.
  */
-export const MAX_REQUEST_FIELDS = 16_384;
+export const MAX_REQUEST_FIELDS = 65_536;
 const writer = new ProtoWriter();
 
 /** How many more fields the decoder may read, and the error message beyond that. */
@@ -160,7 +161,7 @@ export class MessageType<All extends Fields = Fields> {
 
   /** @internal */
   read(reader: ProtoReader, depth: number, budget: FieldBudget): unknown {
-    if (depth > MAX_DEPTH) throw malformed('messages that are nested too deep');
+    if (depth > MAX_MESSAGE_DEPTH) throw malformed('messages that are nested too deep');
     const read: Record<string, unknown> = { ...this.#defaults };
     while (!reader.isAtEnd) {
       countField(budget);

@@ -9,6 +9,7 @@ import {
   NATIVE_PATH,
   NATIVE_PROTOCOL,
 } from '@seaworthy/client/wire';
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
@@ -126,7 +127,7 @@ describe('a body that is not worth reading', () => {
       (apis) => (apis.service.memory.take(60 * MIB), put(apis)),
     ],
   ])('%s is answered before it comes, and the client may still send it', async (_, expected, send) => {
-    const apis = await openApis();
+    const apis = await openApis({ limits: { ...DEFAULT_LIMITS, keyBytes: 4096 } });
     const peer = send(apis);
     expect(await peer.answer()).toMatch(expected);
     expect(peer.text).toMatch(/connection: close\r\n/i);

@@ -10,6 +10,9 @@ const SHORT_BYTES = 64;
 /** More JSON values than the largest valid transaction has. */
 export const MAX_VALUES = 16_384;
 export const MAX_DEPTH = 32;
+/** The same for the etcd API, whose transactions may be wider and deeper. */
+const EXACT_LIMITS = { values: 65_536, depth: 390 } as const;
+const LIMITS = { values: MAX_VALUES, depth: MAX_DEPTH } as const;
 const VALUES_PER_TICK = 1_024;
 /**
  * Prefix of the placeholder for a long string in {@link JsonDocument.root}: a lone surrogate, which valid
@@ -65,7 +68,7 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 }
 
 /**
- * Parses JSON with the same limits, for protobuf's JSON mapping: strings get no placeholders, and integers of
+ * Parses JSON for protobuf's JSON mapping: strings get no placeholders, and integers of
  * 16 digits or more become strings, so that 64-bit ids stay exact. Resolves with up to `most` values
  * that follow one another. Overwrites `body`. Throws
  * {@link ApiError}.
@@ -101,8 +104,9 @@ class DocumentReader {
   }
 
   *#value(depth: number): Work<unknown> {
-    if (++this.#count > MAX_VALUES) throw invalid(`it has more than ${MAX_VALUES} values`);
-    if (depth > MAX_DEPTH) throw invalid(`it is nested deeper than ${MAX_DEPTH}`);
+    const most = this.#isExact ? EXACT_LIMITS : LIMITS;
+    if (++this.#count > most.values) throw invalid(`it has more than ${most.values} values`);
+    if (depth > most.depth) throw invalid(`it is nested deeper than ${most.depth}`);
     const { at } = this.#reader;
     if (at - this.#yieldedAt > PIECE_BYTES || this.#count % VALUES_PER_TICK === 0) {
       this.#yieldedAt = at;

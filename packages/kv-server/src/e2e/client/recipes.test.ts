@@ -260,7 +260,7 @@ describe('a registration', () => {
 
   it('rejects what the cluster refuses, and keeps the previous value', async () => {
     await expect(user.register('other', 'x')).rejects.toMatchObject({ code: 'permission_denied' });
-    const large = new Uint8Array(1_100_000);
+    const large = new Uint8Array(1_600_000);
     await expect(kv.register('me', large, LONG)).rejects.toMatchObject({ code: 'value_too_large' });
     await using registration = await kv.register('me', 'one', LONG);
     await expect(registration.update(large)).rejects.toMatchObject({ code: 'value_too_large' });

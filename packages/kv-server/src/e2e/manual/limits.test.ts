@@ -1,4 +1,4 @@
-import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH } from '@seaworthy/client/wire';
+import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH, WIDE_SHAPE } from '@seaworthy/client/wire';
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
@@ -17,19 +17,19 @@ import * as native from '../../api/native/native-connection.ts';
 import * as json from '../../api/shared/json-document.ts';
 import { factsOf } from '../../config/option-reader.ts';
 import { configurationSchema, type OptionName } from '../../config/schema.ts';
-import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { MAX_VERSION } from '../../machine/keys/record-page.ts';
 import { MAX_OVER, MAX_OVER_KEYS } from '../../machine/leases/leases.ts';
 import { MAX_REVISION_BYTES } from '../../machine/transactions/changes.ts';
 import { MAX_COPIED_BYTES, MAX_LEASES, MAX_VERSIONS } from '../../machine/transactions/limits.ts';
-import { MAX_KEYS, MAX_KEYS_OF_LEASE } from '../../machine/transactions/transactions.ts';
+import { ANSWER_BYTES, MAX_EXCESS_BYTES } from '../../machine/transactions/transactions.ts';
 import { DEFAULT_MAX_IN_FLIGHT } from '../../service/kv-service.ts';
 
 const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1_048_576, s: 1000 };
 
 /** The quantities in a text, in bytes and milliseconds. */
 function quantitiesIn(text: string): number[] {
-  return [...text.matchAll(/2\^(\d+) − 1|(\d[\d,]*)(?: (KiB|MiB|s)\b)?/g)].map(
+  return [...text.matchAll(/2\^(\d+) − 1|(\d[\d,]*(?:\.\d)?)(?: (KiB|MiB|s)\b)?/g)].map(
     ([, power, digits = '', unit = '']) =>
       power === undefined ? Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1) : 2 ** Number(power) - 1,
   );
@@ -42,16 +42,17 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   key: [DEFAULT_LIMITS.keyBytes],
   value: [flag('max-value-bytes')],
   'all keys and values': [],
-  'age of history': [INITIAL_HISTORY.historyMs],
-  'size of history': [INITIAL_HISTORY.historyBytes],
+  'age of history': [flag('history-ms')],
+  'size of history': [],
   leases: [MAX_LEASES],
-  'keys of one lease': [MAX_KEYS_OF_LEASE],
+  'keys of one lease': [flag('max-transaction-keys')],
   'leases that expire at once': [MAX_OVER, MAX_OVER_KEYS],
   'version of a key': [MAX_VERSION],
   'other numbers': [0, Number.MAX_SAFE_INTEGER],
   'conditions and actions': [MAX_ACTIONS],
   'nested transactions': [MAX_DEPTH],
-  'keys in conditions and deletions': [MAX_KEYS],
+  'keys in conditions and deletions': [flag('max-transaction-keys')],
+  'answer to a native transaction': [ANSWER_BYTES + MAX_EXCESS_BYTES],
   'stored values that a transaction appends to or keeps': [MAX_COPIED_BYTES],
   'later versions skipped to read old revisions': [MAX_VERSIONS],
   'one revision in a watch, with previous values': [MAX_REVISION_BYTES],
@@ -87,6 +88,8 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'gRPC message, also after decompression': [MAX_MESSAGE_BYTES],
   'fields of a message, including nested ones and list items': [MAX_REQUEST_FIELDS],
   'entries in each list of a transaction': [MAX_OPERATIONS],
+  'conditions and operations of a transaction, with nested ones': [WIDE_SHAPE.actions],
+  'levels of a transaction': [WIDE_SHAPE.depth],
   'response to a range': [MAX_ANSWER_BYTES],
   'watches of one stream': [etcdWatch.MAX_WATCHERS],
 };

@@ -1,3 +1,4 @@
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
 const whole = (minimum: number) => z.int().min(minimum);
@@ -30,6 +31,10 @@ const settingsSchema = z.strictObject({
   quotaCountsOverhead: z.boolean().optional(),
   /** Memory for the answers of all sessions; beyond it, sessions that keep many end. Absent: no limit. */
   maxAnswerMemoryBytes: whole(1).optional(),
+  /** Memory for keys and leases, of which the history borrows what they leave free. Absent: it borrows none. */
+  historyPoolBytes: whole(0).optional(),
+  /** The keys that a transaction may compare or delete, and that a lease may have. Absent: 10,000. */
+  maxTransactionKeys: whole(1).optional(),
 });
 
 /** The fields of feature levels 2 and 5 are optional. */
@@ -41,7 +46,13 @@ export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, q
 /** The settings that replicas of a feature level know. */
 export function settingsAt(level: number, settings: Settings): Settings {
   if (level >= 5) return settings;
-  const { quotaCountsOverhead: _overhead, maxAnswerMemoryBytes: _answers, ...second } = settings;
+  const {
+    quotaCountsOverhead: _overhead,
+    maxAnswerMemoryBytes: _answers,
+    historyPoolBytes: _pool,
+    maxTransactionKeys: _keys,
+    ...second
+  } = settings;
   if (level >= 2) return second;
   const { historyMs: _ms, historyBytes: _bytes, quotaBytes: _quota, ...first } = second;
   return first;
@@ -57,6 +68,18 @@ export const INITIAL_SETTINGS: Settings = {
   maxSessions: 4096,
   maxSessionAnswers: 16_384,
   maxSessionAnswerBytes: 8_388_608,
+};
+
+/** What a leader proposes unless it is configured otherwise. Unlike {@link INITIAL_SETTINGS}, releases may change it. */
+export const DEFAULT_SETTINGS: Settings & {
+  readonly historyMs: number;
+  readonly maxTransactionKeys: number;
+} = {
+  ...INITIAL_SETTINGS,
+  valueBytes: DEFAULT_LIMITS.valueBytes,
+  // Kubernetes compacts by itself, and expects revisions of up to ten minutes ago.
+  historyMs: 900_000,
+  maxTransactionKeys: 100_000,
 };
 
 /**

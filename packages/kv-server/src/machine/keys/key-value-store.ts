@@ -7,7 +7,7 @@ import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
-import { KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
+import { CHANGE_OVERHEAD_BYTES, KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
 import { changesToForget, compactSome, releaseOldest } from './reclaim.ts';
 import {
   bornAt,
@@ -118,7 +118,11 @@ export class KeyValueStore {
 
   /** The bytes that count against the quota. */
   get quotaUsedBytes(): number {
-    if (!this.quotaCountsOverhead) return this.#liveBytes;
+    return this.quotaCountsOverhead ? this.bytesWithOverhead : this.#liveBytes;
+  }
+
+  /** The bytes of all keys, values and leases, with their overhead. */
+  get bytesWithOverhead(): number {
     return this.#liveBytes + this.#size * KEY_OVERHEAD_BYTES + this.#leases.overheadBytes;
   }
 
@@ -312,10 +316,13 @@ export class KeyValueStore {
     this.#revision++;
   }
 
-  /** Forgets the oldest revisions until what is kept of the past has no more than `bytes`. */
-  limitHistory(bytes: number): void {
+  /** Forgets the oldest revisions until what is kept of the past has no more than `bytes`, or with its overhead `borrowed` more. */
+  limitHistory(bytes: number, borrowed = 0): void {
     const journal = this.#journal;
-    while (journal.cost > bytes && journal.horizon < journal.end)
+    while (
+      journal.cost > bytes &&
+      journal.cost + (journal.end - journal.horizon) * CHANGE_OVERHEAD_BYTES > bytes + borrowed
+    )
       this.forgetBefore(journal.revisionAt(journal.horizon));
   }
 

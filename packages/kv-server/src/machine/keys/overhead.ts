@@ -6,6 +6,9 @@
 /** The header of a record, and the key's slots in the index and in the order. */
 export const KEY_OVERHEAD_BYTES = 92;
 
+/** What a change in the history takes besides its cost in the journal: a record's header, and a deleted key's slots. */
+export const CHANGE_OVERHEAD_BYTES = 96;
+
 /** A lease, its set of keys, its deadline, and the copy that a snapshot makes. */
 export const LEASE_OVERHEAD_BYTES = 768;
 

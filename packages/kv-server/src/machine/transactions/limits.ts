@@ -8,7 +8,7 @@ import { Refused } from '../refused.ts';
  * Limits on the work of one transaction, from feature level 5 on. All replicas must refuse alike, so they never change.
  */
 
-/** Later versions that reads of the past go through. The default history holds fewer, so reading each key once is never refused. */
+/** Later versions that reads of the past go through. A page of a range ends there, so a single range is never refused. */
 export const MAX_VERSIONS = 1_000_000;
 /** Bytes of stored values that appends, and puts that keep the value, write again. */
 export const MAX_COPIED_BYTES: number = 64 * 1_048_576;

@@ -1,5 +1,6 @@
 import type { KeyRange, Transaction } from '@seaworthy/client/wire';
 
+import type { Settings } from '../entries/settings.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import type { Leases } from '../leases/leases.ts';
 import { MAX_KEYS } from './transactions.ts';
@@ -7,23 +8,25 @@ import { MAX_KEYS } from './transactions.ts';
 interface State {
   readonly store: KeyValueStore;
   readonly leasedKeys: Leases;
+  readonly settings: Settings;
 }
 
 /** About how many keys and leases a transaction would go through now, at most. */
 export function scanCostOf(transaction: Transaction, state: State): number {
   const { store, leasedKeys: leases } = state;
+  const most = state.settings.maxTransactionKeys ?? MAX_KEYS;
   let keys = 0;
-  for (const { range } of transaction.if) keys += keysIn(range, store, MAX_KEYS);
+  for (const { range } of transaction.if) keys += keysIn(range, store, most);
   for (const action of [...transaction.then, ...transaction.else]) {
     if (action.do === 'choose') keys += scanCostOf(action, state);
     else if (action.do === 'leases') keys += leases.size;
     else if (action.do === 'revoke' || (action.do === 'lease' && action.keys))
       keys += leases.get(action.lease)?.keys.size ?? 0;
-    else if (action.do === 'delete') keys += keysIn(action.range, store, MAX_KEYS);
+    else if (action.do === 'delete') keys += keysIn(action.range, store, most);
     else if (action.do === 'get')
       keys += keysIn(action.range, store, Math.min(MAX_KEYS, action.limit || MAX_KEYS));
   }
-  return Math.min(MAX_KEYS, keys);
+  return Math.min(most, keys);
 }
 
 function keysIn({ key, end }: KeyRange, { keys }: KeyValueStore, most: number): number {

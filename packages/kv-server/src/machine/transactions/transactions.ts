@@ -2,6 +2,7 @@ import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@
 
 import { keyToString } from '../bytes.ts';
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
+import type { Settings } from '../entries/settings.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
@@ -27,17 +28,22 @@ const QUERY_BYTES = 1_048_576;
 /*
  * All releases must apply the following limits alike, so they never change.
  */
-/** Keys that a transaction may look at, and those that it may delete. */
+/** Keys that a transaction may read. Without the setting `maxTransactionKeys`, those that it compares or deletes count too. */
 export const MAX_KEYS = 10_000;
 /** Ranges end after about so many bytes of an answer. */
-const ANSWER_BYTES = 1_048_576;
+export const ANSWER_BYTES = 1_048_576;
 /** An answer that exceeds `ANSWER_BYTES` by more than this is refused. */
-const MAX_EXCESS_BYTES = 4_194_304;
-export const MAX_KEYS_OF_LEASE = 10_000;
+export const MAX_EXCESS_BYTES = 4_194_304;
+/** Without the setting `maxTransactionKeys`. */
+const MAX_KEYS_OF_LEASE = 10_000;
+
+const KEYS_OPTION = '--max-transaction-keys';
+/** How the refusal of an answer that is too large begins. */
+export const LARGE_ANSWER = 'the answer would have more than';
 
 /** The replicated settings and feature level. */
 interface Rules {
-  readonly settings: { readonly valueBytes: number };
+  readonly settings: Pick<Settings, 'valueBytes' | 'maxTransactionKeys'>;
   readonly level: number;
 }
 
@@ -59,6 +65,9 @@ export class Transactions {
   readonly #store: KeyValueStore;
   readonly #leases: Leases;
   #budget: Budget = { keys: 0, bytes: 0, versions: 0 };
+  /** The setting `maxTransactionKeys`, and the keys that were counted against it. */
+  #maxKeys: number | undefined;
+  #countedKeys = 0;
   #copiedBytes = 0;
   #valueBytes = 0;
   #level = 0;
@@ -77,6 +86,8 @@ export class Transactions {
     this.#now = now;
     this.#valueBytes = settings.valueBytes;
     this.#level = level;
+    this.#maxKeys = settings.maxTransactionKeys;
+    this.#countedKeys = 0;
     const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
     this.#copiedBytes = 0;
@@ -97,8 +108,10 @@ export class Transactions {
   }
 
   /** Runs a read-only transaction, as far as the budget allows. */
-  read(transaction: Transaction, now: number): TransactionResult {
+  read(transaction: Transaction, now: number, { settings }: Rules): TransactionResult {
     this.#now = now;
+    this.#maxKeys = settings.maxTransactionKeys;
+    this.#countedKeys = 0;
     this.#level = Infinity;
     this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES, versions: MAX_VERSIONS };
     return this.#choose(transaction);
@@ -115,7 +128,7 @@ export class Transactions {
           ? ({ did: 'choose', ...this.#choose(action, decided) } as const)
           : this.#do(action);
       if (this.#budget.bytes < -MAX_EXCESS_BYTES)
-        throw tooLarge(`the answer would have more than ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
+        throw tooLarge(`${LARGE_ANSWER} ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
       return outcome;
     });
     return { succeeded, outcomes };
@@ -142,14 +155,21 @@ export class Transactions {
     return aspect !== 'value' && isAsExpected(0 - (operand as number), relation);
   }
 
+  /** Counts a key that is compared or deleted. */
   #countKey(): void {
+    if (this.#maxKeys === undefined) this.#takeFromBudget();
+    else if (++this.#countedKeys > this.#maxKeys)
+      throw tooLarge(`the transaction compares or deletes more than ${this.#maxKeys} keys (${KEYS_OPTION})`);
+  }
+
+  #takeFromBudget(): void {
     if (--this.#budget.keys < 0) throw tooLarge(`the transaction looks at more than ${MAX_KEYS} keys`);
   }
 
   /** Leases and their keys have no pages, so the first list may be of any length. Hundreds of them would stop every replica. */
   #list(length: number): void {
     if (this.#level < 4) return;
-    if (this.#budget.keys <= 0) this.#countKey();
+    if (this.#budget.keys <= 0) this.#takeFromBudget();
     this.#budget.keys -= length;
   }
 
@@ -223,8 +243,10 @@ export class Transactions {
     if (id === 0) return;
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.isInherited) throw noLease(id);
-    if (lease.keys.size >= MAX_KEYS_OF_LEASE && (this.#level < 4 || !lease.keys.has(keyToString(key))))
-      throw tooLarge(`lease ${id} has ${MAX_KEYS_OF_LEASE} keys already`);
+    const most = this.#maxKeys ?? MAX_KEYS_OF_LEASE;
+    if (lease.keys.size < most || (this.#level >= 4 && lease.keys.has(keyToString(key)))) return;
+    const option = this.#maxKeys === undefined ? '' : ` (${KEYS_OPTION})`;
+    throw tooLarge(`lease ${id} has ${most} keys already${option}`);
   }
 
   #checkValue(bytes: number): void {
@@ -310,8 +332,11 @@ export class Transactions {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw noLease(id);
     const outcome = this.#describe(lease, id, true);
+    // A lease may have more keys than the setting allows now, and must still be revocable alone.
+    const isExempt = this.#maxKeys !== undefined && this.#countedKeys === 0;
+    if (isExempt) this.#countedKeys = lease.keys.size;
     for (const key of keysOf(lease)) {
-      this.#countKey();
+      if (!isExempt) this.#countKey();
       this.#changed(this.#store.delete(key), key);
     }
     this.#leases.remove(lease);

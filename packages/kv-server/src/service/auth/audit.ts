@@ -1,6 +1,7 @@
 import {
   CommandReader,
   decodeTransaction,
+  WIDE_SHAPE,
   decodeWatch,
   isReadOnly,
   type Action,
@@ -120,7 +121,7 @@ export class Audit {
       const command = this.#command.read(encoded);
       const { op } = command;
       if (op === 'txn' || op === 'query') {
-        const transaction = decodeTransaction(command.body);
+        const transaction = decodeTransaction(command.body, undefined, WIDE_SHAPE);
         return { op, parts: partsOf(transaction), isRead: isReadOnly(transaction) };
       }
       if (op === 'watch') return { op, parts: [part(op, decodeWatch(command.body).range)], isRead: true };

@@ -3,12 +3,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { startServer, type KvServer } from '@seaworthy/kv-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Tally } from '../tally.ts';
 import { KINDS, type KindName } from './index.ts';
+import { LONGEST_KEY } from './odd-requests.ts';
 
 /** Ends the step once all expected responses have been received. */
 class ListeningTally extends Tally {
@@ -34,7 +36,8 @@ describe('misbehaving clients', () => {
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'seaworthy-kinds-'));
-    server = await startServer({ nodeId: 'n1', dataDirectory: directory });
+    const limits = { ...DEFAULT_LIMITS, keyBytes: LONGEST_KEY };
+    server = await startServer({ nodeId: 'n1', dataDirectory: directory, limits });
     await server.ready();
   });
   afterAll(async () => {

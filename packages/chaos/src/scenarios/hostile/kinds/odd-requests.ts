@@ -4,7 +4,8 @@ import { httpCall } from '../callers/http-call.ts';
 import { rawCall } from '../callers/raw-call.ts';
 import { allServers, runClients, type Kind } from '../kind.ts';
 
-const LONGEST_KEY = 4096;
+/** The limit of the servers under test: the default is more than a URL may have. */
+export const LONGEST_KEY = 4096;
 
 export const longKeys: Kind = {
   does: 'use keys of the maximum length, and longer ones',

@@ -1,0 +1,99 @@
+import type { Action, KeyRange, Outcome, Transaction } from '@seaworthy/client/wire';
+
+import { LARGE_ANSWER } from '../../machine/transactions/transactions.ts';
+import type { CallContext } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
+import { rangeRequest, type KeyValue, type TxnRequest, type TxnResponse } from './messages.ts';
+import { RangePlan, sweepOf } from './range.ts';
+import { rangeOf, type EtcdStore } from './store.ts';
+
+/*
+ * The store limits the answer to a transaction, since every replica builds it and sessions keep it. A transaction with a larger one
+ * runs without its reads, which then follow page by page from the pinned history. It stays atomic, as they name its revision.
+ */
+
+type Get = Extract<Action, { do: 'get' }>;
+
+/** Whether the store refused a transaction for the size of its answer. */
+export function isAnswerTooLarge(error: unknown): boolean {
+  return (
+    error instanceof GrpcError &&
+    error.reason === 'transaction_too_large' &&
+    error.message.includes(LARGE_ANSWER)
+  );
+}
+
+/** A transaction that returns no keys. Its ranges stay, so that their permissions and revisions are checked. */
+export function withoutReads<Part extends Transaction>(part: Part): Part {
+  const quiet = (action: Action): Action => {
+    if (action.do === 'choose') return withoutReads(action);
+    if (action.do === 'get') return { ...action, want: 'count', limit: 1 };
+    return 'previous' in action ? { ...action, previous: false } : action;
+  };
+  return { ...part, then: part.then.map(quiet), else: part.else.map(quiet) };
+}
+
+/** The outcomes of {@link withoutReads}, where each range says that all of it is yet to be read. */
+export function withUnreadRanges(
+  part: Transaction,
+  succeeded: boolean,
+  outcomes: readonly Outcome[],
+): readonly Outcome[] {
+  return (succeeded ? part.then : part.else).map((action, at) => {
+    const outcome = outcomes[at] as Outcome;
+    if (action.do === 'get') return unread(action);
+    if (action.do !== 'choose' || outcome.did !== 'choose') return outcome;
+    return { ...outcome, outcomes: withUnreadRanges(action, outcome.succeeded, outcome.outcomes) };
+  });
+}
+
+function unread({ range: { key, end }, reverse }: Get): Outcome {
+  const next = reverse ? (end ?? Buffer.concat([key, Buffer.of(0)])) : key;
+  return { did: 'get', items: [], count: 0, next };
+}
+
+/** Adds the previous keys to the response of a transaction that ran {@link withoutReads}. */
+export class PreviousKeys {
+  readonly #store: EtcdStore;
+  readonly #call: CallContext;
+  readonly #revision: number;
+  /** The deletions so far: a key that two of them cover was deleted by the first. */
+  readonly #deletions: KeyRange[] = [];
+
+  /** `revision` is that of the transaction, in the store's numbering. In etcd's, that is the one before it. */
+  constructor(store: EtcdStore, call: CallContext, revision: number) {
+    this.#store = store;
+    this.#call = call;
+    this.#revision = revision;
+  }
+
+  async addTo(response: TxnResponse, { success, failure }: TxnRequest): Promise<TxnResponse> {
+    const responses = [...(response.responses ?? [])];
+    for (const [at, operation] of (response.succeeded === true ? success : failure).entries()) {
+      const { request_put: put, request_delete_range: deletion, request_txn: inner } = operation;
+      const { response_put, response_delete_range, response_txn } = responses[at] ?? {};
+      if (inner !== undefined) responses[at] = { response_txn: await this.addTo(response_txn ?? {}, inner) };
+      if (put?.prev_kv === true) {
+        const [prev_kv] = await this.#read(put.key, new Uint8Array(0));
+        if (prev_kv !== undefined) responses[at] = { response_put: { ...response_put, prev_kv } };
+      }
+      const deleted = Number(response_delete_range?.deleted ?? 0);
+      if (deletion === undefined || deleted === 0) continue;
+      if (deletion.prev_kv) {
+        const found = await this.#read(deletion.key, deletion.range_end);
+        const wasDeleted = sweepOf(found.length > deleted ? this.#deletions : []);
+        const prev_kvs = found.filter(({ key }) => !wasDeleted(key as Uint8Array));
+        responses[at] = { response_delete_range: { ...response_delete_range, prev_kvs } };
+      }
+      this.#deletions.push(rangeOf(deletion.key, deletion.range_end));
+    }
+    return { ...response, responses };
+  }
+
+  async #read(key: Uint8Array, range_end: Uint8Array): Promise<readonly KeyValue[]> {
+    const revision = this.#revision;
+    const plan = new RangePlan(this.#store, rangeRequest.complete({ key, range_end, revision }));
+    const { kvs } = await plan.finish(this.#store, this.#call, unread(plan.action), revision, []);
+    return kvs ?? [];
+  }
+}

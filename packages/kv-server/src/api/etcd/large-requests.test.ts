@@ -1,0 +1,98 @@
+import { until } from '@seaworthy/test-support';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+import { DEFAULT_SETTINGS } from '../../machine/entries/settings.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
+
+const MAX_KEYS = 300;
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const times = <Item>(length: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length }, (_, at) => make(at));
+const range = (from: string, to: string): object => ({ key: base64(from), range_end: base64(to) });
+const put = (key: string, more: object = {}): object => ({ request_put: { key: base64(key), ...more } });
+/** A transaction that puts keys in nested ones of 50 each. */
+const puts = (prefix: string, count: number, more: object = {}): object => ({
+  success: times(count / 50, (group) => ({
+    request_txn: { success: times(50, (at) => put(`${prefix}${group}/${at}`, more)) },
+  })),
+});
+
+let server: Awaited<ReturnType<typeof startAlone>>;
+
+beforeAll(async () => {
+  // Without a history, what is read after a transaction can only come from its pin.
+  server = await startAlone({
+    settings: { ...DEFAULT_SETTINGS, historyBytes: 0, maxTransactionKeys: MAX_KEYS },
+  });
+  await post('kv/txn', puts('c', MAX_KEYS + 50));
+  const compare = [{ ...range('c', 'd'), target: 'VERSION', version: 1 }];
+  await until('the settings to hold', async () => (await post('kv/txn', { compare }))['message']);
+});
+
+afterAll(() => server.end());
+
+async function post(path: string, body: object): Promise<Record<string, unknown>> {
+  const response = await fetch(`${server.clientUrl}/v3/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(body),
+  });
+  // Long values become their lengths, so that a failure can be read.
+  return JSON.parse(await response.text(), (_, value: unknown) =>
+    typeof value === 'string' && value.length > 1_000 ? Buffer.byteLength(value, 'base64') : value,
+  ) as Record<string, unknown>;
+}
+
+it('returns answers of any size, each as of its place in the transaction', async () => {
+  const BYTES = 1_500_000;
+  const value = base64('v'.repeat(BYTES));
+  for (const key of ['a1', 'a2', 'a3', 'a4', 'a5']) await post('kv/put', { key: base64(key), value });
+  const old = (...keys: string[]): object[] => keys.map((key) => ({ key: base64(key), value: BYTES }));
+  const gets = times(4, (at) => ({ request_range: { key: base64(`a${at + 1}`), sort_order: at % 3 } }));
+  expect(await post('kv/txn', { success: gets })).toMatchObject({
+    responses: times(4, (at) => ({ response_range: { count: '1', kvs: old(`a${at + 1}`) } })),
+  });
+  const success = [
+    put('a5', { prev_kv: true }),
+    { request_delete_range: { key: base64('a2') } },
+    { request_range: { ...range('a2', 'b'), keys_only: true } },
+    { request_txn: { success: [{ request_delete_range: { ...range('a1', 'a5'), prev_kv: true } }] } },
+  ];
+  expect(await post('kv/txn', { success })).toMatchObject({
+    responses: [
+      { response_put: { prev_kv: { value: BYTES } } },
+      { response_delete_range: { deleted: '1' } },
+      { response_range: { count: '3', kvs: [{ version: '1' }, { version: '1' }, { version: '2' }] } },
+      { response_txn: { responses: [{ response_delete_range: { prev_kvs: old('a1', 'a3', 'a4') } }] } },
+    ],
+  });
+});
+
+it('takes wide and deep transactions', async () => {
+  expect(await post('kv/txn', puts('w', 1_100))).toMatchObject({ succeeded: true });
+  const deep = times(127, () => 0).reduce((inner: object) => ({ success: [{ request_txn: inner }] }), {
+    success: [put('deep')],
+  });
+  expect(await post('kv/txn', deep)).toMatchObject({ succeeded: true });
+});
+
+it('names the option of a limit that etcd does not have', async () => {
+  const naming = (option: string): object => ({
+    code: 3,
+    message: expect.stringContaining(option) as string,
+  });
+  expect(await post('kv/put', { key: base64('k'.repeat(65_536)) })).toHaveProperty('header');
+  expect(await post('kv/put', { key: base64('k'.repeat(65_537)) })).toMatchObject(naming('--max-key-bytes'));
+  await post('lease/grant', { ID: '-5', TTL: 600 });
+  await post('kv/txn', puts('l', MAX_KEYS, { lease: '-5' }));
+  expect(await post('kv/range', { key: base64('l0/0') })).toMatchObject({ kvs: [{ lease: '-5' }] });
+  expect(await post('kv/put', { key: base64('l'), lease: '-5' })).toMatchObject(
+    naming('--max-transaction-keys'),
+  );
+  await post('kv/put', { key: base64('l') });
+  const success = [{ request_delete_range: range('l', 'm') }];
+  expect(await post('kv/txn', { success })).toMatchObject(naming('--max-transaction-keys'));
+  await post('lease/revoke', { ID: '-5' });
+  expect(await post('kv/txn', { success })).toMatchObject({
+    responses: [{ response_delete_range: { deleted: '1' } }],
+  });
+});
