@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/testing';
 import { freePorts, TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
@@ -112,9 +112,12 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     const ahead = await etcd.put('lost', '');
 
     const { floor } = await restore(file, 'n1');
-    const first = await cluster.start('n1');
+    // The others start from a snapshot that this node has taken itself.
+    const first = await cluster.start('n1', { snapshotEveryEntries: 1 });
+    await until('a snapshot', () => (first.status()?.snapshot ?? 0) > 1);
     const { peerAddress } = first;
     for (const name of ['n2', 'n3']) await cluster.start(name, { join: [`${peerAddress?.host}:${peerAddress?.port}`] });
+    await until('three voters', () => first.status()?.voters.length === 3);
     for (const server of cluster.servers.values()) {
       await server.ready();
       const client = await new GatewayClient(server.clientUrl).logIn('root', "root's");

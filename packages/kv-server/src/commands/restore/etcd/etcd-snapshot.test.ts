@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { ServerCluster } from '../../../testing/server-cluster.ts';
