@@ -11,7 +11,8 @@ import { restoreNode, type Restored } from '../restore-node.ts';
 import { base64, GatewayClient } from './gateway-client.test.support.ts';
 
 /** Debian: `etcd-server` and `etcd-client`. Put another release first on `PATH` to test its files. */
-const isInstalled = spawnSync('etcd', ['--version']).status === 0 && spawnSync('etcdctl', ['version']).status === 0;
+const isInstalled =
+  spawnSync('etcd', ['--version']).status === 0 && spawnSync('etcdctl', ['version']).status === 0;
 
 describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
   let cluster: ServerCluster;
@@ -98,8 +99,15 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     const last = await changeKeys(random, leases);
     await etcd.call('kv/compaction', { revision: compacted });
     await etcd.call('auth/role/add', { name: 'mixed' });
-    for (const [permType, key, end] of [['READ', 'a', ''], ['WRITE', 'b', 'c'], ['READWRITE', 'k', '\0']] as const)
-      await etcd.call('auth/role/grant', { name: 'mixed', perm: { permType, key: base64(key), range_end: base64(end) } });
+    for (const [permType, key, end] of [
+      ['READ', 'a', ''],
+      ['WRITE', 'b', 'c'],
+      ['READWRITE', 'k', '\0'],
+    ] as const)
+      await etcd.call('auth/role/grant', {
+        name: 'mixed',
+        perm: { permType, key: base64(key), range_end: base64(end) },
+      });
     for (const [name, role] of Object.entries({ root: 'root', ann: 'mixed' })) {
       await etcd.call('auth/user/add', { name, password: `${name}'s` });
       await etcd.call('auth/user/grant', { user: name, role });
@@ -108,7 +116,11 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     await etcd.call('auth/enable');
     await etcd.logIn('root', "root's");
     const file = await save(etcdUrl, '--user', "root:root's");
-    const [keys, old, rest] = [await etcd.keys(), await etcd.keys(compacted), await accessAndLeases(etcd, leases)];
+    const [keys, old, rest] = [
+      await etcd.keys(),
+      await etcd.keys(compacted),
+      await accessAndLeases(etcd, leases),
+    ];
     const ahead = await etcd.put('lost', '');
 
     const { floor } = await restore(file, 'n1');
@@ -116,7 +128,8 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     const first = await cluster.start('n1', { snapshotEveryEntries: 1 });
     await until('a snapshot', () => (first.status()?.snapshot ?? 0) > 1);
     const { peerAddress } = first;
-    for (const name of ['n2', 'n3']) await cluster.start(name, { join: [`${peerAddress?.host}:${peerAddress?.port}`] });
+    for (const name of ['n2', 'n3'])
+      await cluster.start(name, { join: [`${peerAddress?.host}:${peerAddress?.port}`] });
     await until('three voters', () => first.status()?.voters.length === 3);
     for (const server of cluster.servers.values()) {
       await server.ready();
@@ -136,7 +149,8 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
 
   it("keeps the order of an election's candidates, from the database of a stopped etcd", async () => {
     const [leader, second, third] = [await grant(), await grant('9'), await grant('8')];
-    for (const lease of [leader, second, third]) await etcd.put(`chief/${BigInt(lease).toString(16)}`, lease, lease);
+    for (const lease of [leader, second, third])
+      await etcd.put(`chief/${BigInt(lease).toString(16)}`, lease, lease);
     // A compaction removes this deletion, and with it the only change at the last revision.
     const last = (await etcd.put('gone', '')) + 1;
     await etcd.call('kv/deleterange', { key: base64('gone') });
@@ -146,7 +160,9 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     expect(summary).toContain(`3 keys at revision ${last} `);
     const client = await start('n1');
     for (const lease of [leader, second, third]) {
-      expect(await client.call('election/leader', { name: base64('chief') })).toMatchObject({ kv: { lease } });
+      expect(await client.call('election/leader', { name: base64('chief') })).toMatchObject({
+        kv: { lease },
+      });
       await client.call('lease/revoke', { ID: lease });
     }
   });
