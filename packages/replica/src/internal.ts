@@ -14,6 +14,7 @@ export {
   PEER_DETECTION_MS,
   type Discovery,
   type OpenStorage,
+  type Orchestration,
 } from './member/member-options.ts';
 export { Member, type MemberProgram } from './member/member.ts';
 export { PreloadedLogStore } from './member/preloaded-log-store.ts';
@@ -31,6 +32,9 @@ export {
   type MemberIdentity,
 } from './members/member-record.ts';
 export { Membership } from './members/membership.ts';
+export type { Departure } from './members/orchestration/departure.ts';
+export type { ObsoleteData } from './members/orchestration/judge-data.ts';
+export type { Orchestrator } from './members/orchestration/orchestrator.ts';
 export type { Change } from './members/peer-requests.ts';
 export type { PeerHooks } from './members/peers.ts';
 export { Certificates, type ClientTls, type PeerTls } from './tls/certificates.ts';

@@ -37,6 +37,9 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'lost+found',
 ]);
 
+/** The folders in which a node keeps its earlier data when it joins again without them. */
+const RETIRED = 'retired-';
+
 /** What a directory above may answer that this process may pass through but not read. */
 const NOT_OURS: ReadonlySet<string | undefined> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EROFS']);
 
@@ -257,5 +260,5 @@ function whoHolds(directory: string, lock: string, { pid, host }: LockHeldError)
 }
 
 function isExpected(name: string): boolean {
-  return EXPECTED.has(name) || name.startsWith('lock.');
+  return EXPECTED.has(name) || name.startsWith('lock.') || name.startsWith(RETIRED);
 }

@@ -20,6 +20,7 @@ import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import { derivedUrl, reachable } from './advertised-addresses.ts';
 import { engineOptions } from './engine-flags.ts';
+import { orchestrationOptions, whyNoStatefulSet, type OrchestrationConfiguration } from './kubernetes.ts';
 import {
   check,
   commandFor,
@@ -51,7 +52,7 @@ const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
 const MIN_SECRET_BYTES = 16;
 
 /** A checked configuration of a server. */
-export interface Configuration extends EngineOptions, BrowserOptions {
+export interface Configuration extends EngineOptions, BrowserOptions, OrchestrationConfiguration {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly members: Members;
@@ -136,6 +137,8 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const reading = new Reading([flags, environment, file], mistakes);
   readAll(reading, input);
   checkTogether(reading);
+  const noStatefulSet = whyNoStatefulSet(reading.values, input.env);
+  if (noStatefulSet !== null) reading.complain('stateful-set', noStatefulSet);
   const secret = readSecret(reading, input);
   const rootPassword = readRootPassword(reading.values['root-password-file'], input.readFile, (what) =>
     reading.complain('root-password-file', what),
@@ -146,6 +149,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   // Every option has a default, so without a mistake every one has a value, but for the secret.
   const configuration = {
     ...toConfiguration(reading.values as Options, secret, reading.isGiven('repair')),
+    ...orchestrationOptions(reading.values as Options, input.env),
     rootPassword,
   };
   warnings.push(...memoryWarnings(configuration));
@@ -281,7 +285,7 @@ function checkTogether(reading: Reading): void {
   const { 'node-id': nodeId } = values;
   const cluster = membersIn(values);
   const isNamed = values.cluster !== undefined && cluster === undefined;
-  if (isNamed && values.expect === undefined)
+  if (isNamed && values.expect === undefined && !reading.isGiven('stateful-set'))
     reading.complain('cluster', 'a DNS name requires --expect with the number of initial nodes');
   if (!isNamed && values.expect !== undefined)
     reading.complain('expect', '--expect requires a DNS name as --cluster');

@@ -52,6 +52,29 @@ export const configurationSchema = z.strictObject({
     placeholder: 'n',
     defaultText: 'none',
   }),
+  'stateful-set': described(textLike(/^[a-z\d](?:[a-z\d.-]{0,59}[a-z\d])?$/, 'the name of a StatefulSet'), {
+    description:
+      'StatefulSet of this pod in Kubernetes: the members follow its replicas, and a removed node joins again by itself. Replaces --expect',
+    placeholder: 'name',
+    defaultText: 'none',
+  }),
+  'service-account-dir': described(path(), {
+    description: 'Directory with the files namespace, token and ca.crt, with which --stateful-set is read',
+    placeholder: 'path',
+    default: '/var/run/secrets/kubernetes.io/serviceaccount',
+  }),
+  'shutdown-delay-ms': described(wholeNumber(0, 600_000), {
+    description:
+      'Time for which a stopping node is not ready but still serves, so that load balancers can notice',
+    placeholder: 'ms',
+    default: 0,
+  }),
+  'shutdown-wait-ms': described(wholeNumber(0, 86_400_000), {
+    description:
+      'Maximum further time for which a stopping node stays while the majority needs it, or until it has left the members if it was scaled away',
+    placeholder: 'ms',
+    defaultText: '`0`; with --stateful-set, `15000`',
+  }),
   join: described(addresses(), {
     description: 'Peer addresses of a running cluster; a node without data joins it',
     placeholder: 'host:port,…',

@@ -159,9 +159,11 @@ export class NodeMonitor {
   readiness(): readonly Check[] {
     const leader = this.node?.status().leader ?? null;
     const isCaughtUp = this.membership?.isCaughtUp ?? true;
+    const waitsFor = this.node === null ? null : (this.membership?.waitsFor ?? null);
+    const why = waitsFor === null ? '' : `; this node ${waitsFor}`;
     return [
       { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },
-      { name: 'leader', ok: leader !== null, detail: leader ?? 'none is known' },
+      { name: 'leader', ok: leader !== null, detail: leader ?? `none is known${why}` },
       {
         name: 'caught-up',
         ok: isCaughtUp,

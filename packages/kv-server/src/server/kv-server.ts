@@ -39,6 +39,7 @@ import { handshakeOf } from './handshake.ts';
 import { factsOfOthers, fitToMembers, withMemoryFact } from './member-memory.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
+import { prepareStop, withHandover } from './prepare-stop.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
 /** Time limits for the phases of a graceful stop, in milliseconds: less than 8 s in total, with the transfer of leadership. */
@@ -141,6 +142,11 @@ export class KvServer {
     return this.#stateMachine.level;
   }
 
+  /** @internal Whether the node belongs to a cluster, or did until it was removed. */
+  get hasData(): boolean {
+    return this.node !== null || this.#member.membership?.memberIdentity?.removed === true;
+  }
+
   /** Where peers reach this node. */
   get peerAddress(): Address {
     return this.#member.peerAddress;
@@ -187,7 +193,8 @@ export class KvServer {
 
   /**
    * Stops gracefully within 8 s: fails readiness, transfers leadership, refuses new requests, drains those in
-   * flight, and closes. Acknowledged writes are durable. Safe to call twice.
+   * flight, and closes. Acknowledged writes are durable. Safe to call twice. `shutdownDelayMs` and `shutdownWaitMs`
+   * come on top.
    */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
@@ -249,7 +256,11 @@ export class KvServer {
         monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
         return monitor.log;
       },
-      extendHooks: (hooks) => withMemoryFact(withDigests(hooks, this.#digests), this.#options.stateMemory),
+      extendHooks: (hooks) =>
+        withMemoryFact(
+          withDigests(withHandover(hooks, this.#service), this.#digests),
+          this.#options.stateMemory,
+        ),
       wrapTransport: (transport) => {
         monitor.meters.peers.attach(transport);
         return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
@@ -340,8 +351,9 @@ export class KvServer {
   }
 
   async #stop(): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, shutdownDelayMs, shutdownWaitMs } = this.#options;
     this.#monitor.stopping = true;
+    if (shutdownDelayMs + shutdownWaitMs > 0) await prepareStop(this.#member, this.#service, this.#options);
     await this.#member.handOver();
     this.#service.refuseNew();
     await within(clock, DRAIN_MS, this.#service.drained());

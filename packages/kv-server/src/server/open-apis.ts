@@ -125,6 +125,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     origins,
     refuse,
     refuseUpgrade: refusePage,
+    isDraining: () => monitor.stopping,
     tls,
   });
   const { listenLines: listen, healthSocket } = options;

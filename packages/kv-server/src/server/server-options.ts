@@ -16,6 +16,7 @@ import {
   type Discovery,
   type EngineOptions,
   type OpenStorage,
+  type Orchestration,
   type PeerHooks,
   type PeerTls,
   type Warning,
@@ -51,6 +52,12 @@ export interface KvServerOptions extends EngineOptions {
    * `find` returns.
    */
   readonly discover?: Discovery;
+  /** @internal With `discover`: the members follow the nodes that an orchestrator wants. */
+  readonly orchestration?: Orchestration | undefined;
+  /** How long the server still serves after {@link KvServer.stop} was called, while it is not ready. Default 0. */
+  readonly shutdownDelayMs?: number;
+  /** How much longer it may serve, while the majority of its cluster depends on it. Default 0. */
+  readonly shutdownWaitMs?: number;
   /**
    * Peer addresses (`host:port`) of a cluster that this node joins if it has no data. If empty, it waits for
    * an invitation.
@@ -196,6 +203,7 @@ type OptionalParts =
   | 'memoryBytes'
   | 'members'
   | 'discover'
+  | 'orchestration'
   | 'join'
   | 'advertisePeers'
   | 'onRemoved'
@@ -239,6 +247,8 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     maxConnections: DEFAULT_MAX_CONNECTIONS,
     forwardProposals: false,
     waitToBeAdded: false,
+    shutdownDelayMs: 0,
+    shutdownWaitMs: 0,
     joinAs: 'voter',
     peerDetectionMs: options.knockMs ?? 0,
     ...(options.openDoors === undefined ? {} : { openApis: options.openDoors }),

@@ -31,6 +31,7 @@ import { Passwords } from './auth/passwords.ts';
 import { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
 import { DeprecatedMethods } from './deprecated-methods.ts';
+import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { FeatureLevelMonitor } from './leader/feature-level-monitor.ts';
 import { LogTimeTicker } from './leader/log-time-ticker.ts';
@@ -62,6 +63,8 @@ export class KvService extends DeprecatedMethods {
   readonly bulkThrottle: BulkThrottle;
   /** The APIs check every request against it; null if no rate limit is set. */
   readonly rates: RateLimiter | null;
+  /** @internal The HTTP API sends its requests through it. */
+  readonly handoverGate: HandoverGate;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
   readonly #options: KvServiceOptions;
   readonly #logTime: LogTime;
@@ -93,6 +96,7 @@ export class KvService extends DeprecatedMethods {
     this.bulkThrottle = new BulkThrottle(options.clock, options.maxQueueDelayMs);
     this.memory = new RequestMemory(options.clock, memoryBytes, this.bulkThrottle);
     this.rates = RateLimiter.of(options.clock, options.rates);
+    this.handoverGate = new HandoverGate(options.clock);
     this.#logTime = new LogTime(options.clock);
     this.#featureLevel = new FeatureLevelMonitor({ memberLevel: () => NEWEST_LEVEL, ...options });
     this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
@@ -402,6 +406,7 @@ export class KvService extends DeprecatedMethods {
   /** From now on, requests are refused; those in flight go on. */
   refuseNew(): void {
     this.#stopping = true;
+    this.handoverGate.open();
     this.#stopTimers();
     this.#watches.close();
   }
@@ -475,6 +480,7 @@ export class KvService extends DeprecatedMethods {
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {
     this.#leads = role === 'leader';
     this.#leader = leader;
+    this.handoverGate.onLeader(leader);
     this.#watches.follow(leader !== null);
     this.#logTimeTicker.stop();
     this.#featureLevel.stop();

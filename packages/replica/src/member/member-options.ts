@@ -2,6 +2,8 @@ import type { Clock, LogStore, NodeId, Random, SnapshotStore, Transport } from '
 import type { DiskSpace, FileSystem, StorageOptions } from '@seaworthy/storage-fs';
 
 import type { Note } from '../members/member-record-store.ts';
+import type { ObsoleteData } from '../members/orchestration/judge-data.ts';
+import type { Orchestrator } from '../members/orchestration/orchestrator.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
@@ -32,6 +34,13 @@ export interface Discovery {
   readonly find: () => Promise<readonly string[]>;
 }
 
+/** How a node follows the system that starts and stops it. Requires {@link Discovery}. */
+export interface Orchestration {
+  readonly orchestrator: Orchestrator;
+  /** Called when the node should be stopped, and started again without its data. */
+  readonly onObsolete: (data: ObsoleteData) => void;
+}
+
 /** Slightly longer than the interval at which members retry an unreachable peer. */
 export const PEER_DETECTION_MS = 1200;
 /** Six hours. */
@@ -43,6 +52,7 @@ export interface MemberOptions extends EngineOptions {
   readonly clusterId: string;
   readonly members?: ReadonlyMap<string, Address>;
   readonly discover?: Discovery;
+  readonly orchestration?: Orchestration | undefined;
   readonly join?: readonly string[];
   readonly joinAs: 'voter' | 'learner';
   readonly waitToBeAdded: boolean;

@@ -12,6 +12,9 @@ import { commonLevel } from '../members/common-level.ts';
 import { MemberRecordStore } from '../members/member-record-store.ts';
 import type { MemberIdentity } from '../members/member-record.ts';
 import { Membership } from '../members/membership.ts';
+import { Departure } from '../members/orchestration/departure.ts';
+import { RejoinMonitor } from '../members/orchestration/rejoin-monitor.ts';
+import { ScaleDownMonitor } from '../members/orchestration/scale-down-monitor.ts';
 import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
 import { readStoredState } from '../members/stored-state.ts';
 import type { ProgramTraits } from '../members/types.ts';
@@ -77,10 +80,13 @@ export class Member<Result> {
   #node: RaftNode<Result> | null = null;
   #scrubber: Scrubber | null = null;
   #diskMonitor: DiskMonitor | null = null;
+  #rejoinMonitor: RejoinMonitor | null = null;
+  #scaleDownMonitor: ScaleDownMonitor | null = null;
   /** The bootstrap, while it runs in the background. */
   #bootstrapping: Promise<void> = Promise.resolve();
   #isStopping = false;
   #isClosed = false;
+  #isObsolete = false;
 
   constructor(options: MemberOptions, program: MemberProgram<Result>) {
     this.#options = options;
@@ -142,6 +148,21 @@ export class Member<Result> {
     await this.#findIdentity(ports, membership, transport);
   }
 
+  /** Lets the peers know that this node will stop. Null if it is no member, and so need not wait for anything. */
+  depart(): Departure | null {
+    const { node, membership, network } = this;
+    this.#rejoinMonitor?.stop();
+    if (node === null || network === null || membership === null) return null;
+    if (this.#isObsolete || membership.memberIdentity?.removed !== false) return null;
+    membership.isStopping = true;
+    return new Departure({
+      node,
+      membership,
+      network,
+      orchestrator: this.#options.orchestration?.orchestrator,
+    });
+  }
+
   /** Transfers leadership, if this node has it. */
   async handOver(): Promise<void> {
     this.#isStopping = true;
@@ -157,6 +178,8 @@ export class Member<Result> {
     this.#membership?.stop();
     this.#scrubber?.stop();
     this.#diskMonitor?.stop();
+    this.#rejoinMonitor?.stop();
+    this.#scaleDownMonitor?.stop();
     this.#certificates?.stop();
   }
 
@@ -188,12 +211,39 @@ export class Member<Result> {
       await this.#takePart(ports, id, Object.keys(founders).map(nodeId));
     };
     const identity = await membership.loadIdentity(stored);
+    this.#followOrchestrator(membership, network);
+    if (identity?.removed === true) return;
     if (identity !== null) return await startAs(identity);
     const bootstrapping = membership.bootstrap().then(async (found) => {
       if (found !== null && !this.#isStopping) await startAs(found);
     });
     if (isAlone(this.#options)) return await bootstrapping;
     this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
+  }
+
+  #followOrchestrator(membership: Membership, network: PeerNetwork): void {
+    const { orchestration, discover, clock, onWarning } = this.#options;
+    if (orchestration === undefined || discover === undefined) return;
+    const shared = {
+      orchestrator: orchestration.orchestrator,
+      clock,
+      node: (): RaftNode<Result> | null => this.#node,
+    };
+    this.#rejoinMonitor = new RejoinMonitor({
+      ...shared,
+      membership,
+      network,
+      find: discover.find,
+      onObsolete: (data) => {
+        this.#isObsolete = true;
+        orchestration.onObsolete(data);
+      },
+    });
+    this.#scaleDownMonitor = new ScaleDownMonitor({
+      ...shared,
+      execute: (change) => membership.change(change),
+      onProgress: (message) => onWarning({ component: 'server', code: 'waiting', message }),
+    });
   }
 
   async #takePart({ storage, log, transport }: Ports, id: NodeId, voters: readonly NodeId[]): Promise<void> {

@@ -41,18 +41,21 @@ export function membershipOptions(
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),
     onRemoved: onRemoved ?? null,
+    rejoins: options.orchestration !== undefined,
     onNewCluster: options.onNewCluster,
   };
 }
 
 /** How the node finds or forms its cluster while it has no data. */
 function bootstrapModeOf(
-  { join, joinAs, discover }: MemberOptions,
+  { join, joinAs, discover, orchestration }: MemberOptions,
   members: ReadonlyMap<string, string>,
 ): BootstrapMode {
   if (join?.length === 0) return { kind: 'invited' };
   if (join !== undefined) return { kind: 'joining', addresses: join, role: joinAs, replaces: null };
-  if (discover !== undefined) return { kind: 'expected', count: discover.expect, find: discover.find };
+  const wanted = orchestration?.orchestrator.wanted;
+  if (discover !== undefined)
+    return { kind: 'expected', count: discover.expect, find: discover.find, wanted };
   return { kind: 'listed', members };
 }
 

@@ -4,6 +4,7 @@ import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { randomId, isNamed, roleOfUnstarted } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
+import { whoIsMissing } from './orchestration/orchestrator.ts';
 import {
   parseAdmission,
   parsePeerInfo,
@@ -21,7 +22,13 @@ export type BootstrapMode =
    * Discovery: all nodes found, at addresses that may change, form the cluster once there are at least
    * `count`.
    */
-  | { readonly kind: 'expected'; readonly count: number; readonly find: () => Promise<readonly string[]> }
+  | {
+      readonly kind: 'expected';
+      readonly count: number;
+      readonly find: () => Promise<readonly string[]>;
+      /** The names of the nodes that an orchestrator wants, all of which must be found too. */
+      readonly wanted?: (() => Promise<readonly string[]>) | undefined;
+    }
   /** The cluster exists, and is reached at one of these addresses. */
   | {
       readonly kind: 'joining';
@@ -145,7 +152,7 @@ export class Bootstrap {
     const met = answers.filter((answer): answer is Responder => 'who' in answer);
     const silent = answers.filter((answer): answer is Unreachable => 'why' in answer);
     const others = met.filter(({ who }) => who.life !== this.#options.directoryId);
-    const settled = others.filter(({ who }) => who.place?.removed === false);
+    const settled = this.#settledAmong(others);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
     // The deciding node may get other addresses from DNS. A node in doubt reports no peers, so that it is not
@@ -157,13 +164,24 @@ export class Bootstrap {
     switch (this.#mode.kind) {
       case 'listed':
         return this.#beginListed(this.#mode.members, others, silent);
-      case 'expected':
-        return this.#beginExpected(this.#mode.count, met, others);
+      case 'expected': {
+        const { count, wanted } = this.#mode;
+        const missing = wanted === undefined ? null : await whoIsMissing(wanted, Object.keys(this.#sees));
+        return missing === null ? this.#beginExpected(count, met, others) : this.#wait(missing);
+      }
       case 'joining':
         return this.#wait(`waits for a member of the cluster: ${describe(silent, others)}`);
       case 'invited':
         return this.#wait(`waits to be added: seaworthy member add ${this.#options.address()}`);
     }
+  }
+
+  /** The members of existing clusters. Under an orchestrator, those of a lost cluster yield to its successor. */
+  #settledAmong(others: readonly Responder[]): readonly Responder[] {
+    const settled = others.filter(({ who }) => who.place?.removed === false);
+    if (this.#mode.kind !== 'expected' || this.#mode.wanted === undefined) return settled;
+    const lost = new Set(settled.map(({ who }) => who.place?.succeeds?.identity));
+    return settled.filter(({ who }) => !lost.has(who.place?.identity));
   }
 
   /**

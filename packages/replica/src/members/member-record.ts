@@ -26,6 +26,9 @@ export interface MemberIdentity {
   readonly names: readonly string[];
   /** The cluster has removed this node. */
   readonly removed: boolean;
+  /** On the node that `recover` made a cluster of: the id of the lost cluster, and the last entry that was kept of it. */
+  readonly succeeds?:
+    { readonly identity: string; readonly term: number; readonly index: number } | undefined;
 }
 
 /** The metadata that a data directory stores beside log and snapshots. */
@@ -62,6 +65,7 @@ const schema: z.ZodType<MemberRecord> = z.object({
       replaces: nodeId.nullable(),
       names: z.array(z.string()),
       removed: z.boolean(),
+      succeeds: z.object({ identity: z.string(), term: count, index: count }).optional(),
     })
     .nullable(),
 });

@@ -64,6 +64,9 @@ export class Membership implements PeerHooks {
   readonly #peerAddresses: PeerAddresses;
   /** Nodes that connect to this one as their member, although it is configured to be alone. */
   readonly #unknownPeers = new Set<string>();
+  #explanation: string | null = null;
+  /** Whether the node was told to stop; peers see it. */
+  isStopping = false;
 
   constructor(options: MembershipOptions, record: MemberRecordStore) {
     this.#options = options;
@@ -80,9 +83,15 @@ export class Membership implements PeerHooks {
     return this.#record.memberIdentity;
   }
 
-  /** What the bootstrap waits for; null if there is none. */
+  /** What the node waits for: in the bootstrap, or as {@link explain} was told. Null if that is unknown. */
   get waitsFor(): string | null {
-    return this.#bootstrap?.waitsFor ?? null;
+    return this.#explanation ?? (this.#node === null ? (this.#bootstrap?.waitsFor ?? null) : null);
+  }
+
+  /** Reports why a node with data has no leader; null once it has one. */
+  explain(what: string | null): void {
+    if (what !== null && what !== this.#explanation) this.#options.onWaiting(what);
+    this.#explanation = what;
   }
 
   get isCaughtUp(): boolean {
@@ -172,6 +181,7 @@ export class Membership implements PeerHooks {
       if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
       return await this.#adoptLegacyData(stored);
     }
+    if (memberIdentity.removed && this.#options.rejoins === true) return memberIdentity;
     if (memberIdentity.removed)
       throw new MembershipError(
         'removed',
@@ -395,7 +405,7 @@ export class Membership implements PeerHooks {
         // A node that is still reading its data must not be mistaken for an empty one.
         if (!this.#isDecided)
           throw new MembershipError('no_leader', `${this.#options.name} is still reading its data`);
-        return this.#peerInfo();
+        return this.peerInfo();
       case 'remember':
         return this.#peerRecord(request.id);
       case 'claim':
@@ -450,14 +460,18 @@ export class Membership implements PeerHooks {
     };
   }
 
-  #peerInfo(): PeerInfo {
+  /** This node's description of itself. */
+  peerInfo(): PeerInfo {
     const { memberIdentity, directoryId } = this.#record;
     return peerInfoOf({
       ...this.#options,
       directoryId,
       address: this.#options.address(),
       memberIdentity,
-      view: this.#node?.inspect().view,
+      node: this.#node?.inspect(),
+      logState: this.#logState,
+      isCaughtUp: this.isCaughtUp,
+      isStopping: this.isStopping,
       bootstrap: this.#bootstrap,
       peerAddresses: this.#peerAddresses,
     });

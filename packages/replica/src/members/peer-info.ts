@@ -1,5 +1,6 @@
-import type { NodeId, RaftView } from '@seaworthy/core';
+import type { NodeId, NodeInspection } from '@seaworthy/core';
 
+import type { LogState } from './acknowledged.ts';
 import type { Bootstrap } from './bootstrap.ts';
 import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
@@ -13,7 +14,11 @@ export interface PeerInfoSources {
   readonly address: string;
   readonly memberIdentity: MemberIdentity | null;
   /** Undefined before Raft runs. */
-  readonly view: RaftView | undefined;
+  readonly node: NodeInspection | undefined;
+  /** The log state at startup. */
+  readonly logState: LogState | undefined;
+  readonly isCaughtUp: boolean;
+  readonly isStopping: boolean;
   readonly bootstrap: Bootstrap | null;
   readonly peerAddresses: PeerAddresses;
 }
@@ -25,10 +30,15 @@ export function peerInfoOf({
   directoryId,
   address,
   memberIdentity,
-  view,
+  node,
+  logState,
+  isCaughtUp,
+  isStopping,
   bootstrap,
   peerAddresses,
 }: PeerInfoSources): PeerInfo {
+  const view = node?.view;
+  const leader = view?.leader ?? null;
   const isCommitted = view !== undefined && view.configurationIndex <= view.commit;
   const members = isCommitted ? membersOf(view.configuration) : [];
   return {
@@ -44,6 +54,7 @@ export function peerInfoOf({
             identity: memberIdentity.identity,
             founders: memberIdentity.founders,
             removed: memberIdentity.removed,
+            succeeds: memberIdentity.succeeds,
           },
     party: bootstrap?.party ?? null,
     sees: bootstrap?.sees ?? {},
@@ -59,6 +70,14 @@ export function peerInfoOf({
               ]),
             ),
           },
-    leader: view?.leader ?? null,
+    leader,
+    log: endOfLog(node, logState),
+    state: isStopping ? 'stopping' : isCaughtUp && leader !== null ? 'ready' : 'waiting',
   };
+}
+
+function endOfLog(node: NodeInspection | undefined, atStart: LogState | undefined): PeerInfo['log'] {
+  if (node === undefined) return atStart && { term: atStart.lastTerm, index: atStart.lastIndex };
+  const { last, lost } = node.view;
+  return lost === null ? { term: node.termAt(last) ?? 0, index: last } : undefined;
 }

@@ -84,6 +84,7 @@ const who = z.object({
       identity: z.string(),
       founders: z.record(z.string(), z.string()),
       removed: z.boolean(),
+      succeeds: z.object({ identity: z.string(), term: z.int(), index: z.int() }).optional(),
     })
     .nullable(),
   /** The founders that it expects: their names or their number; null if it is to join or to be added. */
@@ -95,6 +96,10 @@ const who = z.object({
    */
   members: z.object({ index: z.int(), addresses: z.record(z.string(), z.string().nullable()) }).nullable(),
   leader: z.string().nullable(),
+  /** The last entry of its log; absent if some of the log was lost to damage. */
+  log: z.object({ term: z.int(), index: z.int() }).optional(),
+  /** `ready`: it has caught up and knows a leader. A state that a later release adds counts as `waiting`. */
+  state: z.enum(['waiting', 'ready', 'stopping']).optional().catch('waiting'),
 });
 
 /** A node's description of itself. `life` is its directory id, and `place` its member identity. */

@@ -46,5 +46,7 @@ export interface MembershipOptions extends ProgramTraits {
   /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;
+  /** Whether a removed node stays up, without Raft, until it may join again. Otherwise it is refused. */
+  readonly rejoins?: boolean;
   readonly onNewCluster?: BootstrapOptions['onNewCluster'];
 }

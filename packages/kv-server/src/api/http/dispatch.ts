@@ -6,6 +6,7 @@ import {
   type ErrorReply,
   type IdempotencyKey,
   NO_SESSION,
+  peekOperation,
   type Request as Operation,
   type Reply,
 } from '@seaworthy/client/wire';
@@ -75,6 +76,12 @@ export function executorOf(
 }
 
 export async function send(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
+  const request = (): Promise<Answer> => sendNow(service, context, encoded);
+  // A watch survives a handover, and may wait for longer than the leader can.
+  return await (peekOperation(encoded) === 'watch' ? request() : service.handoverGate.pass(request));
+}
+
+async function sendNow(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
   const forwardWrites = shouldForward(service, context);
   return await new Promise<Answer>((resolve, reject) => {
     const respond = (reply: Reply): void => {
@@ -152,6 +159,7 @@ export async function withBody(
   answer: (read: ReadBody, type: string) => Promise<Response>,
 ): Promise<Response> {
   const { req } = context;
+  if (service.handoverGate.isClosed) await service.handoverGate.opened();
   const bytes = Number(req.header('content-length') ?? 0);
   const keyBytes = req.path.startsWith('/v1/kv/') ? keyOf(context).length : 0;
   // A small request without a key may be a read-only transaction, which any node can serve.

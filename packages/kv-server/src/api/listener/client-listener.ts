@@ -57,6 +57,8 @@ export interface ClientListenerOptions {
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
   /** Like `refuse`, for WebSocket upgrades. */
   readonly refuseUpgrade?: (request: IncomingMessage) => HttpError | null;
+  /** Whether each connection ends after its response, so that clients move to other servers. Default: never. */
+  readonly isDraining?: () => boolean;
   /** At this limit, a new connection is refused with `busy` unless an idle one can be evicted. */
   readonly maxConnections: number;
   /** An additional address for health checks and metrics. Default: none. */
@@ -189,6 +191,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     pipelines.take(request.socket, response, () => handle(request, response));
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     acceptor.onRequest(request.socket, response);
+    if (options.isDraining?.() === true) response.setHeader('connection', 'close');
     readThrottle.begins(request, response);
     unreadBodies.expect(request, response);
     if (options.origins?.answerPreflight(request, response) === true) return;

@@ -30,6 +30,8 @@ export interface Founder {
   readonly committed: number | null;
   /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
   readonly disablesAccess?: boolean;
+  /** The id of the lost cluster, whose other survivors may then find out that they are not needed. */
+  readonly predecessor?: string | undefined;
 }
 
 /** A cluster created from the data of one node. */
@@ -85,6 +87,7 @@ export async function forceNewCluster(
     replaces: founder.member,
     names: founder.names,
     removed: false,
+    succeeds: founder.predecessor === undefined ? undefined : { identity: founder.predecessor, ...kept },
   } as const;
   await note.write(encodeRecord({ ...newRecord(directoryId), place }));
 

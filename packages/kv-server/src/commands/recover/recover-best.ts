@@ -103,7 +103,7 @@ async function lock(path: string, fileSystem: FileSystem): Promise<FileLock> {
 }
 
 async function change(
-  { directory, cluster, name, member, members, place }: Survivor,
+  { directory, cluster, name, member, members, place, identity, isHalfDone }: Survivor,
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
@@ -117,9 +117,10 @@ async function change(
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
+    const predecessor = isHalfDone ? place?.succeeds?.identity : (identity ?? undefined);
     return await forceNewCluster(
       storage,
-      { name, member, names: [...names], committed, ...settings },
+      { name, member, names: [...names], committed, predecessor, ...settings },
       random,
     );
   } finally {

@@ -3,18 +3,26 @@ import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { requestRecovery } from './deferred-recovery.ts';
 import { describeReport } from './describe.ts';
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
 import { RecoveryError } from './recovery-error.ts';
 
-const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--json]
+const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--at-next-start] [--json]
 
 Recovers a cluster that has lost most of its voters for good. Shows the contents of the remaining data directories and which one
 is the most complete. With --yes it creates a new cluster from that one, with a single voter; otherwise it changes nothing.
 
   --disable-access  the new cluster has access control off, for when no root can log in; users, roles and tokens stay
+  --at-next-start   with --yes and one directory, whose server may be running: it recovers when it starts again
 `;
-const FLAGS: ReadonlySet<string> = new Set(['--yes', '--disable-access', '--json', '--help']);
+const FLAGS: ReadonlySet<string> = new Set([
+  '--yes',
+  '--disable-access',
+  '--at-next-start',
+  '--json',
+  '--help',
+]);
 
 /** `seaworthy-server recover`: resolves with an exit code. */
 export async function recover(argv: readonly string[]): Promise<number> {
@@ -30,6 +38,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   try {
+    if (argv.includes('--at-next-start')) return await recoverLater(directories, argv);
     const disablesAccess = argv.includes('--disable-access');
     const report = argv.includes('--yes')
       ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock, disablesAccess)
@@ -45,4 +54,19 @@ export async function recover(argv: readonly string[]): Promise<number> {
     process.stderr.write(`seaworthy-server recover: ${error.message}\n`);
     return error instanceof RecoveryError ? error.exitCode : exitCodeOf(error);
   }
+}
+
+async function recoverLater(directories: readonly string[], argv: readonly string[]): Promise<number> {
+  if (directories.length > 1 || !argv.includes('--yes') || argv.includes('--disable-access'))
+    throw new RecoveryError(
+      EXIT.configuration,
+      '--at-next-start requires --yes and one directory, and cannot be combined with --disable-access',
+    );
+  const report = await inspectSurvivors(directories, new NodeFileSystem());
+  for (const survivor of report.survivors) await requestRecovery(survivor);
+  const what = 'Restart this node: it then creates the new cluster, unless it has found a leader meanwhile';
+  const result = { ...report, next: [{ what, commands: [] }] };
+  const text = `${describeReport({ ...report, next: [] })}\n${what}.\n`;
+  process.stdout.write(argv.includes('--json') ? `${JSON.stringify(result, null, 2)}\n` : text);
+  return EXIT.ok;
 }

@@ -2,19 +2,29 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
 import { systemClock } from '@seaworthy/core';
-import { formatAddress, MembershipError, PEER_DETECTION_MS, type Warning } from '@seaworthy/replica/internal';
+import {
+  formatAddress,
+  MembershipError,
+  PEER_DETECTION_MS,
+  type ObsoleteData,
+  type Orchestration,
+  type Warning,
+} from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery.ts';
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
 import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
+import { finishRetirement, retireData } from './retire-data.ts';
 import { startOrRestore } from './start-or-restore.ts';
+import { StatefulSet } from './stateful-set.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
@@ -25,6 +35,7 @@ const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
   EXIT.address,
   EXIT.directory,
 ]);
+const REMOVED = 'this node was removed from its cluster';
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
 /** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */
@@ -64,7 +75,7 @@ class Daemon {
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
   #stopping = false;
-  #reopen: () => void = () => undefined;
+  #audit: AuditFile | null = null;
 
   constructor(configuration: Configuration, warnings: readonly string[]) {
     this.#configuration = configuration;
@@ -101,10 +112,12 @@ class Daemon {
       discover,
       join,
       repair,
+      statefulSet,
       ...options
     } = this.#configuration;
     this.#logger.info({ version: VERSION, data: options.dataDirectory }, 'starting');
-    const audit = auditLog === null ? null : this.#openAudit(auditLog);
+    await this.#prepareDirectory();
+    const audit = auditLog === null ? null : (this.#audit ??= this.#openAudit(auditLog));
     const server = await startOrRestore(this.#logger, {
       ...options,
       ...(audit === null ? {} : { audit: { write: (record) => audit.write(record), reads } }),
@@ -114,13 +127,18 @@ class Daemon {
         : { discover: { expect: discover.expect, find: () => findNodes(discover.at) } }),
       ...(join === null ? {} : { join: join.map(formatAddress) }),
       ...(repair === null ? {} : { repair }),
+      orchestration: this.#orchestration(),
       settings,
       limits,
       peerDetectionMs: PEER_DETECTION_MS,
       clock: systemClock,
       onEvent: (event) => logEvent(this.#logger, systemClock, event),
       onWarning: (warning) => this.#warn(warning),
-      onRemoved: () => void this.#stop('this node was removed from its cluster'),
+      onRemoved: () => {
+        // A pod would only be started again.
+        if (statefulSet === undefined) void this.#stop(REMOVED);
+        else this.#logger.info(REMOVED);
+      },
       onFailure: (error) => this.#die('the node failed and cannot continue', error),
     });
     this.#server = server;
@@ -129,12 +147,44 @@ class Daemon {
     process.send?.({ serving: clientUrl });
   }
 
+  /** Carries out what an earlier run, or `recover`, has left to this start. */
+  async #prepareDirectory(): Promise<void> {
+    const { dataDirectory } = this.#configuration;
+    await finishRetirement(dataDirectory);
+    const report = await recoverIfRequested(dataDirectory);
+    if (report === 'outdated')
+      this.#logger.warn('does not recover: the log has changed since that was requested');
+    else if (report?.recovered)
+      this.#logger.warn(
+        { identity: report.recovered.identity },
+        `recovered a new cluster. ${report.missing}`,
+      );
+  }
+
+  #orchestration(): Orchestration | undefined {
+    const { statefulSet } = this.#configuration;
+    if (statefulSet === undefined) return undefined;
+    return {
+      orchestrator: new StatefulSet(statefulSet.name, statefulSet.access),
+      onObsolete: (data) =>
+        void this.#rejoin(data).catch((error: unknown) => this.#die('the node could not join again', error)),
+    };
+  }
+
+  /** Restarts the server without its data, in this process: Kubernetes would delay a restart of the container. */
+  async #rejoin(data: ObsoleteData): Promise<void> {
+    await this.#server?.stop();
+    if (this.#stopping) return;
+    this.#server = null;
+    const folder = await retireData(this.#configuration.dataDirectory, data);
+    this.#logger.warn({ ...data, folder }, 'has set its data aside, and joins as a new member');
+    await this.#start();
+  }
+
   #openAudit(path: string): AuditFile {
-    const audit = new AuditFile(path, (dropped, reason) =>
+    return new AuditFile(path, (dropped, reason) =>
       this.#logger.error({ dropped, reason }, 'lines are missing in the audit log'),
     );
-    this.#reopen = () => audit.reopen();
-    return audit;
   }
 
   /** Whether the port is 0. The server then advertises the port that it is assigned when it listens. */
@@ -152,7 +202,7 @@ class Daemon {
   #onHangUp(): void {
     if (process.stdout.isTTY) return void this.#stop('SIGHUP');
     try {
-      this.#reopen();
+      this.#audit?.reopen();
     } catch (error) {
       this.#logger.error({ err: error }, 'the audit log could not be reopened; the old file stays in use');
     }
@@ -170,9 +220,14 @@ class Daemon {
     if (this.#stopping) return;
     this.#stopping = true;
     this.#logger.info({ reason }, 'stopping');
-    systemClock.schedule(STOP_MS, () =>
-      this.#die('shutdown took too long', new Error(`more than ${STOP_MS} ms`)),
+    const { dataDirectory, shutdownDelayMs = 0, shutdownWaitMs = 0 } = this.#configuration;
+    const limitMs = STOP_MS + shutdownDelayMs + shutdownWaitMs;
+    systemClock.schedule(limitMs, () =>
+      this.#die('shutdown took too long', new Error(`more than ${limitMs} ms`)),
     );
+    const hasLeader = (this.#server?.node?.status().leader ?? null) !== null;
+    if (hasLeader && cancelRecovery(dataDirectory))
+      this.#logger.warn('will not recover at its next start, because its cluster has a leader');
     await this.#server?.stop();
     this.#logger.info('stopped');
     this.#end(EXIT.ok);

@@ -60,7 +60,7 @@ async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | nu
   let onNewCluster = (): void => undefined;
   const isFirst = new Promise<boolean>((resolve) => (onNewCluster = () => resolve(true)));
   const server = await startServer({ ...options, onNewCluster });
-  if (server.node !== null) return server;
+  if (server.hasData) return server;
   // `onFailure` reports why a server ends before it is ready.
   const settled = server.ready().catch(() => undefined);
   if (!(await Promise.race([isFirst, settled.then(() => false)]))) return server;

@@ -1,0 +1,87 @@
+import type { Clock, NodeId } from '@seaworthy/core';
+import { within, type Departure, type Member, type PeerHooks } from '@seaworthy/replica/internal';
+
+import type { KvService } from '../service/kv-service.ts';
+import type { CompleteOptions } from './server-options.ts';
+
+const PAUSE = 'pause-for-handover';
+/** How long the leader waits for the members' requests in flight, and then for its successor. */
+const PAUSE_MS = 750;
+const TRANSFER_MS = 1000;
+const RETRY_MS = 250;
+
+type Options = Pick<CompleteOptions, 'clock' | 'shutdownDelayMs' | 'shutdownWaitMs' | 'onWarning'>;
+
+/** Adds the peer request by which a leader announces its handover. */
+export function withHandover(hooks: PeerHooks, service: KvService): PeerHooks {
+  const { facts, judge, onObjection } = hooks;
+  const answer: PeerHooks['answer'] = async (question, from) => {
+    if ((question as { ask?: unknown } | null)?.ask !== PAUSE) return await hooks.answer(question, from);
+    if (from === service.leader) await service.handoverGate.close(from);
+    return null;
+  };
+  return { facts, judge, onObjection, answer };
+}
+
+/**
+ * The part of a stop in which the server still serves: it hands over, lets load balancers notice that it is not
+ * ready, and waits until its cluster can do without it. Takes at most the delay and the wait of the options.
+ */
+export async function prepareStop(
+  member: Member<unknown>,
+  service: KvService,
+  { clock, shutdownDelayMs, shutdownWaitMs, onWarning }: Options,
+): Promise<void> {
+  const departure = member.depart();
+  if (departure === null) return;
+  const handOver = (): Promise<void> => handOverPaused(member, service, clock, departure.successor);
+  let isOver = false;
+  let lastReason: string | null = null;
+  const report = (reason: string): void => {
+    if (reason !== lastReason) onWarning({ component: 'server', code: 'waiting', message: reason });
+    lastReason = reason;
+  };
+  const prepare = async (): Promise<void> => {
+    await Promise.all([departure.refresh().then(handOver), pause(clock, shutdownDelayMs)]);
+    while (shutdownWaitMs > 0 && !isOver) {
+      const reason = await attempt(departure, handOver);
+      if (reason === null) break;
+      report(reason);
+      await pause(clock, RETRY_MS);
+    }
+    // A leader that stopped meanwhile may have chosen this node.
+    await handOver();
+  };
+  const isInTime = await within(clock, shutdownDelayMs + shutdownWaitMs, prepare());
+  isOver = true;
+  if (!isInTime && shutdownWaitMs > 0) {
+    const message = `stops although it is not done waiting, after ${shutdownDelayMs + shutdownWaitMs} ms`;
+    onWarning({ component: 'server', code: 'shutdown_wait_over', message });
+  }
+}
+
+async function attempt(departure: Departure, handOver: () => Promise<void>): Promise<string | null> {
+  await departure.refresh();
+  if (departure.isScaledAway) await handOver();
+  return await departure.attempt();
+}
+
+/** Transfers leadership while no member has a request of a plain HTTP client in flight. */
+async function handOverPaused(
+  { node, network }: Member<unknown>,
+  service: KvService,
+  clock: Clock,
+  successor: NodeId | undefined,
+): Promise<void> {
+  if (node === null || network === null || successor === undefined) return;
+  const responsive = node.status().peers.filter(({ recentlyActive }) => recentlyActive);
+  const addresses = responsive.flatMap(({ id }) => network.addressOf(id) ?? []);
+  const paused = addresses.map((address) => network.ask(address, { ask: PAUSE }, PAUSE_MS));
+  // Members of earlier releases refuse the request.
+  await within(clock, PAUSE_MS, Promise.allSettled([service.handoverGate.close(node.id), ...paused]));
+  await within(clock, TRANSFER_MS, node.transferLeadership(successor));
+}
+
+function pause(clock: Clock, ms: number): Promise<void> {
+  return new Promise((resolve) => clock.schedule(ms, resolve));
+}

@@ -1,0 +1,57 @@
+import type { Cancel, Clock, NodeId } from '@seaworthy/core';
+
+/** Longer than a transfer of leadership may take. */
+const MAX_CLOSED_MS = 2000;
+
+/**
+ * Holds back requests while the leader hands over. Raft refuses a write during a transfer, and loses track of one
+ * that was forwarded just before it. The client library and etcd's API retry within a session; plain HTTP clients cannot.
+ */
+export class HandoverGate {
+  readonly #clock: Clock;
+  #closed: { readonly by: NodeId; readonly cancel: Cancel } | null = null;
+  #inFlight = 0;
+  readonly #whenOpen: (() => void)[] = [];
+  readonly #whenDrained: (() => void)[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== null;
+  }
+
+  /** Resolves when the gate opens; call only while it is closed. */
+  opened(): Promise<void> {
+    return new Promise((resolve) => this.#whenOpen.push(resolve));
+  }
+
+  /** Runs `request` once the gate is open. */
+  async pass<Result>(request: () => Promise<Result>): Promise<Result> {
+    while (this.isClosed) await this.opened();
+    this.#inFlight++;
+    try {
+      return await request();
+    } finally {
+      if (--this.#inFlight === 0) for (const resolve of this.#whenDrained.splice(0)) resolve();
+    }
+  }
+
+  /** Closes the gate until another node than `leader` leads. Resolves when the requests that have passed are answered. */
+  async close(leader: NodeId): Promise<void> {
+    this.#closed?.cancel();
+    this.#closed = { by: leader, cancel: this.#clock.schedule(MAX_CLOSED_MS, () => this.open()) };
+    if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#whenDrained.push(resolve));
+  }
+
+  onLeader(leader: NodeId | null): void {
+    if (leader !== null && leader !== this.#closed?.by) this.open();
+  }
+
+  open(): void {
+    this.#closed?.cancel();
+    this.#closed = null;
+    for (const resolve of this.#whenOpen.splice(0)) resolve();
+  }
+}

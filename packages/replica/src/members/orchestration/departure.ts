@@ -1,0 +1,99 @@
+import type { NodeId, RaftNode } from '@seaworthy/core';
+
+import { MembershipError } from '../errors.ts';
+import { membersOf } from '../member-reconciler.ts';
+import type { Membership } from '../membership.ts';
+import type { PeerNetwork } from '../peers.ts';
+import { judgeStop, type StopVerdict } from './judge-stop.ts';
+import { surplusOf, type Orchestrator } from './orchestrator.ts';
+import { survey } from './survey.ts';
+
+export interface DepartureOptions {
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status'>;
+  readonly membership: Pick<Membership, 'change' | 'memberIdentity'>;
+  readonly network: Pick<PeerNetwork, 'ask' | 'addressOf'>;
+  readonly orchestrator: Orchestrator | undefined;
+}
+
+/** A single survey can miss voters that are only slow. */
+const SURVEYS_WITHOUT_MAJORITY = 3;
+
+/** Decides when a node that was told to stop may do so. A node that was scaled away first leaves the members. */
+export class Departure {
+  readonly #options: DepartureOptions;
+  #surplus: readonly NodeId[] = [];
+  #surveysWithoutMajority = 0;
+
+  constructor(options: DepartureOptions) {
+    this.#options = options;
+  }
+
+  /** Finds out which members were scaled away. If the orchestrator does not answer, its last answer holds. */
+  async refresh(): Promise<void> {
+    const { node, orchestrator } = this.#options;
+    const wanted = await orchestrator?.wanted().catch(() => undefined);
+    if (orchestrator !== undefined && wanted !== undefined)
+      this.#surplus = surplusOf(membersOf(node.status().configuration), wanted, orchestrator);
+  }
+
+  /** On the leader: the most advanced responsive voter that was not scaled away. */
+  get successor(): NodeId | undefined {
+    const { peers, configuration } = this.#options.node.status();
+    const candidates = peers
+      .filter(({ id, recentlyActive }) => recentlyActive && configuration.voters.includes(id))
+      .sort((a, b) => b.match - a.match);
+    return candidates.find(({ id }) => !this.#surplus.includes(id))?.id;
+  }
+
+  get isScaledAway(): boolean {
+    return this.#surplus.includes(this.#options.node.id);
+  }
+
+  /** One attempt. Resolves with what the node must wait for, or with null if it may stop. */
+  async attempt(): Promise<string | null> {
+    if (this.#options.membership.memberIdentity?.removed === true) return null;
+    const refusal = this.isScaledAway ? await this.#leave() : undefined;
+    if (refusal === null) return null;
+    const { verdict, missing } = await this.#judge();
+    this.#surveysWithoutMajority = verdict === 'no-majority' ? this.#surveysWithoutMajority + 1 : 0;
+    if (this.#surveysWithoutMajority >= SURVEYS_WITHOUT_MAJORITY) return null;
+    if (refusal !== undefined) return `was scaled away, and waits to leave the members: ${refusal}`;
+    if (verdict === 'harmless' || verdict === 'all-stopping') return null;
+    return `delays its stop, because the majority needs it until more of these are ready: ${missing.join(', ')}`;
+  }
+
+  /** Resolves with the reason if this node is still a member. */
+  async #leave(): Promise<string | null> {
+    const { node, membership } = this.#options;
+    try {
+      await membership.change({ type: 'remove', id: node.id });
+      return null;
+    } catch (error) {
+      if (!(error instanceof MembershipError)) throw error;
+      return error.code === 'member_not_found' ? null : error.message;
+    }
+  }
+
+  async #judge(): Promise<{ readonly verdict: StopVerdict; readonly missing: readonly NodeId[] }> {
+    const { node, network, membership } = this.#options;
+    const { voters, outgoing } = node.status().configuration;
+    const others = [...new Set([...voters, ...outgoing])].filter((id) => id !== node.id);
+    const answers = await survey(
+      network,
+      others.flatMap((id) => network.addressOf(id) ?? []),
+    );
+    const states = new Map(
+      // Earlier releases report no state.
+      answers.flatMap(({ place, state = 'ready' }) =>
+        place !== null && place.identity === membership.memberIdentity?.identity
+          ? [[place.id as string, state] as const]
+          : [],
+      ),
+    );
+    const verdicts = [voters, outgoing].map((group) => judgeStop(node.id, group, states));
+    return {
+      verdict: verdicts.find((verdict) => verdict !== 'harmless') ?? 'harmless',
+      missing: others.filter((id) => states.get(id) !== 'ready'),
+    };
+  }
+}

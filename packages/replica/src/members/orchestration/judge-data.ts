@@ -1,0 +1,90 @@
+import { isNamed } from '../member-id.ts';
+import type { MemberIdentity } from '../member-record.ts';
+import type { PeerInfo } from '../peer-requests.ts';
+
+type Position = NonNullable<PeerInfo['log']>;
+
+/** A data directory that its cluster no longer needs, so that the node may join again without it. */
+export interface ObsoleteData {
+  /** `removed`: the cluster works without this member. `recovered`: a cluster made by `recover` has its whole log. */
+  readonly reason: 'removed' | 'recovered';
+  /** The id of the cluster that the data belong to. */
+  readonly identity: string;
+  readonly member: string;
+}
+
+/** A node with data that has no leader. */
+export interface Leaderless {
+  readonly name: string;
+  readonly member: Pick<MemberIdentity, 'id' | 'identity' | 'since' | 'removed'>;
+  /** The end of its log; undefined if some of it was lost to damage. */
+  readonly log: Position | undefined;
+  /** Empty if Raft does not run. */
+  readonly voters: readonly string[];
+  /** The voters that were scaled away. */
+  readonly surplus: readonly string[];
+}
+
+/** Whether the data of a node are obsolete, given what the other nodes say; else what it waits for, or null. */
+export function judgeData(self: Leaderless, others: readonly PeerInfo[]): ObsoleteData | string | null {
+  const { id, identity, since, removed } = self.member;
+  const leader = others.find((who) => who.place?.identity === identity && who.leader === who.place.id);
+  const members = leader?.members ?? null;
+  // A leader has every committed entry, and this one has committed members without this node.
+  if (members !== null && members.index >= since && !Object.hasOwn(members.addresses, id))
+    return { reason: 'removed', identity, member: id };
+  if (leader !== undefined) return null;
+  const successor = others.find((who) => who.place?.succeeds?.identity === identity && who.leader !== null);
+  const kept = successor?.place?.succeeds;
+  if (successor !== undefined && kept !== undefined) {
+    if (self.log !== undefined && compare(self.log, kept) <= 0)
+      return { reason: 'recovered', identity, member: id };
+    return (
+      `may have acknowledged writes that the cluster recovered on ${successor.name} lacks: its log ends at ${describe(self.log)}, ` +
+      `and the recovery kept ${describe(kept)}. To give them up, empty its directory`
+    );
+  }
+  const stranger = others.find(({ place, leader }) => leader !== null && place?.identity !== identity);
+  if (stranger !== undefined)
+    return `has data of another cluster than ${stranger.name}, and keeps them. To join that cluster, empty its directory`;
+  if (removed) return 'was removed from its cluster, and keeps its data until that cluster has a leader';
+  return whyNoMajority(self, others);
+}
+
+function whyNoMajority(self: Leaderless, others: readonly PeerInfo[]): string | null {
+  const { voters, surplus } = self;
+  const isBlocking = (absent: readonly string[]): boolean => 2 * absent.length >= voters.length;
+  const survivors = others.filter(({ place }) => place?.identity === self.member.identity);
+  const absent = voters.filter(
+    (id) => id !== self.member.id && !survivors.some(({ place }) => place?.id === id),
+  );
+  if (voters.length === 0 || !isBlocking(absent)) return null;
+  const lost = absent.filter((id) => others.some(({ name }) => isNamed(id, name)));
+  const silent = absent.filter((id) => !lost.includes(id));
+  if (!isBlocking(lost)) {
+    const scaledAway = silent.filter((id) => surplus.includes(id));
+    const remedy =
+      scaledAway.length === 0
+        ? ''
+        : `. Scale up again: ${scaledAway.join(', ')} stopped without leaving the members`;
+    return `waits for a majority of the ${voters.length} voters; no answer from ${silent.join(', ')}${remedy}`;
+  }
+  const [best] = [self, ...survivors]
+    .flatMap(({ name, log }) => (log === undefined ? [] : [{ name, log }]))
+    .sort((a, b) => compare(b.log, a.log) || (a.name < b.name ? -1 : 1));
+  return [
+    `cannot get a leader: ${lost.length} of the ${voters.length} voters have lost their data (${lost.join(', ')})`,
+    ...(silent.length === 0 ? [] : [`Start ${silent.join(', ')} first, which may have later writes`]),
+    ...(best === undefined ? [] : [`The latest log is on ${best.name} (${describe(best.log)})`]),
+    'If the data are gone for good, run `seaworthy-server recover DIRECTORY --yes --at-next-start` there, and restart that node',
+  ].join('. ');
+}
+
+/** Raft's order of logs (§5.4.1): the later one has every committed entry of the other. */
+function compare(a: Position, b: Position): number {
+  return a.term - b.term || a.index - b.index;
+}
+
+function describe(position: Position | undefined): string {
+  return position === undefined ? 'damage' : `term ${position.term}, index ${position.index}`;
+}

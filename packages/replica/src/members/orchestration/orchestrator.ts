@@ -1,0 +1,34 @@
+import { isNamed, nameOf } from '../member-id.ts';
+
+/** The system that starts and stops the nodes, such as a StatefulSet of Kubernetes. */
+export interface Orchestrator {
+  /** Whether it is in charge of the node of this name. Other members are never removed for it. */
+  readonly manages: (name: string) => boolean;
+  /** The names of the nodes that it wants to run now. Rejects if that cannot be found out. */
+  readonly wanted: () => Promise<readonly string[]>;
+}
+
+/** The members whose nodes were scaled away. An orchestrator that wants no nodes has only stopped the cluster. */
+export function surplusOf<Id extends string>(
+  members: readonly Id[],
+  wanted: readonly string[],
+  { manages }: Pick<Orchestrator, 'manages'>,
+): readonly Id[] {
+  if (wanted.length === 0) return [];
+  return members.filter((id) => manages(nameOf(id)) && !wanted.some((name) => isNamed(id, name)));
+}
+
+/** Why the empty nodes that were `found` must not form a cluster yet: a wanted node may have data. Else null. */
+export async function whoIsMissing(
+  wanted: Orchestrator['wanted'],
+  found: readonly string[],
+): Promise<string | null> {
+  try {
+    const names = await wanted();
+    const missing = names.filter((name) => !found.includes(name));
+    if (names.length > 0 && missing.length === 0) return null;
+    return `waits for all ${names.length} nodes to start the cluster; not found: ${missing.join(', ')}`;
+  } catch (error) {
+    return `waits to learn how many nodes start the cluster: ${(error as Error).message}`;
+  }
+}
