@@ -1,41 +1,23 @@
-import { rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
+import { DNS_NAME, publishIn } from '../testing/dns-name.ts';
 import { ask, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
-const BY_NAME = ['--cluster', '_peers._tcp.seaworthy.invalid', '--expect', '3'];
+const BY_NAME = ['--cluster', DNS_NAME, '--expect', '3'];
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;
-
-/** Loaded into each node, so that it reads the SRV records from a file and asks no DNS server. */
-const RESOLVER = `
-import dns from 'node:dns/promises';
-import { readFile } from 'node:fs/promises';
-import { syncBuiltinESMExports } from 'node:module';
-dns.resolveSrv = async () => JSON.parse(await readFile(new URL('records.json', import.meta.url), 'utf8'));
-syncBuiltinESMExports();
-`;
 
 let processCluster: ProcessCluster;
 
 beforeAll(async () => {
   processCluster = await ProcessCluster.open();
-  await writeFile(join(processCluster.directory, 'resolver.mjs'), RESOLVER);
 });
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 /** From now on the name leads to these machines. */
 async function publish(...machines: readonly Machine[]): Promise<void> {
-  const records = machines.map(({ peers }) => ({ name: '127.0.0.1', port: Number(peers.split(':')[1]) }));
-  const file = join(processCluster.directory, 'records.json');
-  await writeFile(`${file}.new`, JSON.stringify(records));
-  await rename(`${file}.new`, file);
-  const resolver = pathToFileURL(join(processCluster.directory, 'resolver.mjs'));
-  for (const machine of machines) machine.env = { NODE_OPTIONS: `--import=${resolver.href}` };
+  await publishIn(processCluster.directory, machines);
 }
 
 describe('nodes under one DNS name, with --expect 3', () => {

@@ -33,7 +33,7 @@ export async function retireData(
 export async function finishRetirement(path: string): Promise<void> {
   const directory = resolve(path);
   // The storage reports a directory that cannot be read.
-  const names = await readdir(directory).catch(() => []);
+  const names = await readdir(directory).catch((): string[] => []);
   const partial = names.find((name) => name.startsWith(RETIRED) && name.endsWith(PARTIAL));
   if (partial === undefined) return;
   const fileSystem = new NodeFileSystem();
