@@ -19,7 +19,7 @@ import { setPeerAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
 export interface MemberReconcilerOptions {
   readonly node: Pick<
     RaftNode<unknown>,
-    'id' | 'inspect' | 'status' | 'changeMembership' | 'read' | 'campaign'
+    'id' | 'inspect' | 'status' | 'changeMembership' | 'read' | 'campaign' | 'subscribe'
   >;
   readonly record: MemberRecordStore;
   readonly network: PeerNetwork;
@@ -104,10 +104,23 @@ export class MemberReconciler {
 
   /** A linearizable read completes once everything that was committed before it is applied here. */
   #catchUp(): void {
-    const { node, clock } = this.#options;
-    node.read(({ ok }) => {
+    this.#options.node.read(({ ok }) => {
       if (ok) this.#isCaughtUp = true;
-      else if (!this.#stopped) clock.schedule(PERIOD_MS / 5, () => this.#catchUp());
+      else if (!this.#stopped) this.#catchUpSoon();
+    });
+  }
+
+  /** Does not wait out the pause if a leader appears: a node that answers reads should not report itself unready. */
+  #catchUpSoon(): void {
+    const { node, clock } = this.#options;
+    const retry = (): void => {
+      cancel();
+      unsubscribe();
+      clock.defer(() => this.#catchUp());
+    };
+    const cancel = clock.schedule(PERIOD_MS / 5, retry);
+    const unsubscribe = node.subscribe((event) => {
+      if (event.type === 'role' && event.leader !== null) retry();
     });
   }
 
