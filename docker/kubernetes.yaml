@@ -3,7 +3,7 @@
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
 #
-# To scale, change `replicas` in both the ConfigMap and the StatefulSet. To upgrade, change `image`.
+# To scale, change `replicas`; to upgrade, `image`. See docs/operating/kubernetes-changes.md.
 # For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
 #
 # Rendered from docker/chart by `npx nx run tools:render-manifest`.
@@ -20,16 +20,36 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: seaworthy }
 ---
-# The number of nodes. It is not in the template of the pods, where a change would replace them all.
 apiVersion: v1
-kind: ConfigMap
+kind: ServiceAccount
 metadata:
   name: seaworthy
   labels:
     app.kubernetes.io/name: seaworthy
     app.kubernetes.io/instance: "seaworthy"
-data:
-  replicas: "3"
+---
+# The nodes read `replicas` from their StatefulSet, and nothing else.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: seaworthy
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
+rules:
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [seaworthy], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: seaworthy
+  labels:
+    app.kubernetes.io/name: seaworthy
+    app.kubernetes.io/instance: "seaworthy"
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: seaworthy }
+# Without a namespace, this is the account in that of the binding.
+subjects:
+  - { kind: ServiceAccount, name: seaworthy }
 ---
 apiVersion: v1
 kind: Service
@@ -71,6 +91,7 @@ spec:
   replicas: 3
   serviceName: seaworthy-peers
   podManagementPolicy: Parallel
+  minReadySeconds: 5
   selector:
     matchLabels: { app.kubernetes.io/name: seaworthy }
   template:
@@ -81,7 +102,6 @@ spec:
       annotations: {"prometheus.io/port":"7480","prometheus.io/scrape":"true"}
     spec:
       enableServiceLinks: false
-      automountServiceAccountToken: false
       securityContext:
         fsGroup: 10001
         runAsGroup: 10001
@@ -89,7 +109,8 @@ spec:
         runAsUser: 10001
         seccompProfile:
           type: RuntimeDefault
-      terminationGracePeriodSeconds: 30
+      serviceAccountName: seaworthy
+      terminationGracePeriodSeconds: 300
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -120,16 +141,15 @@ spec:
             - { name: SEAWORTHY_NODE_ID, value: $(POD_NAME) }
             - name: SEAWORTHY_CLUSTER
               value: seaworthy-peers.$(POD_NAMESPACE).svc:7500
-            - name: SEAWORTHY_EXPECT
-              # An empty value replaces the one that an earlier manifest set; Kubernetes refuses to have both.
-              value: ''
-              valueFrom: { configMapKeyRef: { name: seaworthy, key: replicas } }
+            - { name: SEAWORTHY_STATEFUL_SET, value: seaworthy }
             - name: SEAWORTHY_ADVERTISE_PEERS
               value: $(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7500
             - name: SEAWORTHY_ADVERTISE_CLIENTS
               value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400
             - { name: SEAWORTHY_LISTEN_HEALTH, value: 0.0.0.0:7480 }
             - { name: SEAWORTHY_SECRET_FILE, value: /secret/secret }
+            - { name: SEAWORTHY_SHUTDOWN_DELAY_MS, value: '5000' }
+            - { name: SEAWORTHY_SHUTDOWN_WAIT_MS, value: '278000' }
             # The quota follows from this.
             - name: SEAWORTHY_MEMORY_BYTES
               valueFrom: { resourceFieldRef: { resource: limits.memory, divisor: '1' } }
@@ -144,17 +164,20 @@ spec:
             httpGet: { path: /livez, port: health }
             periodSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 10
           livenessProbe:
             httpGet: { path: /livez, port: health }
-            periodSeconds: 10
+            periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
+            # A node that hangs is not given the grace period of the pod.
+            terminationGracePeriodSeconds: 10
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:
-            preStop: { sleep: { seconds: 5 } }
+            preStop: { sleep: { seconds: 2 } }
           resources:
             limits:
               memory: 2Gi
@@ -164,13 +187,10 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
-            - { name: config, mountPath: /config, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: secret
           secret: { secretName: "seaworthy-peers", defaultMode: 0440 }
-        - name: config
-          configMap: { name: seaworthy }
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:

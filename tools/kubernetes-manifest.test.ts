@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 
 import { StatefulSet } from 'kubernetes-models/apps/v1';
 import { PodDisruptionBudget } from 'kubernetes-models/policy/v1';
-import { ConfigMap, Service } from 'kubernetes-models/v1';
+import { Role, RoleBinding } from 'kubernetes-models/rbac.authorization.k8s.io/v1';
+import { Service, ServiceAccount } from 'kubernetes-models/v1';
 import { expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 
@@ -14,13 +15,15 @@ const path = (name: string): string => fileURLToPath(new URL(`../${name}`, impor
 const documents = parseAllDocuments(readFileSync(path('docker/kubernetes.yaml'), 'utf8')).map(
   (document) => document.toJS() as { kind: string; metadata: { name: string } },
 );
-const KINDS = { ConfigMap, Service, StatefulSet, PodDisruptionBudget } as const;
+const KINDS = { Role, RoleBinding, Service, ServiceAccount, StatefulSet, PodDisruptionBudget } as const;
 const set = new StatefulSet(documents.at(-1) as never);
 
 it('the manifests for Kubernetes are what its schemas ask for', () => {
   expect(documents.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
     'PodDisruptionBudget seaworthy',
-    'ConfigMap seaworthy',
+    'ServiceAccount seaworthy',
+    'Role seaworthy',
+    'RoleBinding seaworthy',
     'Service seaworthy',
     'Service seaworthy-peers',
     'StatefulSet seaworthy',
@@ -32,7 +35,12 @@ it('the manifests for Kubernetes are what its schemas ask for', () => {
 });
 
 it('the StatefulSet keeps the released fields that Kubernetes refuses to change', () => {
-  const { template: _template, replicas: _replicas, ...immutable } = set.spec ?? {};
+  const {
+    template: _template,
+    replicas: _replicas,
+    minReadySeconds: _seconds,
+    ...immutable
+  } = set.spec ?? {};
   expect(immutable).toEqual({
     serviceName: 'seaworthy-peers',
     podManagementPolicy: 'Parallel',
@@ -48,13 +56,11 @@ it('the StatefulSet keeps the released fields that Kubernetes refuses to change'
 
 it('a server takes the options that they set', () => {
   const variables = set.spec?.template.spec?.containers[0]?.env ?? [];
-  const { data = {} } = new ConfigMap(documents.find(({ kind }) => kind === 'ConfigMap') as never);
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-deployment-'));
   const secret = join(directory, 'secret');
   writeFileSync(secret, 'x'.repeat(32));
   const env = Object.fromEntries(
     variables.map(({ name, value = 'seaworthy-0', valueFrom }) => {
-      if (valueFrom?.configMapKeyRef) return [name, data[valueFrom.configMapKeyRef.key]];
       if (valueFrom?.resourceFieldRef) return [name, String(2 ** 31)];
       return [name, value.replaceAll(/\$\(\w+\)/g, 'seaworthy-0').replace('/secret/secret', secret)];
     }),
@@ -66,5 +72,8 @@ it('a server takes the options that they set', () => {
   });
   rmSync(directory, { recursive: true });
   expect([status, stderr]).toEqual([0, '']);
-  expect(JSON.parse(stdout)).toMatchObject({ 'node-id': { value: 'seaworthy-0' }, expect: { value: '3' } });
+  expect(JSON.parse(stdout)).toMatchObject({
+    'node-id': { value: 'seaworthy-0' },
+    'stateful-set': { value: 'seaworthy' },
+  });
 });

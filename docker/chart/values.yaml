@@ -3,6 +3,10 @@
 # The number of nodes. Three survive the loss of one, five of two.
 replicas: 3
 
+# Lets the nodes read their StatefulSet, with a Role for that alone, and keep the members in step with `replicas`.
+# Without it, run `seaworthy member remove` for each node before you lower `replicas`.
+followReplicas: true
+
 image:
   repository: seaworthy-server
   # Default: the version of the chart.
@@ -77,8 +81,10 @@ restore:
   # A Secret with the key `key`, if the backup is encrypted.
   keySecret: ''
 
-# How long a pod goes on serving after it was told to stop, until Services no longer send clients to it.
-preStopSeconds: 5
+# How long Kubernetes waits before it signals a pod to stop, so that Services no longer send new clients to it.
+preStopSeconds: 2
+# The longest that a stopping pod stays while the majority needs it. Usually it ends within seconds.
+terminationGracePeriodSeconds: 300
 
 service:
   type: ClusterIP
@@ -94,6 +100,8 @@ networkPolicy:
 # For the Prometheus Operator.
 podMonitor:
   enabled: false
+  # The label `job` of the metrics. Our alert rules select `seaworthy`; those of etcd, a name that contains `etcd`.
+  job: seaworthy
   interval: 15s
   labels: {}
 

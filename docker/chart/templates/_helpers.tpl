@@ -57,7 +57,6 @@ securityContext:
 {{/* What their pods share. Service links are off: the server would take SEAWORTHY_PORT for a misspelt option. */}}
 {{- define "seaworthy.pod" -}}
 enableServiceLinks: false
-automountServiceAccountToken: false
 securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- with .Values.image.pullSecrets }}

@@ -20,6 +20,7 @@ spec:
           labels: { app.kubernetes.io/name: {{ $name }} }
         spec:
           {{- include "seaworthy.pod" . | nindent 10 }}
+          automountServiceAccountToken: false
           restartPolicy: Never
           containers:
             - name: backup
@@ -75,6 +76,7 @@ metadata:
   name: {{ $name }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
+    app.kubernetes.io/component: backup
   annotations: { helm.sh/resource-policy: keep }
 spec:
   accessModes: [{{ $backup.storage.accessMode }}]

@@ -16,3 +16,6 @@
 {{- if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
 {{- fail "a restore requires both restore.volume and restore.file" -}}
 {{- end -}}
+{{- if lt (int .Values.terminationGracePeriodSeconds) (add 20 .Values.preStopSeconds) -}}
+{{- fail "terminationGracePeriodSeconds must be at least 20 more than preStopSeconds" -}}
+{{- end -}}

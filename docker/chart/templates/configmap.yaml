@@ -1,3 +1,4 @@
+{{- if not .Values.followReplicas }}
 # The number of nodes. It is not in the template of the pods, where a change would replace them all.
 apiVersion: v1
 kind: ConfigMap
@@ -7,3 +8,4 @@ metadata:
     {{- include "seaworthy.labels" . | nindent 4 }}
 data:
   replicas: {{ int .Values.replicas | quote }}
+{{- end }}

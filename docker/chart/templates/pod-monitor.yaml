@@ -5,11 +5,12 @@ metadata:
   name: {{ include "seaworthy.name" . }}
   labels: {{ merge (include "seaworthy.labels" . | fromYaml) .Values.podMonitor.labels | toJson }}
 spec:
-  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: { {{ include "seaworthy.selector" . }} }
   podMetricsEndpoints:
     - port: health
       path: /metrics
       interval: {{ quote .Values.podMonitor.interval }}
+      relabelings:
+        - { action: replace, targetLabel: job, replacement: {{ quote .Values.podMonitor.job }} }
 {{- end }}

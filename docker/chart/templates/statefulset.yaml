@@ -15,6 +15,7 @@ spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-peers
   podManagementPolicy: Parallel
+  minReadySeconds: 5
   selector:
     matchLabels: { {{ $selector }} }
   template:
@@ -27,7 +28,12 @@ spec:
       annotations: {{ toJson $annotations }}
     spec:
       {{- include "seaworthy.pod" . | nindent 6 }}
-      terminationGracePeriodSeconds: {{ add 25 .Values.preStopSeconds }}
+      {{- if .Values.followReplicas }}
+      serviceAccountName: {{ $name }}
+      {{- else }}
+      automountServiceAccountToken: false
+      {{- end }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
@@ -67,16 +73,22 @@ spec:
             - { name: SEAWORTHY_NODE_ID, value: $(POD_NAME) }
             - name: SEAWORTHY_CLUSTER
               value: {{ $peers }}:7500
+            {{- if .Values.followReplicas }}
+            - { name: SEAWORTHY_STATEFUL_SET, value: {{ $name }} }
+            {{- else }}
             - name: SEAWORTHY_EXPECT
               # An empty value replaces the one that an earlier manifest set; Kubernetes refuses to have both.
               value: ''
               valueFrom: { configMapKeyRef: { name: {{ $name }}, key: replicas } }
+            {{- end }}
             - name: SEAWORTHY_ADVERTISE_PEERS
               value: $(POD_NAME).{{ $peers }}:7500
             - name: SEAWORTHY_ADVERTISE_CLIENTS
               value: {{ $url }}
             - { name: SEAWORTHY_LISTEN_HEALTH, value: 0.0.0.0:7480 }
             - { name: SEAWORTHY_SECRET_FILE, value: /secret/secret }
+            - { name: SEAWORTHY_SHUTDOWN_DELAY_MS, value: '5000' }
+            - { name: SEAWORTHY_SHUTDOWN_WAIT_MS, value: '{{ mul 1000 (sub .Values.terminationGracePeriodSeconds (add 20 .Values.preStopSeconds)) }}' }
             # The quota follows from this.
             - name: SEAWORTHY_MEMORY_BYTES
               valueFrom: { resourceFieldRef: { resource: limits.memory, divisor: '1' } }
@@ -115,11 +127,14 @@ spec:
             httpGet: { path: /livez, port: health }
             periodSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 10
           livenessProbe:
             httpGet: { path: /livez, port: health }
-            periodSeconds: 10
+            periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
+            # A node that hangs is not given the grace period of the pod.
+            terminationGracePeriodSeconds: 10
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 2
@@ -133,7 +148,6 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
-            - { name: config, mountPath: /config, readOnly: true }
             - { name: tmp, mountPath: /tmp }
             {{- if .Values.options }}
             - { name: options, mountPath: /options, readOnly: true }
@@ -153,8 +167,6 @@ spec:
       volumes:
         - name: secret
           secret: { secretName: {{ include "seaworthy.peerSecret" . }}, defaultMode: 0440 }
-        - name: config
-          configMap: { name: {{ $name }} }
         - name: tmp
           emptyDir: {}
         {{- if .Values.options }}
