@@ -67,7 +67,7 @@ it('a server takes the options that they set', () => {
   );
   const cli = path('packages/kv-server/dist/cli.js');
   const { status, stdout, stderr } = spawnSync(process.execPath, [cli, '--print-config'], {
-    env: { ...env, PATH: process.env['PATH'] },
+    env: { ...env, KUBERNETES_SERVICE_HOST: '127.0.0.1', PATH: process.env['PATH'] },
     encoding: 'utf8',
   });
   rmSync(directory, { recursive: true });
