@@ -34,9 +34,10 @@ export function judgeData(self: Leaderless, others: readonly PeerInfo[]): Obsole
   if (members !== null && members.index >= since && !Object.hasOwn(members.addresses, id))
     return { reason: 'removed', identity, member: id };
   if (leader !== undefined) return null;
-  const successor = others.find((who) => who.place?.succeeds?.identity === identity && who.leader !== null);
+  const successor = others.find((who) => who.place?.succeeds?.identity === identity);
   const kept = successor?.place?.succeeds;
   if (successor !== undefined && kept !== undefined) {
+    if (successor.leader === null) return `waits for the cluster that was recovered on ${successor.name}`;
     if (self.log !== undefined && compare(self.log, kept) <= 0)
       return { reason: 'recovered', identity, member: id };
     return (

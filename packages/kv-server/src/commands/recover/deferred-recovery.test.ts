@@ -1,0 +1,34 @@
+import { join } from 'node:path';
+
+import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { expect, it } from 'vitest';
+
+import { ServerCluster } from '../../testing/server-cluster.ts';
+import { cancelRecovery, recoverIfRequested, requestRecovery } from './deferred-recovery.ts';
+import { inspectSurvivor } from './survivor.ts';
+
+it('carries out a requested recovery once, and only for the log that the operator saw', async ({
+  onTestFinished,
+}) => {
+  const cluster = await ServerCluster.create();
+  onTestFinished(() => cluster.close());
+  await cluster.setMembers('n1', 'n2');
+  await Promise.all(['n1', 'n2'].map((name) => cluster.start(name, { segmentBytes: 65_536 })));
+  const { node } = await cluster.leader();
+  await cluster.stop('n1', 'n2');
+  const directory = join(cluster.directory, node?.id ?? '');
+  const survivor = await inspectSurvivor(directory, new NodeFileSystem());
+
+  await requestRecovery(survivor);
+  expect(cancelRecovery(directory)).toBe(true);
+  expect(await recoverIfRequested(directory)).toBeNull();
+
+  await requestRecovery({ ...survivor, position: { ...survivor.position, index: 0 as never } });
+  expect(await recoverIfRequested(directory)).toBe('outdated');
+
+  await requestRecovery(survivor);
+  expect(await recoverIfRequested(directory)).toMatchObject({ recovered: { kept: survivor.position } });
+  expect(await recoverIfRequested(directory)).toBeNull();
+  const { place } = await inspectSurvivor(directory, new NodeFileSystem());
+  expect(place?.succeeds).toEqual({ identity: survivor.identity, ...survivor.position });
+});
