@@ -169,6 +169,11 @@ export class KvService extends DeprecatedMethods {
     return this.#proposer.proposals;
   }
 
+  /** @internal Counts a write that an API gave up on because there was no leader. */
+  countLeaderlessWrite(): void {
+    this.#proposer.proposals.failed++;
+  }
+
   /** Watches that are open. */
   get watching(): number {
     return this.#watches.waiting;

@@ -229,7 +229,8 @@ export class Proposer<Read> {
         done.waitedMs += batch.responders.length * (now - ticket.since);
       } else {
         shedder.giveUp(ticket);
-        this.proposals.failed += batch.responders.length;
+        // Without a leader nothing was proposed, and the caller tries again, many times a second.
+        if (outcome.error.code !== 'not_leader') this.proposals.failed += batch.responders.length;
       }
       this.proposals.pending -= batch.responders.length;
       onEnd?.();

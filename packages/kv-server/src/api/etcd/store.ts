@@ -145,6 +145,9 @@ export class EtcdStore {
     const write = operation.op === 'query' ? null : await this.#beginWrite(call);
     try {
       return await this.#repeat(operation, call, write);
+    } catch (error) {
+      if (operation.op !== 'query' && this.service.leader === null) this.service.countLeaderlessWrite();
+      throw error;
     } finally {
       write?.finish();
     }
