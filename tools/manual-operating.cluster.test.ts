@@ -137,7 +137,7 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
   await site.ready(1);
   await site.run('seaworthy put users/1 Ada');
   const series = site.start(commandOf(BACKUPS, 'seaworthy backup /backups --every'));
-  await series.printed(/\.backup/);
+  await series.printed(/encrypted/);
   await series.stop('SIGINT');
   expect(await readdir(join(site.directory, 'backups'))).toHaveLength(1);
   for (const start of ['backup /backups --keep', 'backup monday', 'backup verify', 'export', 'import'])
