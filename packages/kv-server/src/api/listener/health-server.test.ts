@@ -24,6 +24,7 @@ it('answers health checks and metrics, nothing else, and closes with the server'
     (await fetch(`http://127.0.0.1:${port}${path}`)).status;
   expect(await ask('/livez')).toBe(200);
   await until('the server to be ready', () => ask('/readyz?verbose'), { accept: (found) => found === 200 });
+  for (const path of ['/health', '/readyz/non_learner']) expect(await ask(path)).toBe(200);
   expect(await ask('/metrics')).toBe(200);
   expect(await ask('/v1/status')).toBe(404);
   expect(await ask('/v1/kv/a')).toBe(404);
