@@ -1,0 +1,62 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { cp, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { buildImage, docker, succeeds } from './docker.mjs';
+import { ROOT, UsageError } from './prerequisites.mjs';
+import { inTemporaryDirectory } from './temporary-directory.mjs';
+
+const REPOSITORY = 'seaworthy-server';
+export const BUNDLE = 'packages/kv-server/bundle';
+
+/**
+ * Gives the node the image of this checkout, and of the checkout `from` if there is one. Resolves to tags of
+ * `seaworthy-server`: `current`, `next` for the same image under another name, and `released`.
+ */
+export async function loadImages(node, from) {
+  const current = await loadImage(node, ROOT);
+  const next = `${current}-next`;
+  const { version } = JSON.parse(await readFile(join(ROOT, 'packages/kv-server/package.json'), 'utf8'));
+  const [, image] = /^ +image: ['"]?([^\s'"]+)/m.exec(
+    await readFile(join(ROOT, 'docker/kubernetes.yaml'), 'utf8'),
+  );
+  // The manifest and the chart's defaults name the published image.
+  const names = [`${REPOSITORY}:${next}`, `${REPOSITORY}:${version}`, image].map(qualified);
+  await node.exec('ctr', 'images', 'tag', '--force', qualified(`${REPOSITORY}:${current}`), ...names);
+  const released = from === undefined ? current : await loadImage(node, from);
+  return { repository: REPOSITORY, current, next, released };
+}
+
+/** containerd knows an image only by its name with a registry. */
+function qualified(image) {
+  if (!image.includes('/')) return `docker.io/library/${image}`;
+  return /^[^/]*[.:]/.test(image) ? image : `docker.io/${image}`;
+}
+
+/** The tag is a hash of the build context, so a node that is reused gets each image once. */
+async function loadImage(node, checkout) {
+  if (!existsSync(join(checkout, BUNDLE, 'seaworthy-server.mjs')))
+    throw new UsageError(`expected a bundle in ${checkout}: run node packages/kv-server/bundle.mjs there`);
+  return await inTemporaryDirectory(async (context) => {
+    await cp(join(checkout, BUNDLE), context, { recursive: true });
+    await cp(join(checkout, 'docker/Dockerfile'), join(context, 'Dockerfile'));
+    const hash = createHash('sha256');
+    for (const file of (await readdir(context)).sort()) hash.update(await readFile(join(context, file)));
+    const tag = hash.digest('hex').slice(0, 12);
+    const image = `${REPOSITORY}:${tag}`;
+    if ((await node.exec('ctr', 'images', 'ls', '-q')).split('\n').includes(qualified(image))) return tag;
+
+    console.log(`Building ${image} from ${checkout}`);
+    // The first stage gets a name only so that it can be removed.
+    const stage = `${image}-bundle`;
+    try {
+      await buildImage({ context, target: 'bundle', tag: stage });
+      await buildImage({ context, target: 'server', tag: image });
+      await node.importImage(image);
+    } finally {
+      await succeeds(docker('rmi', image, stage));
+    }
+    return tag;
+  });
+}

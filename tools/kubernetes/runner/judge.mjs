@@ -1,0 +1,20 @@
+import { LIBRARY } from './clients.mjs';
+
+/** Far more than an election on a busy machine. */
+const MAX_GAP_MS = 15_000;
+
+/**
+ * The promises that a scenario broke, as sentences. No scenario may lose a write; `promises` may add `available`,
+ * for the client library, and `noFailedRequest`, for all clients.
+ */
+export function brokenPromises({ figures, lost }, promises = []) {
+  const broken = [];
+  if (lost.length > 0) broken.push(`${lost.length} acknowledged writes are lost, such as ${lost[0]}`);
+  for (const { name, failures, gapMs } of figures) {
+    if (promises.includes('noFailedRequest') && failures.length > 0)
+      broken.push(`${name}: ${failures.length} requests failed`);
+    if (promises.includes('available') && name === LIBRARY && gapMs > MAX_GAP_MS)
+      broken.push(`${name}: no write was acknowledged for more than ${MAX_GAP_MS / 1000} s`);
+  }
+  return broken;
+}

@@ -1,0 +1,24 @@
+import { deleteAllPods, deleteLeader, deleteVolume, loseMajority } from './losses.mjs';
+import { manifest, releasedManifest } from './manifest.mjs';
+import { moveFromEtcd } from './move-from-etcd.mjs';
+import { scale } from './scale.mjs';
+import { tls } from './tls.mjs';
+import { hungPod, rollingUpdate } from './updates.mjs';
+
+/**
+ * A scenario is `{ name, promises?, skip?(), run(release) }`; see runner/release.mjs and runner/judge.mjs. The move
+ * comes first, so that Seaworthy is the store of Kubernetes in all others.
+ */
+export const SCENARIOS = [
+  moveFromEtcd,
+  deleteLeader,
+  deleteVolume,
+  deleteAllPods,
+  scale,
+  loseMajority,
+  rollingUpdate,
+  hungPod,
+  tls,
+  manifest,
+  releasedManifest,
+];
