@@ -1,5 +1,5 @@
-# ci always runs the same seeds. This tries new ones every night, and checks that every planted bug is still caught.
-# Each job prints the command that replays it; tools/hunt.mjs runs the same on a developer's machine.
+# ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
+# and runs the chart in a real Kubernetes. Each hunt prints the command that replays it.
 name: hunt
 on:
   schedule:
@@ -31,3 +31,24 @@ jobs:
         with:
           name: failures-${{ matrix.part }}
           path: store/hunt
+
+  kubernetes:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      # Kubernetes, Helm and CoreDNS come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: npm ci
+      - run: npx nx run tools:kubernetes
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: failures-kubernetes
+          path: store/kubernetes/logs
