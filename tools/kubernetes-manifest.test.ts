@@ -16,7 +16,7 @@ const documents = parseAllDocuments(readFileSync(path('docker/kubernetes.yaml'),
   (document) => document.toJS() as { kind: string; metadata: { name: string } },
 );
 const KINDS = { Role, RoleBinding, Service, ServiceAccount, StatefulSet, PodDisruptionBudget } as const;
-const set = new StatefulSet(documents.at(-1) as never);
+const set = new StatefulSet(documents.at(-1));
 
 it('the manifests for Kubernetes are what its schemas ask for', () => {
   expect(documents.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([

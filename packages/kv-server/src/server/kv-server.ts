@@ -114,7 +114,7 @@ export class KvServer {
       password === undefined
         ? null
         : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
-    this.#monitor.awaitsRoot = () => this.#service.guard.awaitsUsers;
+    this.#monitor.awaitsRoot = () => this.#service.privileges.guard.awaitsUsers;
     this.#native = new NativeApi({
       service: this.#service,
       clock,

@@ -1,6 +1,5 @@
 import {
   CommandReader,
-  decodeCommand,
   encodeCommand,
   encodeTransaction,
   type ErrorCode,
@@ -10,7 +9,6 @@ import {
   type Reply,
   stampChecked,
   type WatchRequest,
-  WireError,
 } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
@@ -24,6 +22,7 @@ import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
+import { admitCommand } from './admit-command.ts';
 import { isAdvertised } from './advertised-address.ts';
 import { AccessGuard } from './auth/access-guard.ts';
 import { Audit } from './auth/audit.ts';
@@ -152,11 +151,6 @@ export class KvService extends DeprecatedMethods {
       writeTime: (done) =>
         this.#write('close-session', encodeCommand({ op: 'close-session' }), done, TRUSTED),
     });
-  }
-
-  /** @internal */
-  get guard(): AccessGuard {
-    return this.#guard;
   }
 
   /** Requests that wait for their answers. */
@@ -446,18 +440,9 @@ export class KvService extends DeprecatedMethods {
   }
 
   #admit(encoded: Uint8Array, respond: ReplyCallback): Operation | null {
-    const { authorise } = this.#options;
-    try {
-      const { op, isChecked } = this.#request.read(encoded, this.limits);
-      if (isChecked) throw new WireError('invalid_request', `${op} has flags that mean nothing`);
-      this.#counters.countRequest(op);
-      const denied = authorise === undefined ? null : authorise(decodeCommand(encoded));
-      if (denied === null) return op;
-      this.#refuse(respond, denied);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      this.#refuse(respond, refusal(error.code, error.message));
-    }
+    const admitted = admitCommand(this.#request, encoded, this.#options, this.#counters);
+    if (typeof admitted === 'string') return admitted;
+    this.#refuse(respond, admitted);
     return null;
   }
 

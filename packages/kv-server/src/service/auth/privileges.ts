@@ -36,6 +36,11 @@ export class Privileges {
     this.#options = options;
   }
 
+  /** @internal */
+  get guard(): AccessGuard {
+    return this.#options.guard;
+  }
+
   get passwords(): Passwords {
     return this.#options.passwords;
   }

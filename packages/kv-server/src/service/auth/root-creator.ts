@@ -10,7 +10,7 @@ const SALT_WORDS = 4;
 
 export interface RootCreatorOptions {
   readonly password: string;
-  readonly service: Pick<KvService, 'privileges' | 'guard' | 'leader'>;
+  readonly service: Pick<KvService, 'privileges' | 'leader'>;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly random: Random;
@@ -29,7 +29,7 @@ export class RootCreator {
 
   constructor(options: RootCreatorOptions) {
     this.#options = options;
-    options.service.guard.requiresUsers = true;
+    options.service.privileges.guard.requiresUsers = true;
   }
 
   start(): void {
@@ -53,7 +53,7 @@ export class RootCreator {
     if (service.leader === null) return false;
     await service.privileges.catchUp();
     if (machine.access.users.size > 0) {
-      service.guard.requiresUsers = false;
+      service.privileges.guard.requiresUsers = false;
       if (!machine.access.isOn) onWarning({ component: 'server', code: 'access_off', message: ACCESS_OFF });
       return true;
     }

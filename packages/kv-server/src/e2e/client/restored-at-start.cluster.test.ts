@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { connect } from '@seaworthy/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
-import { startAlone } from '../testing/server-cluster.ts';
+import { cluster, ProcessCluster, untilVoters } from '../../testing/process-cluster.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 let processCluster: ProcessCluster;
 
