@@ -56,6 +56,7 @@ async function stage(directory) {
     join(ROOT, 'tools/kubernetes/scenarios/released-manifest.yaml'),
     join(directory, 'released-manifest.yaml'),
   );
+  await cp(join(ROOT, 'docs/operating/kubernetes.md'), join(directory, 'kubernetes.md'));
   for (const name of ['seaworthy-server', 'seaworthy']) {
     const file = join(directory, 'bin', `${name}.mjs`);
     await cp(join(ROOT, BUNDLE, `${name}.mjs`), file);

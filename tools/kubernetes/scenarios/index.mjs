@@ -1,3 +1,4 @@
+import { backupAndRestore, rootUser } from './first-start.mjs';
 import { deleteAllPods, deleteLeader, deleteVolume, loseMajority } from './losses.mjs';
 import { manifest, releasedManifest } from './manifest.mjs';
 import { moveFromEtcd } from './move-from-etcd.mjs';
@@ -19,6 +20,8 @@ export const SCENARIOS = [
   rollingUpdate,
   hungPod,
   tls,
+  rootUser,
+  backupAndRestore,
   manifest,
   releasedManifest,
 ];
