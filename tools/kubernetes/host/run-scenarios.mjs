@@ -46,6 +46,8 @@ async function stage(directory) {
     format: 'esm',
     sourcemap: true,
     conditions: ['@seaworthy/source'],
+    // The runner needs only `until`; other parts of that package look for files of the repository when they are loaded.
+    alias: { '@seaworthy/test-support': join(ROOT, 'tools/test-support/src/until.ts') },
     // `ws` is CommonJS, and uses the two packages below only where they are installed.
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
     external: ['bufferutil', 'utf-8-validate'],
