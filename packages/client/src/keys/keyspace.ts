@@ -114,7 +114,7 @@ export abstract class Keyspace {
   }
 
   /**
-   * Deletes all keys of a range: at one revision if there are no more than the cluster allows (100,000), otherwise in parts.
+   * Deletes all keys of a range: at one revision if there are no more than the cluster allows (50,000), otherwise in parts.
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
     warnOfUnknownOptions(this.#backend(), 'deleteRange', options, CALL_OPTIONS);
