@@ -3,9 +3,10 @@
 #   docker-compose -f docker/docker-compose.yml up --build
 #
 # Clients connect to 127.0.0.1:7400, 7401 and 7402; which of them is which node is the engine's choice. BASE_IMAGE chooses another base than the official image of Node.js.
+# TLS, users, backups and restore: docs/operating/compose.md.
 version: '3.8'
 
-x-node: &node
+x-image: &image
   image: seaworthy-server
   build:
     context: ..
@@ -18,11 +19,14 @@ x-node: &node
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
+
+x-node: &node
+  <<: *image
   restart: unless-stopped
   # The daemon hands its leadership over and drains within 8 s.
   stop_grace_period: 10s
   environment:
-    SEAWORTHY_CLUSTER: n1=n1:7500,n2=n2:7500,n3=n3:7500
+    SEAWORTHY_CLUSTER: &cluster n1=n1:7500,n2=n2:7500,n3=n3:7500
     # There is no secret between these nodes: the peer network is internal, and the client ports are published on loopback only.
     SEAWORTHY_INSECURE: 'true'
   networks: [peers, clients]
@@ -33,6 +37,34 @@ services:
   n1: { <<: *node, hostname: n1, volumes: ['n1:/data'] }
   n2: { <<: *node, hostname: n2, volumes: ['n2:/data'] }
   n3: { <<: *node, hostname: n3, volumes: ['n3:/data'] }
+
+  # The command seaworthy: `docker-compose run --rm client status`.
+  client:
+    <<: *image
+    profiles: [tools]
+    entrypoint: [seaworthy]
+    healthcheck: { disable: true }
+    tmpfs: ['/tmp', '/data:mode=1777']
+    environment:
+      SEAWORTHY_ENDPOINTS: n1:7400,n2:7400,n3:7400
+    networks: [clients]
+
+  # Fills the empty volume of n1 from a backup. Only its owner can read that file, so this runs as root.
+  restore:
+    <<: *image
+    profiles: [tools]
+    user: '0:0'
+    cap_add: [CHOWN, DAC_OVERRIDE]
+    entrypoint:
+      - sh
+      - -c
+      - seaworthy-server restore --node-id n1 --data-dir /data "$$@" && chown -R 10001:10001 /data
+      - restore
+    healthcheck: { disable: true }
+    environment:
+      SEAWORTHY_CLUSTER: *cluster
+    network_mode: none
+    volumes: ['n1:/data']
 
 networks:
   # Without a way out.

@@ -1,16 +1,27 @@
 #!/usr/bin/env bash
 # Starts the cluster of docker/docker-compose.yml as a user would, writes, takes a backup, kills each container in turn, and reads.
+# Then restores the backup into the secure variant. COMPOSE names another program than `docker compose` or `docker-compose`.
 # The image is built from `git archive HEAD`, where nothing is installed, generated or bundled; uncommitted changes are not in it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export COMPOSE_PROJECT_NAME=seaworthy-check
 work=$(mktemp -d)
-compose() {
-  local file=$work/clone/docker/docker-compose.yml
-  if docker compose version >/dev/null 2>&1; then docker compose -f "$file" "$@"; else docker-compose -f "$file" "$@"; fi
+export COMPOSE_FILE=$work/clone/docker/docker-compose.yml
+if [ -z "${COMPOSE:-}" ]; then
+  if docker compose version >/dev/null 2>&1; then COMPOSE='docker compose'; else COMPOSE=docker-compose; fi
+fi
+compose() { $COMPOSE "$@"; }
+await_healthy() {
+  for _ in $(seq 120); do
+    [ "$(docker ps --filter "label=com.docker.compose.project=$COMPOSE_PROJECT_NAME" --filter health=healthy -q | wc -l)" -eq 3 ] && return
+    sleep 1
+  done
+  compose ps
+  compose logs --tail 20
+  exit 1
 }
 seaworthy() { node packages/client/dist/cli.js "$@"; }
-trap 'compose down -v --remove-orphans >/dev/null 2>&1; rm -rf "$work"' EXIT
+trap 'compose down -v -t 1 --remove-orphans >/dev/null 2>&1; rm -rf "$work"' EXIT
 mkdir "$work/clone"
 git archive HEAD | tar -x -C "$work/clone"
 
@@ -20,13 +31,7 @@ fi
 # The classic builder is there in every engine; BuildKit is not.
 docker buildx version >/dev/null 2>&1 || export DOCKER_BUILDKIT=0 COMPOSE_DOCKER_CLI_BUILD=0
 compose up -d --build
-
-for _ in $(seq 60); do
-  healthy=$(docker ps --filter "label=com.docker.compose.project=$COMPOSE_PROJECT_NAME" --filter health=healthy -q | wc -l)
-  [ "$healthy" -eq 3 ] && break
-  sleep 1
-done
-[ "$healthy" -eq 3 ] || { compose ps; compose logs --tail 20; exit 1; }
+await_healthy
 
 seaworthy status
 seaworthy put greeting hello
@@ -49,3 +54,15 @@ for node in n1 n2 n3; do
   done
 done
 echo 'every container was killed once; nothing was lost'
+
+# The backup's file is private, and its user is not that of the image.
+compose down -v -t 1
+COMPOSE_FILE+=:$work/clone/docker/docker-compose.secure.yml
+compose run --rm -T -v "$work:/backups:ro" restore /backups/backup
+compose up -d
+await_healthy
+password=$(compose exec -T n1 cat /secrets/root-password)
+[ "$(SEAWORTHY_PASSWORD=$password compose run --rm -T client --timeout 30s get greeting)" = hello ]
+refusal=$(docker exec "$(compose ps -q n2)" seaworthy --json get greeting 2>&1 || true)
+grep -q 'unauthenticated\|permission_denied' <<<"$refusal"
+echo 'the backup was restored into the secure variant'

@@ -1,5 +1,5 @@
-// Makes a release out of a clean checkout: builds, lints and tests it, sets the new version in every package and in CHANGELOG.md,
-// commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
+// Makes a release out of a clean checkout: builds, lints and tests it, sets the new version in every package, the image, the chart
+// and CHANGELOG.md, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -13,6 +13,13 @@ const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [-
 
   --dry-run      does everything but write: no file, commit or tag changes
   --skip-tests   leaves out lint and tests, for a commit that has passed them`;
+
+/** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
+const VERSIONED = {
+  'docker/Dockerfile': /^(ARG VERSION=).+$/gm,
+  'docker/chart/Chart.yaml': /^((?:version|appVersion): ).+$/gm,
+  'docker/kubernetes.yaml': /(image: "?seaworthy-server:)[\w.-]+/g,
+};
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
@@ -67,10 +74,11 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
     return;
   }
   writeFileSync('CHANGELOG.md', withRelease(changelog, version));
-  writeFileSync(
-    'docker/Dockerfile',
-    readFileSync('docker/Dockerfile', 'utf8').replace(/^ARG VERSION=.*$/m, `ARG VERSION=${version}`),
-  );
+  for (const [file, pattern] of Object.entries(VERSIONED))
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(pattern, (_, before) => `${before}${version}`),
+    );
   show('npx', 'prettier', '--write', 'CHANGELOG.md');
   git('commit', '--all', '--message', `Release ${version}`);
   git('tag', '--annotate', tag, '--message', `Release ${version}`);

@@ -63,6 +63,9 @@ it('rehearses a release, and makes it', async () => {
   expect(await git('status', '--porcelain')).toBe('');
   expect(await read('CHANGELOG.md')).toBe(`${HEAD}## 0.2.0\n\n${NOTES}${OLDER}`);
   expect(await read('docker/Dockerfile')).toContain('ARG VERSION=0.2.0');
+  expect(await read('docker/chart/Chart.yaml')).toContain('\nversion: 0.2.0\nappVersion: 0.2.0\n');
+  expect(await read('docker/kubernetes.yaml')).toContain('seaworthy-server:0.2.0');
+  expect(await read('docker/kubernetes.yaml')).not.toContain('0.1.0');
   const manifest = JSON.parse(await read('packages/chaos/package.json')) as Record<string, unknown>;
   expect(manifest).toMatchObject({ version: '0.2.0', dependencies: { '@seaworthy/core': '0.2.0' } });
   expect(manifest).toMatchObject({ devDependencies: { '@seaworthy/test-support': '0.2.0' } });

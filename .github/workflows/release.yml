@@ -1,4 +1,4 @@
-# Publishes what `npx nx run tools:release` has tagged, each package with a proof of where it was built.
+# Publishes what `npx nx run tools:release` has tagged: the image, the chart, and each package with a proof of where it was built.
 name: release
 on:
   push:
@@ -9,8 +9,56 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
-  publish:
+  image:
     needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    permissions:
+      contents: read
+      packages: write
+    env:
+      REGISTRY: ghcr.io
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - uses: azure/setup-helm@v4
+      - name: Name the image, and check that the tag is the version of the packages
+        run: |
+          version=$(node -p "require('./package.json').version")
+          test "v$version" = "$GITHUB_REF_NAME"
+          {
+            echo "VERSION=$version"
+            echo "IMAGE=$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/seaworthy-server"
+            echo "CHARTS=oci://$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/charts"
+          } >> "$GITHUB_ENV"
+      - run: npm ci
+      - run: npx nx run kv-server:bundle
+      - name: Package the chart, which refers to the published image
+        run: |
+          sed -i "s|^  repository: seaworthy-server$|  repository: $IMAGE|" docker/chart/values.yaml
+          helm package docker/chart
+          helm template seaworthy "seaworthy-$VERSION.tgz" | grep -F "$IMAGE:$VERSION"
+      - name: Log in
+        run: |
+          docker login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - name: Push the image, and as latest unless it is a prerelease
+        run: |
+          tags=(--tag "$IMAGE:$VERSION")
+          [[ $VERSION == *-* ]] || tags+=(--tag "$IMAGE:latest")
+          docker buildx build --push "${tags[@]}" --platform linux/amd64,linux/arm64 --target server \
+            --build-arg "REVISION=$GITHUB_SHA" packages/kv-server/bundle
+      - run: helm push "seaworthy-$VERSION.tgz" "$CHARTS"
+
+  # Last, because a version on npm cannot be published again.
+  publish:
+    needs: image
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     permissions:

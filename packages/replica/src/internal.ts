@@ -20,7 +20,7 @@ export { Member, type MemberProgram } from './member/member.ts';
 export { PreloadedLogStore } from './member/preloaded-log-store.ts';
 export { Scrubber } from './member/scrubber.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
-export { laterId, nameOf, randomId, roleOfUnstarted, uniquePart } from './members/member-id.ts';
+export { laterId, nameOf, randomId, roleOfUnstarted, uniquePart, unstartedId } from './members/member-id.ts';
 export type { MemberList, MemberStatus } from './members/member-list.ts';
 export { membersOf } from './members/member-reconciler.ts';
 export type { Note } from './members/member-record-store.ts';

@@ -21,6 +21,8 @@ export const EXIT = {
   directory: 73,
   /** The disk failed. Unsynced writes were not acknowledged, and the process does not retry. */
   disk: 74,
+  /** A running node read damaged data, which its next start fetches from the other nodes. */
+  repairable: 75,
 } as const;
 
 /** A failure whose cause has told its exit code. */
@@ -69,6 +71,14 @@ export function exitCodeOf(error: unknown): number {
     if (code !== null) return code;
   }
   return EXIT.internal;
+}
+
+/** Whether the error or one of its causes is damage of the log or a snapshot, which `--repair` replaces. */
+export function isRepairableDamage(error: unknown): boolean {
+  for (let cause = error; cause instanceof Error; cause = cause.cause)
+    if (cause instanceof StorageError)
+      return cause.code === 'corrupt_log' || cause.code === 'corrupt_snapshot';
+  return false;
 }
 
 function knownCode(error: Error): number | null {

@@ -12,7 +12,7 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 import { stampChecked } from '@seaworthy/client/wire';
-import { encodeRecord, laterId, newRecord, randomId } from '@seaworthy/replica/internal';
+import { encodeRecord, laterId, newRecord, randomId, unstartedId } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../../machine/access/changes.ts';
 import { encodeSuccession, floorAbove, successionIn } from '../../machine/entries/succession.ts';
@@ -24,6 +24,8 @@ export interface Founder {
   readonly member: NodeId;
   /** Names that `--cluster` may still list. */
   readonly names: readonly string[];
+  /** Peer addresses of nodes that join with their `--cluster` list. They become unstarted members. */
+  readonly awaited?: readonly string[] | undefined;
   /** New revisions, lease ids and session ids start above this number; see `floorAt`. Null: the snapshot has its floor already. */
   readonly floor: number | null;
   /** The revision up to which the data is known to be committed; null if all of it is. */
@@ -94,7 +96,9 @@ export async function forceNewCluster(
   // A term above any in which entries were lost to damage, so that the node does not wait for peers to repair
   // them.
   const next = term(Math.max(stored.hardState.term, kept.term) + 1);
-  const data = encodeConfiguration(configuration([member]));
+  const awaited = (founder.awaited ?? []).map((address) => [unstartedId('voter', random), address] as const);
+  const learners = awaited.map(([id]) => id);
+  const data = encodeConfiguration(configuration([member], learners, Object.fromEntries(awaited)));
   const successions: Entry[] =
     floor === null
       ? []

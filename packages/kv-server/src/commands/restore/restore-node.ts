@@ -14,6 +14,7 @@ import { EtcdSnapshotError } from './etcd/etcd-snapshot-error.ts';
 import { loadEtcdSnapshot } from './etcd/load-etcd-snapshot.ts';
 import { loadBackup } from './load-backup.ts';
 import type { Source, SourceOptions } from './source.ts';
+import { explainUnreadable } from './unreadable-file.ts';
 import type { FirstNode, Successor } from './write-successor.ts';
 
 /** Leaves 10^15 revisions before numbers stop being exact: 35 years at a million a second. */
@@ -41,10 +42,10 @@ export interface Restored extends Pick<Source, 'summary' | 'details' | 'warnings
 export async function restoreNode(
   options: SourceOptions & { readonly node: RestoredNode },
 ): Promise<Restored> {
-  const { name, names } = options.node;
+  const { name, names, awaited } = options.node;
   const { summary, details, warnings, revisionOffset, write } = await loadSource(options);
   const { floor, isAheadOfClock } = await createNode(options.node, (storage) =>
-    write(storage, { name, names }),
+    write(storage, { name, names, awaited }),
   );
   return {
     summary,
@@ -56,7 +57,7 @@ export async function restoreNode(
 
 /** Reads and checks a backup or a snapshot of etcd, which it tells apart by their content. */
 export async function loadSource(options: SourceOptions): Promise<Source> {
-  const file = await open(options.file, 'r');
+  const file = await open(options.file, 'r').catch(explainUnreadable);
   try {
     const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
     if (source.highestNumber + options.skip > MAX_FLOOR)

@@ -1,8 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 
-import { isNodeId } from '@seaworthy/core';
+import { isNodeId, type NodeId } from '@seaworthy/core';
+import { formatAddress } from '@seaworthy/replica/internal';
 
+import { members } from '../../config/option-types.ts';
 import { EXIT } from '../exit-codes.ts';
 import { commandToStart } from '../recover/commands.ts';
 import {
@@ -13,6 +15,7 @@ import {
   type RestoredNode,
 } from './restore-node.ts';
 import type { Source, SourceOptions } from './source.ts';
+import { explainUnreadable } from './unreadable-file.ts';
 
 const USAGE = `Usage: seaworthy-server restore FILE --node-id ID [--data-dir DIR] [flags]
 
@@ -23,6 +26,7 @@ etcd's snapshot, their watches and leases go on.
 
   --node-id ID        name of the first node
   --data-dir DIR      its new data directory (default: ./data/<node-id>)
+  --cluster MEMBERS   the list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)
   --cluster-id NAME   name of the new cluster (default: seaworthy)
   --key-file FILE     the secret with which the backup was encrypted
   --skip-revisions N  minimum gap between the backup's revisions and new ones
@@ -37,6 +41,7 @@ For etcd's snapshot:
 const OPTIONS = {
   'node-id': { type: 'string' },
   'data-dir': { type: 'string' },
+  cluster: { type: 'string' },
   'cluster-id': { type: 'string', default: 'seaworthy' },
   'key-file': { type: 'string' },
   'skip-revisions': { type: 'string', default: '0' },
@@ -58,19 +63,15 @@ export async function restore(argv: readonly string[]): Promise<number> {
     return EXIT.ok;
   }
   try {
-    const { node, ...options } = readArguments(argv);
+    const { node, ...options } = await readArguments(argv);
     if (node === null) {
       const source = await loadSource(options);
       report(`${options.file} can be restored: ${source.summary}`, source);
       return EXIT.ok;
     }
-    const { name, directory, cluster } = node;
     const restored = await restoreNode({ ...options, node });
-    report(`${directory} holds ${restored.summary}; revisions go on at ${restored.floor}.`, restored);
-    process.stdout.write(
-      `\nStart the first node with the flags that it needs:\n  ${commandToStart(name, cluster, directory)}\n` +
-        `Then start each other one with an empty directory:\n  ${commandToStart('NAME', cluster)} --join HOST:PORT\n`,
-    );
+    report(`${node.directory} holds ${restored.summary}; revisions go on at ${restored.floor}.`, restored);
+    process.stdout.write(`\n${nextSteps(node)}\n`);
     return EXIT.ok;
   } catch (error) {
     const code = restoreExitCode(error);
@@ -80,12 +81,23 @@ export async function restore(argv: readonly string[]): Promise<number> {
   }
 }
 
+function nextSteps({ name, names = [], directory, cluster }: RestoredNode): string {
+  const others = names.filter((other) => other !== name);
+  if (others.length > 0)
+    return `Start all nodes with their --cluster list: ${name} with this directory, and ${others.join(', ')} with empty ones.`;
+  return (
+    `Start the first node with the flags that it needs:\n  ${commandToStart(name, cluster, directory)}\n` +
+    `Then start each other one with an empty directory:\n  ${commandToStart('NAME', cluster)} --join HOST:PORT\n` +
+    'To start the nodes with a --cluster list instead, restore with that list as --cluster.'
+  );
+}
+
 function report(headline: string, { details, warnings }: Pick<Source, 'details' | 'warnings'>): void {
   for (const warning of warnings) process.stderr.write(`seaworthy-server restore: ${warning}\n`);
   process.stdout.write(`${[headline, ...details].join('\n  ')}\n`);
 }
 
-function readArguments(argv: readonly string[]): RestoreOptions {
+async function readArguments(argv: readonly string[]): Promise<RestoreOptions> {
   let given;
   try {
     given = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
@@ -108,12 +120,29 @@ function readArguments(argv: readonly string[]): RestoreOptions {
     keepsAccess: !values['drop-access'],
     skipsHashCheck: values['skip-hash-check'],
     endsLeases: values['end-leases'],
-    key: keyFile === undefined ? null : readFileSync(keyFile),
+    key: keyFile === undefined ? null : await readFile(keyFile).catch(explainUnreadable),
   };
   if (values.verify) return { ...settings, node: null };
   const name = values['node-id'];
   if (name === undefined || !isNodeId(name))
     throw new RestoreMistake('expected --node-id with the name of the first node');
   const directory = values['data-dir'] ?? `./data/${name}`;
-  return { ...settings, node: { name, directory, cluster: values['cluster-id'] } };
+  const list = readList(name, values.cluster);
+  return { ...settings, node: { name, ...list, directory, cluster: values['cluster-id'] } };
+}
+
+/**
+ * The nodes of the `--cluster` list. The variable may be meant for another cluster, so unlike the flag it is ignored
+ * where it does not fit.
+ */
+function readList(name: NodeId, flag: string | undefined): Pick<RestoredNode, 'names' | 'awaited'> {
+  const { data: list } = members().safeParse(flag ?? process.env['SEAWORTHY_CLUSTER']);
+  // A DNS name lets any node join.
+  if (list !== undefined && !('size' in list)) return {};
+  if (list?.has(name) === true) {
+    const others = [...list].filter(([id]) => id !== name);
+    return { names: [...list.keys()], awaited: others.map(([, address]) => formatAddress(address)) };
+  }
+  if (flag === undefined) return {};
+  throw new RestoreMistake(`expected --cluster to be ID=host:port,… with ${name} among the ids, got ${flag}`);
 }

@@ -10,6 +10,8 @@ export interface FirstNode {
   readonly name: string;
   /** Names that `--cluster` may list. Default: only `name`. */
   readonly names?: readonly string[] | undefined;
+  /** Peer addresses of the other nodes of that list. Default: none, so that they need `--join`. */
+  readonly awaited?: readonly string[] | undefined;
 }
 
 export interface SuccessorOptions extends FirstNode {
@@ -33,7 +35,7 @@ export interface Successor {
 export async function writeSuccessor(
   storage: Storage,
   machine: KvStateMachine,
-  { name, names = [name], keepsAccess, skip, random, clock }: SuccessorOptions,
+  { name, names = [name], awaited, keepsAccess, skip, random, clock }: SuccessorOptions,
 ): Promise<Successor> {
   const byClock = floorAt(clock.wallNow());
   const index = logIndex(Math.max(1, machine.lastIndex));
@@ -44,6 +46,6 @@ export async function writeSuccessor(
   const member = nodeId(name);
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
-  await forceNewCluster(storage, { name, member, names, floor, committed: null }, random);
+  await forceNewCluster(storage, { name, member, names, awaited, floor, committed: null }, random);
   return { floor, isAheadOfClock: floor > byClock };
 }

@@ -15,7 +15,7 @@ import type { Logger } from 'pino';
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { VERSION } from '../../version.ts';
-import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { EXIT, exitCodeOf, isRepairableDamage } from '../exit-codes.ts';
 import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery.ts';
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
@@ -139,7 +139,7 @@ class Daemon {
         if (statefulSet === undefined) void this.#stop(REMOVED);
         else this.#logger.info(REMOVED);
       },
-      onFailure: (error) => this.#die('the node failed and cannot continue', error),
+      onFailure: (error) => this.#onFailure(error),
     });
     this.#server = server;
     const { clientUrl, peerAddress } = server;
@@ -231,6 +231,16 @@ class Daemon {
     await this.#server?.stop();
     this.#logger.info('stopped');
     this.#end(EXIT.ok);
+  }
+
+  /** Damage that is found during the start was not repaired by it, so only that of a running node asks for a restart. */
+  #onFailure(error: Error): void {
+    const voters = this.#server?.node?.status().voters.length ?? 0;
+    const repairs = voters > 1 && this.#configuration.repair !== false;
+    if (!repairs || !isRepairableDamage(error))
+      return this.#die('the node failed and cannot continue', error);
+    this.#explain('the node read damaged data; start it again, and it repairs itself', error);
+    process.exit(EXIT.repairable);
   }
 
   #die(message: string, error: unknown): void {

@@ -81,7 +81,7 @@ function checkAlarms(database: BoltFile, findings: Findings): void {
  */
 async function writeNode(
   storage: Storage,
-  { name, names = [name] }: FirstNode,
+  { name, names = [name], awaited }: FirstNode,
   { store, leases, access }: EtcdState,
   skip: number,
 ): Promise<Successor> {
@@ -115,6 +115,6 @@ async function writeNode(
     configuration: configuration([member]),
   };
   await storage.snapshotStore.write(meta, chunks);
-  await forceNewCluster(storage, { name, member, names, floor: null, committed: null }, systemRandom);
+  await forceNewCluster(storage, { name, member, names, awaited, floor: null, committed: null }, systemRandom);
   return { floor, isAheadOfClock: floor > byClock };
 }
