@@ -4,7 +4,13 @@ import { join } from 'node:path';
 import { createClient, type Client } from '@seaworthy/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { cluster, findLeader, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import {
+  cluster,
+  findLeader,
+  ProcessCluster,
+  untilVoters,
+  type Machine,
+} from '../testing/process-cluster.ts';
 
 const VALUE = 'the value to damage';
 
@@ -39,7 +45,7 @@ it('a cluster restored with its list starts with that list', async () => {
   expect(await first.run(...restore, '--node-id', 'n1')).toContain('n2, n3 with empty ones');
   for (const node of nodes) node.start(...flags);
   await untilVoters(first, 'n1', 'n2', 'n3');
-  expect((await client.get('greeting'))?.value).toBe('hello');
+  expect((await client.get('greeting'))?.text).toBe('hello');
 });
 
 it('a running node that reads damaged data exits with 75, and its next start repairs it', async () => {
@@ -62,5 +68,5 @@ it('a running node that reads damaged data exits with 75, and its next start rep
   other.start(...flags);
   await leader.start(...flags).ready();
   expect(leader.log).toContain('log_damaged');
-  expect((await client.get('damaged'))?.value).toBe(VALUE);
+  expect((await client.get('damaged'))?.text).toBe(VALUE);
 });

@@ -115,6 +115,10 @@ async function writeNode(
     configuration: configuration([member]),
   };
   await storage.snapshotStore.write(meta, chunks);
-  await forceNewCluster(storage, { name, member, names, awaited, floor: null, committed: null }, systemRandom);
+  await forceNewCluster(
+    storage,
+    { name, member, names, awaited, floor: null, committed: null },
+    systemRandom,
+  );
   return { floor, isAheadOfClock: floor > byClock };
 }
