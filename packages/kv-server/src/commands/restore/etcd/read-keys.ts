@@ -52,7 +52,7 @@ function read(database: BoltFile, historyBytes: number): EtcdKeys | null {
   };
   let since = compacted;
   let bytesLeft = historyBytes;
-  for (const record of changesIn(database)) {
+  for (const record of changesIn(database, compacted)) {
     if (record.modRevision > since) {
       bytesLeft -= record.keyAndValue.length + KEY_OVERHEAD_BYTES;
       if (bytesLeft >= 0 && fits(record)) {
@@ -81,11 +81,11 @@ function compactedRevision(database: BoltFile): number {
   return Math.max(0, ...revisions);
 }
 
-function* changesIn(database: BoltFile): Generator<KeyRecord, void, undefined> {
+function* changesIn(database: BoltFile, compacted: number): Generator<KeyRecord, void, undefined> {
   for (const entry of database.descending('key')) {
-    // `etcdutl snapshot restore --bump-revision` leaves an entry without a key.
-    if (entry.value.length === 0) continue;
     const revision = revisionIn(entry.key);
+    // `etcdutl snapshot restore --bump-revision` leaves an empty entry, at a revision that it marks as compacted.
+    if (entry.value.length === 0 && revision - 1 <= compacted) continue;
     const what = `the change at revision ${revision}`;
     const { key, value, create_revision, mod_revision, version, lease } = decodeRecord(
       keyValue,
