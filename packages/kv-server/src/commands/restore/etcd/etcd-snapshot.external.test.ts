@@ -94,7 +94,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
 
   it('gives the same answers as etcd, on three nodes and after another restore', async () => {
     const random = new SeededRandom(40);
-    const leases = [await grant(), await grant('7'), await grant(String(2n ** 63n - 1n))];
+    const leases = [await grant(), await grant('7'), await grant('-7'), await grant(String(2n ** 63n - 1n))];
     const compacted = await changeKeys(random, leases);
     const last = await changeKeys(random, leases);
     await etcd.call('kv/compaction', { revision: compacted });

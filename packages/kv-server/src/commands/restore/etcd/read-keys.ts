@@ -1,8 +1,7 @@
 import { systemRandom } from '@seaworthy/core';
 
-import { isLeaseId, numberOfLease } from '../../../api/etcd/lease-ids.ts';
+import { numberOfLease } from '../../../api/etcd/lease-ids.ts';
 import { keyValue } from '../../../api/etcd/messages.ts';
-import type { Int } from '../../../api/grpc/proto-writer.ts';
 import { keyToString } from '../../../machine/bytes.ts';
 import { INITIAL_HISTORY } from '../../../machine/entries/settings.ts';
 import { KeyValueStore } from '../../../machine/keys/key-value-store.ts';
@@ -107,13 +106,8 @@ function* changesIn(database: BoltFile, compacted: number): Generator<KeyRecord,
         createRevision: Number(create_revision) - 1,
         modRevision: revision - 1,
         version: Number(version),
-        lease: leaseNumber(lease),
+        lease: numberOfLease(lease),
         ...content,
       };
   }
-}
-
-/** A lease with a negative id is refused if it still exists, so only old versions of keys lose theirs. */
-function leaseNumber(id: Int): number {
-  return isLeaseId(id) ? numberOfLease(id) : 0;
 }

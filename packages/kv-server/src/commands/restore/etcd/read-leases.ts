@@ -21,15 +21,12 @@ export function readLeases(
   const leases = new Map<number, CapturedLease>();
   for (const { key, value } of database.descending('lease')) {
     const { id, seconds } = decodeRecord(storedLease, value, 'a lease');
-    if (key.length !== 8 || key.readBigInt64BE() !== BigInt(id) || seconds < 1 || seconds > MAX_SECONDS)
+    const hasId = isLeaseId(id) && key.length === 8 && key.readBigInt64BE() === BigInt(id);
+    if (!hasId || seconds < 1 || seconds > MAX_SECONDS)
       throw damaged(`the lease ${id.toString(16)} is not valid`);
-    if (!isLeaseId(id)) {
-      findings.refuse('leases with a negative id', id.toString(16));
-      continue;
-    }
     const number = numberOfLease(id);
     if (leases.has(number)) findings.refuse("leases whose id has the hash of another's", id.toString(16));
-    const alias = number === id ? null : encodeLeaseId(BigInt(id));
+    const alias = number === id ? null : encodeLeaseId(id);
     leases.set(number, { id: number, ttlMs: 1_000 * Number(seconds), endsAt: null, alias, isInherited });
   }
   if (leases.size > MAX_LEASES) findings.refuse(`more than ${MAX_LEASES} leases`, String(leases.size));
