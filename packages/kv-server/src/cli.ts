@@ -5,7 +5,7 @@ const USAGE = `Usage: seaworthy-server [run] [flags]     one node of a cluster
        seaworthy-server up [flags]        a local cluster, each node a process
        seaworthy-server inspect DIR       what a data directory holds, verified
        seaworthy-server recover DIR…      a new cluster of what is left when a majority is lost for good
-       seaworthy-server restore FILE      a new cluster of a backup, which \`seaworthy backup\` made
+       seaworthy-server restore FILE      a new cluster of a backup, or of a snapshot of etcd
        seaworthy-server certs DIR NODE…   certificates for servers and clients
        seaworthy-server <command> --help  the flags of a command
 `;
