@@ -1,3 +1,4 @@
+// eslint-disable-next-line no-restricted-imports -- reads the code of a library, as an import would
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { Worker } from 'node:worker_threads';
