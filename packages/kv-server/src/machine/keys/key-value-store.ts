@@ -328,16 +328,7 @@ export class KeyValueStore {
 
   /** The location of a key as it was at `revision`; null if it did not exist then. `budget` is charged for each later version. */
   locationAt(number: KeyNumber, revision: number, budget?: { versions: number }): RecordLocation | null {
-    let location = this.keys.locationOf(number);
-    for (;;) {
-      const page = this.#records.pageAt(location);
-      const offset = offsetOf(location);
-      if (page.modRevisionAt(offset) <= revision) return page.versionAt(offset) === 0 ? null : location;
-      if (budget !== undefined) budget.versions--;
-      const previous = page.previousAt(offset);
-      if (previous === 0) return null;
-      location = previous - 1;
-    }
+    return this.#records.asOf(this.keys.locationOf(number), revision, budget);
   }
 
   /** A key as it is at `location`; byte fields are views. */

@@ -92,6 +92,20 @@ export class RecordPages {
     return this.pageAt(location).historyAt(offsetOf(location));
   }
 
+  /** Follows the versions of a key back to the one at `revision`; null if it did not exist then. `budget` is charged for each later one. */
+  asOf(newest: RecordLocation, revision: number, budget?: { versions: number }): RecordLocation | null {
+    let location = newest;
+    for (;;) {
+      const page = this.pageAt(location);
+      const offset = offsetOf(location);
+      if (page.modRevisionAt(offset) <= revision) return page.versionAt(offset) === 0 ? null : location;
+      if (budget !== undefined) budget.versions--;
+      const previous = page.previousAt(offset);
+      if (previous === 0) return null;
+      location = previous - 1;
+    }
+  }
+
   /** The revision of a record that says that its key was deleted; Infinity for any other. */
   deletedAt(location: RecordLocation): number {
     const page = this.pageAt(location);
