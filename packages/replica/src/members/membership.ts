@@ -17,7 +17,7 @@ import { nameOf } from './member-id.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
-import { PeerAddresses } from './peer-addresses.ts';
+import { allPeerAddresses, PeerAddresses } from './peer-addresses.ts';
 import { peerInfoOf } from './peer-info.ts';
 import {
   encodeRefusal,
@@ -240,6 +240,7 @@ export class Membership implements PeerHooks {
       ];
       return known.filter((address) => address !== undefined);
     };
+    const ofMembers = members.filter((member) => member !== id).flatMap(whereIs);
     const send = this.#send.bind(this);
     if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
     await checkStaleData({
@@ -248,23 +249,11 @@ export class Membership implements PeerHooks {
       directoryId: this.#record.directoryId,
       starts: this.#record.starts,
       logState: this.#logState,
-      others: this.#allPeerAddresses(members.filter((member) => member !== id).flatMap(whereIs), addresses),
+      others: allPeerAddresses(this.#options, [...ofMembers, ...Object.values(addresses)]),
       own: whereIs(id),
       remedies,
       send,
     });
-  }
-
-  /**
-   * All known peer addresses: an old copy may predate the current members, but a flag or the record may name
-   * them.
-   */
-  #allPeerAddresses(members: readonly string[], addresses: MemberIdentity['addresses']): readonly string[] {
-    const { listed, mode, address } = this.#options;
-    const joined = mode.kind === 'joining' ? mode.addresses : [];
-    const all = new Set([...members, ...Object.values(addresses), ...listed.values(), ...joined]);
-    all.delete(address());
-    return [...all];
   }
 
   /** Runs the bootstrap until the node has an identity; null if it was stopped. */

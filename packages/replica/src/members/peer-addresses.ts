@@ -4,6 +4,7 @@ import { nameOf } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import { setPeerAddress, type PeerNetwork } from './peers.ts';
+import type { MembershipOptions } from './types.ts';
 
 export interface PeerAddressesOptions {
   readonly name: string;
@@ -97,4 +98,18 @@ export class PeerAddresses {
       if (this.#network !== null) setPeerAddress(this.#network, id as NodeId, address);
     }
   }
+}
+
+/**
+ * The `stored` peer addresses and those of the options, without the node's own: an old copy may predate the current
+ * members, but a flag or the record may name them.
+ */
+export function allPeerAddresses(
+  { listed, mode, address }: Pick<MembershipOptions, 'listed' | 'mode' | 'address'>,
+  stored: readonly string[],
+): readonly string[] {
+  const joined = mode.kind === 'joining' ? mode.addresses : [];
+  const all = new Set([...stored, ...listed.values(), ...joined]);
+  all.delete(address());
+  return [...all];
 }
