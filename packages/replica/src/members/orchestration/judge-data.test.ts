@@ -90,7 +90,7 @@ describe('a node without a majority', () => {
   });
 
   it('asks for a silent survivor to be started before a recovery', () => {
-    expect(judgeData(SELF, lost)).toMatch(/Start kv-3 first/);
+    expect(judgeData(SELF, lost)).toMatch(/Start kv-3 first.*Of the nodes that answer/);
   });
 
   it('advises no recovery while the silent voters would make a majority', () => {

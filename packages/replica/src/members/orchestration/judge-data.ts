@@ -73,10 +73,11 @@ function whyNoMajority(self: Leaderless, others: readonly PeerInfo[]): string | 
   const [best] = [self, ...survivors]
     .flatMap(({ name, log }) => (log === undefined ? [] : [{ name, log }]))
     .sort((a, b) => compare(b.log, a.log) || (a.name < b.name ? -1 : 1));
+  const scope = silent.length === 0 ? 'The' : 'Of the nodes that answer, the';
   return [
     `cannot get a leader: ${lost.length} of the ${voters.length} voters have lost their data (${lost.join(', ')})`,
     ...(silent.length === 0 ? [] : [`Start ${silent.join(', ')} first, which may have later writes`]),
-    ...(best === undefined ? [] : [`The latest log is on ${best.name} (${describe(best.log)})`]),
+    ...(best === undefined ? [] : [`${scope} latest log is on ${best.name} (${describe(best.log)})`]),
     'If the data are gone for good, run `seaworthy-server recover DIRECTORY --yes --at-next-start` there, and restart that node',
   ].join('. ');
 }
