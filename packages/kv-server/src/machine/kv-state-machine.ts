@@ -3,8 +3,6 @@ import { Sessions } from '@seaworthy/replica/internal';
 import {
   CommandReader,
   decodeLoggedTransaction,
-  decodeTransaction,
-  WIDE_SHAPE,
   WireError,
   type Answer,
   type Reply,
@@ -20,7 +18,7 @@ import { changeKey } from './change-key.ts';
 import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
 import { isCheckpoint } from './entries/checkpoint.ts';
-import { checkLevel, levelIn, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
+import { checkLevel, levelIn, SUCCESSION_LEVEL } from './entries/level.ts';
 import {
   decodeSettings,
   INITIAL_HISTORY,
@@ -40,23 +38,17 @@ import { RecordPages } from './keys/record-pages.ts';
 import { renumber } from './keys/renumber.ts';
 import { Leases } from './leases/leases.ts';
 import { readKey } from './read-key.ts';
-import { refusal, refusalOf, resultOf } from './replies.ts';
+import { refusal, refusalOf, resultOf, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { finishHash, hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
+import type { StateLayout } from './state-layout.ts';
+import { answerQuery } from './transactions/answer-query.ts';
 import { mayCopyValues } from './transactions/limits.ts';
 import { isEmpty } from './transactions/scan-cost.ts';
 import { Transactions } from './transactions/transactions.ts';
-
-/** Tuning of the layout in memory and in snapshots. It does not affect the replicated state. */
-export interface StateLayout {
-  /** So many bytes may be taken by values that were replaced or deleted, whatever there is besides. Default 16 MiB. */
-  readonly spareBytes?: number;
-  /** Snapshots are written in chunks of about so many bytes. Default 256 KiB. */
-  readonly chunkBytes?: number;
-}
 
 /** The replies to the commands of one entry, in order. */
 export type Replies = readonly Reply[];
@@ -189,16 +181,7 @@ export class KvStateMachine implements StateMachine<Replies> {
    * to continue.
    */
   query(body: Uint8Array, now: number = this.#logTime): Reply {
-    try {
-      const { succeeded, outcomes } = this.#transactions.read(
-        decodeTransaction(body, undefined, WIDE_SHAPE),
-        now,
-        this,
-      );
-      return resultOf(succeeded, this.revision, outcomes);
-    } catch (error) {
-      return refusalOf(error);
-    }
+    return answerQuery(this.#transactions, body, now, this);
   }
 
   /** Reads `key` at this replica's applied index. */
@@ -311,7 +294,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #applyBatch({ index, data }: Entry): Replies {
     const bounds = boundsOf(data);
     if (bounds === null)
-      return [this.#refuseUnreadable(index, new WireError('invalid_request', 'the batch is malformed'))];
+      return [unreadable(index, this.#level, new WireError('invalid_request', 'the batch is malformed'))];
     const replies: Reply[] = [];
     const first = this.#level > 2 && isTraces(data, bounds[0] as number) ? 2 : 0;
     const namesSenders = this.#level >= SENDER_LEVEL;
@@ -356,7 +339,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     try {
       command = this.#command.read(data, undefined, start, end);
     } catch (error) {
-      return this.#refuseUnreadable(index, error);
+      return unreadable(index, this.#level, error);
     }
     const isBatched = start > 0;
     if (isBatched && command.op === 'open-session')
@@ -364,16 +347,6 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#advance(command.time);
     const refused = this.#access.isOn ? whyCommandRefused(this, index, command, sender) : null;
     return refused ?? this.#execute(index, command);
-  }
-
-  /**
-   * The APIs reject malformed commands, so an unreadable entry comes from another release. The first release
-   * refused such an entry and continued, so replicas at feature level 1 must do the same.
-   */
-  #refuseUnreadable(index: number, error: unknown): Reply {
-    if (!(error instanceof WireError)) throw error;
-    if (this.#level === 1) return refusal(error.code, error.message);
-    throw new UnreadableEntryError(index, error.message);
   }
 
   /** Advances log time to `time`, and expires sessions, leases and history. */
@@ -408,7 +381,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #applyAccess(index: number, data: Uint8Array, sender: Sender | null): Reply {
     const wanted = decodeAccess(data, this.#level);
     if (wanted === null)
-      return this.#refuseUnreadable(index, new WireError('invalid_request', 'a change of access'));
+      return unreadable(index, this.#level, new WireError('invalid_request', 'a change of access'));
     if ('refused' in wanted) return refusal('invalid_request', wanted.refused);
     const { change, time } = wanted;
     if (this.#level < 3)
@@ -496,7 +469,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     try {
       transaction = decodeLoggedTransaction(body);
     } catch (error) {
-      return this.#refuseUnreadable(index, error);
+      return unreadable(index, this.#level, error);
     }
     const refused = this.#alarms.whyTransactionRefused(transaction);
     if (refused !== null) return refused;

@@ -6,6 +6,7 @@ import {
   type WrittenOutcome,
 } from '@seaworthy/client/wire';
 
+import { UnreadableEntryError } from './entries/level.ts';
 import { Refused } from './refused.ts';
 
 /** Converts a `Refused` or a `WireError` to a reply; rethrows any other error. */
@@ -18,6 +19,17 @@ export function refusalOf(error: unknown): Reply {
 export function refusal(code: ErrorCode, message: string, since?: number): Reply {
   const more = since === undefined ? {} : { since };
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, ...more } };
+}
+
+/**
+ * The reply to the entry at `index`, which cannot be decoded. The APIs reject malformed commands, so it comes from another
+ * release. The first release refused such an entry and continued, so replicas at feature level 1 must do the same; later
+ * ones throw.
+ */
+export function unreadable(index: number, level: number, error: unknown): Reply {
+  if (!(error instanceof WireError)) throw error;
+  if (level === 1) return refusal(error.code, error.message);
+  throw new UnreadableEntryError(index, error.message);
 }
 
 /** The reply to a transaction. */

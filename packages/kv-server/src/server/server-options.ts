@@ -30,7 +30,7 @@ import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import type { NativeApi } from '../api/native/native-api.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
-import type { StateLayout } from '../machine/kv-state-machine.ts';
+import type { StateLayout } from '../machine/state-layout.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';

@@ -2,7 +2,6 @@ import { describe, expect, it, vi } from 'vitest';
 
 import type { RunQuery } from '../../admission/reply-backpressure.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
-import type { Outgoing } from '../grpc/method.ts';
 import { only } from '../shared/store-calls.ts';
 import { rangeRequest, type RangeRequest, type RangeResponse } from './messages.ts';
 import { rangeStream } from './range-stream.ts';
@@ -24,9 +23,7 @@ describe('RangeStream', () => {
     };
     const waiting: RunQuery[] = [];
     const request = rangeRequest.complete({ key: Buffer.from('a'), range_end: Buffer.alloc(1), ...more });
-    method
-      .open(heard as Outgoing, { ...ANONYMOUS, whenWritable: (run) => void waiting.push(run) })
-      .onMessage(request);
+    method.open(heard, { ...ANONYMOUS, whenWritable: (run) => void waiting.push(run) }).onMessage(request);
     await respond();
     const read = async (pages: number) => {
       for (let page = 0; page < pages && waiting.length > 0; page++) {

@@ -139,6 +139,8 @@ export class ClientListener implements ClientApis {
   /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
     this.#bound ??= this.#server.address();
+    // A connection whose request is in flight must not stay open after its response.
+    this.#server.keepAliveTimeout = 1;
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
       this.#server.closeIdleConnections();

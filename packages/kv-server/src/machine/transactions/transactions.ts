@@ -42,7 +42,7 @@ const KEYS_OPTION = '--max-transaction-keys';
 export const LARGE_ANSWER = 'the answer would have more than';
 
 /** The replicated settings and feature level. */
-interface Rules {
+export interface Rules {
   readonly settings: Pick<Settings, 'valueBytes' | 'maxTransactionKeys'>;
   readonly level: number;
 }
