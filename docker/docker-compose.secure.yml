@@ -6,7 +6,6 @@
 #   docker compose run --rm client put greeting hello
 #
 # More: docs/operating/compose.md.
-version: '3.8'
 
 x-node: &node
   environment:

@@ -4,7 +4,6 @@
 #
 # Clients connect to 127.0.0.1:7400, 7401 and 7402; which of them is which node is the engine's choice. BASE_IMAGE chooses another base than the official image of Node.js.
 # TLS, users, backups and restore: docs/operating/compose.md.
-version: '3.8'
 
 x-image: &image
   image: seaworthy-server
