@@ -10,7 +10,7 @@ import {
   ProcessCluster,
   untilVoters,
   type Machine,
-} from '../testing/process-cluster.ts';
+} from '../../testing/process-cluster.ts';
 
 const VALUE = 'the value to damage';
 
