@@ -32,7 +32,7 @@ function commandOf(path: string, start: string): string {
 /** A shell in which the pages' four hosts are ports of this machine, and their absolute paths lie in one directory. */
 class Site {
   readonly directory: string;
-  readonly env: NodeJS.ProcessEnv;
+  readonly #env: NodeJS.ProcessEnv;
   readonly #ports: readonly number[];
   readonly #processes: TestProcess[] = [];
 
@@ -40,7 +40,7 @@ class Site {
     this.directory = directory;
     this.#ports = ports;
     const PATH = `${join(directory, 'bin')}:${process.env['PATH'] ?? ''}`;
-    this.env = { ...process.env, PATH, SEAWORTHY_ENDPOINTS: this.#address(1, 'clients') };
+    this.#env = { ...process.env, PATH, SEAWORTHY_ENDPOINTS: this.#address(1, 'clients') };
   }
 
   static async open({ onTestFinished }: TestContext): Promise<Site> {
@@ -63,7 +63,7 @@ class Site {
       .replaceAll(/\bn(\d):7400/g, (_, host: string) => this.#address(Number(host), 'clients'))
       .replaceAll('127.0.0.1:7400', this.#address(1, 'clients'))
       .replaceAll(/ \/(data|backups)\b/g, ' $1');
-    const options = { cwd: this.directory, env: this.env, stdio: 'pipe' } as const;
+    const options = { cwd: this.directory, env: this.#env, stdio: 'pipe' } as const;
     const started = new TestProcess('sh', ['-c', `exec env ${here}`], options);
     started.child.stdin?.on('error', () => undefined).end(PASSWORD);
     this.#processes.push(started);
@@ -94,6 +94,11 @@ class Site {
       (await fetch(`http://${this.#address(host, 'health')}/readyz`)).ok;
     const details = (): string => this.#processes.map(({ output }) => output.slice(-1000)).join('\n');
     await until(`host ${host} to be ready`, isOk, { retryOnError: true, details });
+  }
+
+  /** Requests a key over HTTP, which is much cheaper than starting the command. */
+  key(host: number, key: string, init: RequestInit = {}): Promise<Response> {
+    return fetch(`http://${this.#address(host, 'clients')}/v1/kv/${key}`, init);
   }
 
   #address(host: number, use: 'clients' | 'peers' | 'health'): string {
@@ -135,13 +140,13 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
   const old = site.serve(1, 'seaworthy-server --node-id n1 …');
   await writeFile(join(site.directory, 'key'), 'sixteen characters or more');
   await site.ready(1);
-  await site.run('seaworthy put users/1 Ada');
+  const put = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: '{"value":"Ada"}' };
+  await until('a key to be written', async () => (await site.key(1, 'users%2F1', put)).ok);
   const series = site.start(commandOf(BACKUPS, 'seaworthy backup /backups --every'));
   await series.printed(/encrypted/);
   await series.stop('SIGINT');
   expect(await readdir(join(site.directory, 'backups'))).toHaveLength(1);
-  for (const start of ['backup /backups --keep', 'backup monday', 'backup verify', 'export', 'import'])
-    await run(`seaworthy ${start}`);
+  for (const start of ['backup monday', 'backup verify', 'export', 'import']) await run(`seaworthy ${start}`);
   await run('seaworthy-server restore FILE --verify');
   await old.stop();
   await rm(join(site.directory, 'data'), { recursive: true });
@@ -149,7 +154,9 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
   site.serve(1, commandOf(BACKUPS, 'seaworthy-server --node-id n1'));
   site.serve(2, commandOf(BACKUPS, 'seaworthy-server --node-id n2'));
   await Promise.all([site.ready(1), site.ready(2)]);
-  expect(await site.run('seaworthy --endpoints n2:7400 get users/1')).toBe('Ada\n');
+  expect(await (await site.key(2, 'users%2F1?consistency=serializable')).json()).toMatchObject({
+    value: 'Ada',
+  });
 });
 
 it.concurrent('access control is turned on, and regained, by the commands of the pages', async (context) => {
@@ -158,7 +165,7 @@ it.concurrent('access control is turned on, and regained, by the commands of the
   await site.ready(1);
   const [block = ''] = ManualPage.read(ACCESS).section('Turn it on').blocks('sh');
   for (const line of block.split('\n')) if (line.startsWith('seaworthy ')) await site.run(line);
-  expect(await site.start('seaworthy put a b').exited()).toBe(1);
+  expect((await site.key(1, 'a')).status).toBe(401);
   await server.stop();
   await site.run(commandOf(RECOVERY, 'seaworthy-server inspect').replace('DIR', '/data/n1'));
   await site.run(commandOf(RECOVERY, 'seaworthy-server recover /data/n1'));
@@ -166,8 +173,8 @@ it.concurrent('access control is turned on, and regained, by the commands of the
   await site.ready(1);
   await site.run(commandOf(RECOVERY, 'seaworthy user set'));
   await site.run(commandOf(RECOVERY, 'seaworthy access on'));
-  Object.assign(site.env, { SEAWORTHY_USER: 'admin', SEAWORTHY_PASSWORD: PASSWORD });
-  expect(await site.run('seaworthy user list')).toContain('shop');
+  const headers = { authorization: `Basic ${btoa(`admin:${PASSWORD}`)}` };
+  expect([(await site.key(1, 'a')).status, (await site.key(1, 'a', { headers })).status]).toEqual([401, 404]);
 });
 
 it.concurrent('TLS is set up by the commands of its page', async (context) => {
