@@ -76,16 +76,18 @@ await inDirectory(undefined, async (directory) => {
   );
 
   await stop([processes[2]], 'SIGTERM');
-  cluster.restart(2, from);
+  const older = cluster.restart(2, from);
+  const hasEnded = () => older.exitCode !== null;
+  const answers = async () => hasEnded() || (await statusOf(endpoints[2]));
+  await until('the older release to answer or end', answers, { retryOnError: true });
   // The check is that nothing happens, so there is no condition to wait for.
   await pause(3_000);
   await kv.increment('number');
-  assert.equal(
-    (await statusOf(endpoints[2])).leader,
-    null,
+  assert.ok(
+    hasEnded() ? older.exitCode !== 0 : (await statusOf(endpoints[2])).leader === null,
     'the older release takes part in a cluster that it does not understand',
   );
-  console.log('a node of the older release is refused');
+  console.log(`a node of the older release ${hasEnded() ? `exits with ${older.exitCode}` : 'is refused'}`);
   await kv.close();
   await cluster.stop();
 });
