@@ -58,14 +58,15 @@ export const loseMajority = {
     const pod = await waitFor(
       'a survivor to name the latest log',
       async () => {
-        const log = await release.kubectl('logs', followers.at(-1));
+        const log = await release.shell(`kubectl logs ${followers.at(-1)} | grep 'lost their data'`);
         return [...log.matchAll(/The latest log is on ([\w-]+)/g)].at(-1)?.[1];
       },
       { intervalMs: 3000 },
     );
     await release.shell(`
       kubectl exec ${pod} -- seaworthy-server recover /data --yes --at-next-start
-      kubectl delete pod ${pod}`);
+      kubectl delete pod ${pod}
+      kubectl rollout status statefulset/seaworthy`);
     await release.untilHealthy();
   },
 };

@@ -30,5 +30,9 @@ export const scale = {
     // The two pods come back with the volumes of members that were removed.
     await release.upgrade({ replicas: 5 });
     await assertNoRestart(release);
+    for (const replicas of [1, 3]) {
+      await release.kubectl('scale', 'statefulset/seaworthy', `--replicas=${replicas}`);
+      await release.untilHealthy();
+    }
   },
 };
