@@ -22,9 +22,10 @@ async function runSection(release, heading, variables = '') {
 const put = (release, key) =>
   waitFor(`${key} to be written`, () => release.withClient((kv) => kv.put(key, key)));
 
-async function keysOf(release) {
-  const entries = await waitFor('the keys', () => release.withClient((kv) => Array.fromAsync(kv.list())));
-  return entries.map(({ key }) => key);
+async function keysOf(kv) {
+  const keys = [];
+  for await (const { key } of kv.list()) keys.push(key);
+  return keys;
 }
 
 export const rootUser = {
@@ -63,7 +64,7 @@ export const backupAndRestore = {
     await put(release, 'after');
     await runSection(release, 'Restore', `FILE=${file}`);
     await release.untilHealthy();
-    assert.deepEqual(await keysOf(release), ['before']);
+    assert.deepEqual(await waitFor('the keys', () => release.withClient(keysOf)), ['before']);
 
     // Three pods at once, which keep `restore`: the one that restored must not do so again.
     await release.shell(`
@@ -75,7 +76,7 @@ export const backupAndRestore = {
       tls: { enabled: true, existingSecret: 'seaworthy-tls' },
       restore: { volume: { persistentVolumeClaim: { claimName: 'seaworthy-backup' } }, file },
     });
-    assert.deepEqual(await keysOf(release), ['before']);
+    assert.deepEqual(await waitFor('the keys', () => release.withClient(keysOf)), ['before']);
     await release.startWriter();
     const ids = (await release.members()).map(({ id }) => id);
     await release.kubectl('delete', 'pvc', 'data-seaworthy-0', '--wait=false');
