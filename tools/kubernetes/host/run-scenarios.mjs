@@ -25,6 +25,8 @@ export async function runScenarios(node, settings, signal) {
     const command = ['node', '--enable-source-maps', 'runner.mjs', JSON.stringify(settings)];
     const runner = spawn('docker', ['exec', '-i', '-w', directory, ...environment, node.name, ...command], {
       stdio: ['pipe', 'inherit', 'inherit'],
+      // Ctrl-C must not end it before the runner has removed its namespace.
+      detached: true,
     });
     // `docker exec` forwards no signal; the runner stops at the end of its input.
     runner.stdin.on('error', () => undefined);

@@ -20,6 +20,10 @@ export async function api(method, path, body) {
   return await response.json();
 }
 
+export function ignoreNotFound(error) {
+  if (error.status !== 404) throw error;
+}
+
 /** Yields the events of a watch, until the API server ends it or `signal` is aborted. */
 export async function* watch(path, resourceVersion, signal) {
   const response = await request('GET', `${path}?watch=true&resourceVersion=${resourceVersion}`, { signal });

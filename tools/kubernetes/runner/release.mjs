@@ -3,7 +3,7 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { run } from '../commands.mjs';
-import { api } from './api.mjs';
+import { api, ignoreNotFound } from './api.mjs';
 import { httpClient, libraryClient, withClient } from './clients.mjs';
 import { provideVolumes } from './volumes.mjs';
 import { waitFor } from './wait.mjs';
@@ -21,6 +21,7 @@ export class Release {
   /** The runner checks what these wrote. */
   writers = [];
   #options;
+  #removal;
 
   constructor(namespace, images) {
     this.namespace = namespace;
@@ -48,7 +49,11 @@ export class Release {
   }
 
   /** Kills the pods, which would otherwise use their grace period. */
-  async remove() {
+  remove() {
+    return (this.#removal ??= this.#remove());
+  }
+
+  async #remove() {
     await Promise.all(this.writers.map((writer) => writer.stop()));
     await api('DELETE', `/api/v1/namespaces/${this.namespace}`);
     await this.destroyPods((await this.pods()).map(({ metadata }) => metadata.name));
@@ -101,7 +106,6 @@ export class Release {
     const names = `nodes=${NAME}.${this.namespace}.svc,*.${NAME}-peers.${this.namespace}.svc`;
     await this.run('seaworthy-server', ['certs', 'certs', names]);
     await this.kubectl('create', 'secret', 'generic', `${NAME}-tls`, '--from-file=certs/nodes');
-    return { ca: await readFile(join(this.directory, 'certs/ca.crt'), 'utf8') };
   }
 
   /** The pods of the StatefulSet, in the order of their names. */
@@ -183,19 +187,17 @@ export class Release {
     const pids = await this.processesOf(names);
     // A server that was killed before its pod is deleted would be restarted.
     signalAll(pids, 'SIGSTOP');
-    if (names.length > 0)
-      await this.kubectl('delete', 'pod', ...names, '--grace-period=0', '--force', '--ignore-not-found');
-    signalAll(pids, 'SIGKILL');
+    try {
+      for (const name of names)
+        await api('DELETE', `${this.path('pods')}/${name}?gracePeriodSeconds=0`).catch(ignoreNotFound);
+    } finally {
+      signalAll(pids, 'SIGKILL');
+    }
   }
 
   /** Starts the client library and two plain HTTP clients, which write through the Service. */
-  async startWriter(overrides = {}) {
-    const { ca, ...login } = overrides;
-    const options = {
-      ...(await this.clientOptions()),
-      ...login,
-      ...(ca === undefined ? {} : { tls: { ca } }),
-    };
+  async startWriter() {
+    const options = await this.clientOptions();
     // kube-proxy learns of ready pods a moment after the API does.
     await waitFor('the Service to answer', () => withClient(options, (kv) => kv.count()));
     const clients = [

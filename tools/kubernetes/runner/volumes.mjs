@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 
-import { api } from './api.mjs';
+import { api, ignoreNotFound } from './api.mjs';
 
 const VOLUMES = '/api/v1/persistentvolumes';
 /** More than any scenario claims. */
@@ -12,7 +12,7 @@ export async function provideVolumes() {
   const { items } = await api('GET', VOLUMES);
   for (const { metadata, spec, status } of items) {
     if (status.phase !== 'Released' || metadata.deletionTimestamp !== undefined) continue;
-    await api('DELETE', `${VOLUMES}/${metadata.name}`);
+    await api('DELETE', `${VOLUMES}/${metadata.name}`).catch(ignoreNotFound);
     await rm(spec.local.path, { recursive: true, force: true });
   }
   const available = items.filter(({ status }) => status.phase === 'Available').length;

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, openSync } from 'node:fs';
 import { copyFile, readFile } from 'node:fs/promises';
 
-import { api, watch } from '../runner/api.mjs';
+import { api, ignoreNotFound, watch } from '../runner/api.mjs';
 import { withClient } from '../runner/clients.mjs';
 import { waitFor } from '../runner/wait.mjs';
 import { Writer } from '../runner/writer.mjs';
@@ -73,9 +73,7 @@ function configMapWriter(path) {
   const read = async (names) => {
     const stored = new Map();
     for (const name of names) {
-      const found = await api('GET', `${path}/${name}`).catch((error) => {
-        if (error.status !== 404) throw error;
-      });
+      const found = await api('GET', `${path}/${name}`).catch(ignoreNotFound);
       stored.set(name, found?.data.value);
     }
     return stored;
