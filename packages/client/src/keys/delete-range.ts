@@ -27,7 +27,8 @@ export async function deleteRange(
   try {
     for (let rest = range; ;) {
       const page = { do: 'get', range: rest, limit: DELETED_AT_ONCE, revision: 0, reverse: false } as const;
-      const found = await backend.query(bodyOf({ ...page, want: 'count' }), options);
+      // A page of keys also ends by its bytes, so long keys make smaller batches.
+      const found = await backend.query(bodyOf({ ...page, want: 'keys' }), options);
       const { next } = onlyOutcome(found, 'get');
       const part = next === null ? rest : { key: rest.key, end: next };
       const done = toResult(

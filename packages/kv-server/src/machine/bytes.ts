@@ -1,6 +1,17 @@
+import { createHash } from 'node:crypto';
+
+/** V8 hashes a string of 16 KiB or more by its length alone, so a `Map` of many would take quadratic time. Two of these stay below. */
+export const MAX_MAP_KEY_BYTES = 8_000;
+
 /** A string of one character per byte; byte strings are ordered as their strings are. */
 export function keyToString(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
+}
+
+/** What stands for a key in a `Map`: {@link keyToString}, or for a long key a digest that equals no such string. */
+export function mapKeyOf(bytes: Uint8Array): string {
+  if (bytes.length <= MAX_MAP_KEY_BYTES) return keyToString(bytes);
+  return `\u0100${createHash('sha256').update(bytes).digest('base64')}`;
 }
 
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -48,7 +48,7 @@ export function withUnreadRanges(
 }
 
 function unread({ range: { key, end }, reverse }: Get): Outcome {
-  const next = reverse ? (end ?? Buffer.concat([key, Buffer.of(0)])) : key;
+  const next = reverse ? (end ?? key) : key;
   return { did: 'get', items: [], count: 0, next };
 }
 

@@ -148,7 +148,8 @@ async function deleteInPieces(
   let deleted = 0;
   let attemptCall = call;
   for (let { key } = all; ;) {
-    const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'count' } as const;
+    // A page of keys also ends by its bytes, so long keys make smaller batches.
+    const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
     const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, attemptCall);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };

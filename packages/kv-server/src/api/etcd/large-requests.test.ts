@@ -96,3 +96,12 @@ it('names the option of a limit that etcd does not have', async () => {
     responses: [{ response_delete_range: { deleted: '1' } }],
   });
 });
+
+it('reads one key of the greatest length in descending order, in an answer of any size', async () => {
+  const key = base64('z'.repeat(65_536));
+  await post('kv/put', { key, value: base64('v'.repeat(1_500_000)) });
+  const success = times(4, () => ({ request_range: { key, sort_order: 'DESCEND' } }));
+  expect(await post('kv/txn', { success })).toMatchObject({
+    responses: times(4, () => ({ response_range: { count: '1' } })),
+  });
+});

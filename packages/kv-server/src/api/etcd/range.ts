@@ -181,7 +181,7 @@ export class RangePlan {
     let next: Uint8Array | null = first.next;
     let [bytes, reserved] = [0, BASE_RESERVATION_BYTES];
     while (next !== null) {
-      const range = reverse ? { key, end: next } : { key: next, end };
+      const range = reverse && end !== null ? { key, end: next } : { key: next, end };
       const left = limit - items.length;
       const isCounting = limit > 0 && left <= 0;
       const page = isCounting

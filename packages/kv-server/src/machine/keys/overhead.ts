@@ -17,6 +17,11 @@ export function leasedKeyOverhead(keyLength: number): number {
   return keyLength + 80;
 }
 
+/** A key counts against `maxTransactionKeys` once for each KiB that it begins, as deleting it takes time for each byte. */
+export function weightOf(key: Uint8Array): number {
+  return Math.max(1, Math.ceil(key.length / 1_024));
+}
+
 /** The overhead of a key that has `lease`; 0 means no lease. */
 export function keyOverhead(keyLength: number, lease: number): number {
   return KEY_OVERHEAD_BYTES + (lease === 0 ? 0 : leasedKeyOverhead(keyLength));

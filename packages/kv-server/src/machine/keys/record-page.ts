@@ -52,6 +52,8 @@ const KEY_LENGTH = 12;
 const VALUE_LENGTH = 13;
 /** The end revision of a record that was rolled back. */
 const NEVER = -1;
+/** Keys that are alike for longer are compared natively, which has a fixed cost but is far faster for each byte. */
+const SHORT_KEY_BYTES = 96;
 
 /** The bytes that a record takes. */
 export function recordBytes(keyLength: number, valueLength: number): number {
@@ -213,6 +215,7 @@ export class RecordPage {
   /** Whether the key at `offset` is the first `length` bytes of `key`. */
   isKeyAt(offset: number, key: Uint8Array, length: number): boolean {
     if (this.keyLengthAt(offset) !== length) return false;
+    if (length > SHORT_KEY_BYTES) return this.#compareLongKey(offset, key, 0, length) === 0;
     const start = offset + HEADER_BYTES;
     const bytes = this.#bytes;
     for (let at = 0; at < length; at++) if (bytes[start + at] !== key[at]) return false;
@@ -231,10 +234,16 @@ export class RecordPage {
     const length = this.keyLengthAt(offset);
     const common = Math.min(length, end - start);
     for (let at = 0; at < common; at++) {
+      if (at === SHORT_KEY_BYTES) return this.#compareLongKey(offset, bytes, start, end);
       const difference = (this.#bytes[own + at] as number) - (bytes[start + at] as number);
       if (difference !== 0) return difference;
     }
     return length - (end - start);
+  }
+
+  #compareLongKey(offset: number, bytes: Uint8Array, start: number, end: number): number {
+    const own = new Uint8Array(this.#memory, offset + HEADER_BYTES, this.keyLengthAt(offset));
+    return Buffer.compare(own, bytes.subarray(start, end));
   }
 
   /** The order of the value at `offset` and another one. */

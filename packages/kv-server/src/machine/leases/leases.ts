@@ -1,8 +1,8 @@
-import { keyToString } from '../bytes.ts';
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
 import { Deadlines } from './deadlines.ts';
+import { KeySet } from './key-set.ts';
 
 /** The most leases that one log entry expires. All releases must agree on it, so it never changes. */
 export const MAX_OVER = 1_000;
@@ -26,8 +26,7 @@ export interface Lease {
    * holder that has not noticed yet still relies on it.
    */
   isInherited: boolean;
-  /** One character per byte. */
-  readonly keys: Set<string>;
+  readonly keys: KeySet;
 }
 
 /** All leases. They know no clock: their time is the log's, so that all replicas end them at the same point of it. */
@@ -83,7 +82,7 @@ export class Leases implements LeasedKeys {
 
   /** Begins a lease, or one that was captured, of a number that is free. */
   add(id: number, ttlMs: number, now: number | null, alias: Uint8Array | null = null): Lease {
-    const lease: Lease = { id, ttlMs, alias, endsAt: null, isInherited: false, keys: new Set() };
+    const lease: Lease = { id, ttlMs, alias, endsAt: null, isInherited: false, keys: new KeySet() };
     this.#byId.set(id, lease);
     this.renew(lease, now === null ? null : now + ttlMs);
     return lease;
@@ -153,7 +152,7 @@ export class Leases implements LeasedKeys {
       const lease = this.#overdue.first;
       this.#overdue.delete(lease);
       over.push(lease);
-      keysLeft -= lease.keys.size;
+      keysLeft -= lease.keys.weight;
     }
     return over;
   }
@@ -161,12 +160,12 @@ export class Leases implements LeasedKeys {
   /** The lease may be absent: restoring a snapshot replays old changes, whose leases may have ended since. */
   attach(id: number, key: Uint8Array): void {
     this.#keysOverhead += leasedKeyOverhead(key.length);
-    this.#byId.get(id)?.keys.add(keyToString(key));
+    this.#byId.get(id)?.keys.add(key);
   }
 
   detach(id: number, key: Uint8Array): void {
     this.#keysOverhead -= leasedKeyOverhead(key.length);
-    this.#byId.get(id)?.keys.delete(keyToString(key));
+    this.#byId.get(id)?.keys.delete(key);
   }
 }
 

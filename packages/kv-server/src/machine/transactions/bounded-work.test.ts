@@ -156,3 +156,39 @@ describe('leases', () => {
     expect(codes).toEqual(['quota_exceeded', 'quota_exceeded']);
   });
 });
+
+describe('long keys', () => {
+  const long = (at: number, length = 20 * 1_024): string => `q${String(at).padStart(length - 1, '0')}`;
+  const limited = (): Replica => {
+    const replica = new Replica(5);
+    replica.apply(encodeSettings({ ...INITIAL_SETTINGS, maxTransactionKeys: 100 }));
+    return replica;
+  };
+
+  it('count for each KiB in a deletion', () => {
+    const replica = limited();
+    replica.do(...times(6, (at) => put(long(at))));
+    expect(replica.do(remove(ALL))).toBe('transaction_too_large');
+    expect(replica.do(remove({ ...ALL, end: bytes(long(5)) }))).toMatchObject([{ deleted: 5 }]);
+  });
+
+  it('count for each KiB in a lease, which gives them back in order', () => {
+    const replica = limited();
+    const keys = [long(3), long(1), 'r', long(2), long(0)];
+    replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 }, ...keys.map((key) => put(key, '', 1)));
+    expect(replica.do(put(long(4), '', 1))).toBe('transaction_too_large');
+    expect(replica.do(put(long(1), 'again', 1))).toHaveLength(1);
+    expect(replica.do(remove(one(long(3))), put(long(4), '', 1))).toHaveLength(2);
+    const [revoked] = replica.do({ do: 'revoke', lease: 1 });
+    if (typeof revoked !== 'object' || revoked.did !== 'lease') throw new Error('the lease was not revoked');
+    expect(revoked.keys.map((key) => String.fromCharCode(key.at(-1) ?? 0)).join('')).toBe('0124r');
+    expect(replica.machine.store.size).toBe(0);
+  });
+
+  it('count towards the answer where ranges continue with them', () => {
+    const replica = limited();
+    replica.do(...times(2, (at) => put(long(at, 65_536))));
+    const count: Action = { do: 'get', range: ALL, limit: 1, revision: 0, reverse: false, want: 'count' };
+    expect(typeof replica.do(...times(100, () => count))).toBe('string');
+  });
+});

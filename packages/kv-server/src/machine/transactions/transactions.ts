@@ -1,13 +1,12 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
-import { keyToString } from '../bytes.ts';
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { Settings } from '../entries/settings.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
-import { LEASE_OVERHEAD_BYTES } from '../keys/overhead.ts';
+import { LEASE_OVERHEAD_BYTES, weightOf } from '../keys/overhead.ts';
 import { isInGap } from '../keys/revision-gap.ts';
 import { Refused } from '../refused.ts';
 import {
@@ -37,7 +36,10 @@ export const MAX_EXCESS_BYTES = 4_194_304;
 /** Without the setting `maxTransactionKeys`. */
 const MAX_KEYS_OF_LEASE = 10_000;
 
-const KEYS_OPTION = '--max-transaction-keys';
+/** A continuation key counts towards the answer from this length on; up to it, release 0.1.0 returns any number. */
+const UNCOUNTED_NEXT_BYTES = 4_096;
+
+const KEYS_OPTION = '--max-transaction-keys; a long key counts once for each KiB';
 /** How the refusal of an answer that is too large begins. */
 export const LARGE_ANSWER = 'the answer would have more than';
 
@@ -156,9 +158,9 @@ export class Transactions {
   }
 
   /** Counts a key that is compared or deleted. */
-  #countKey(): void {
+  #countKey(weight = 1): void {
     if (this.#maxKeys === undefined) this.#takeFromBudget();
-    else if (++this.#countedKeys > this.#maxKeys)
+    else if ((this.#countedKeys += weight) > this.#maxKeys)
       throw tooLarge(`the transaction compares or deletes more than ${this.#maxKeys} keys (${KEYS_OPTION})`);
   }
 
@@ -173,12 +175,16 @@ export class Transactions {
     this.#budget.keys -= length;
   }
 
+  /** What listing the keys of a lease takes from the budget. Keys of up to 4 KiB count once, as in release 0.1.0. */
+  #lengthOf(lease: Lease | undefined): number {
+    if (lease === undefined) return 0;
+    return Math.max(lease.keys.size, this.#maxKeys === undefined ? 0 : lease.keys.weight / 4);
+  }
+
   #do(action: Action): WrittenOutcome {
     switch (action.do) {
       case 'get':
-        this.#checkRevision(action.revision);
-        if (action.revision > 0 && this.#budget.versions <= 0) throw tooManyVersions();
-        return readRange(this.#store, action, this.#budget);
+        return this.#get(action);
       case 'put':
       case 'append':
         return this.#write(action);
@@ -195,7 +201,7 @@ export class Transactions {
       case 'revoke':
         return this.#revoke(action.lease);
       case 'lease':
-        if (action.keys) this.#list(this.#leases.get(action.lease)?.keys.size ?? 0);
+        if (action.keys) this.#list(this.#lengthOf(this.#leases.get(action.lease)));
         return this.#describe(this.#leases.get(action.lease), action.lease, action.keys);
       case 'leases':
         this.#list(this.#leases.size);
@@ -203,6 +209,15 @@ export class Transactions {
       case 'compact':
         return this.#compact(action.revision);
     }
+  }
+
+  #get(action: Extract<Action, { do: 'get' }>): WrittenOutcome {
+    this.#checkRevision(action.revision);
+    if (action.revision > 0 && this.#budget.versions <= 0) throw tooManyVersions();
+    const outcome = readRange(this.#store, action, this.#budget);
+    if (outcome.next !== null && this.#level >= WORK_LIMITS_LEVEL)
+      this.#budget.bytes -= Math.max(0, outcome.next.length - UNCOUNTED_NEXT_BYTES);
+    return outcome;
   }
 
   #checkRevision(revision: number): void {
@@ -244,7 +259,8 @@ export class Transactions {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.isInherited) throw noLease(id);
     const most = this.#maxKeys ?? MAX_KEYS_OF_LEASE;
-    if (lease.keys.size < most || (this.#level >= 4 && lease.keys.has(keyToString(key)))) return;
+    const needed = this.#maxKeys === undefined ? lease.keys.size + 1 : lease.keys.weight + weightOf(key);
+    if (needed <= most || (this.#level >= 4 && lease.keys.has(key))) return;
     const option = this.#maxKeys === undefined ? '' : ` (${KEYS_OPTION})`;
     throw tooLarge(`lease ${id} has ${most} keys already${option}`);
   }
@@ -270,8 +286,8 @@ export class Transactions {
     const items: KeyItem[] = [];
     const keys: Uint8Array[] = [];
     for (const location of locationsIn(this.#store, range)) {
-      this.#countKey();
       const item = this.#store.itemAt(location, previous);
+      this.#countKey(weightOf(item.key));
       keys.push(item.key);
       if (previous) items.push(this.#countInReply(item));
     }
@@ -334,9 +350,9 @@ export class Transactions {
     const outcome = this.#describe(lease, id, true);
     // A lease may have more keys than the setting allows now, and must still be revocable alone.
     const isExempt = this.#maxKeys !== undefined && this.#countedKeys === 0;
-    if (isExempt) this.#countedKeys = lease.keys.size;
+    if (isExempt) this.#countedKeys = lease.keys.weight;
     for (const key of keysOf(lease)) {
-      if (!isExempt) this.#countKey();
+      if (!isExempt) this.#countKey(weightOf(key));
       this.#changed(this.#store.delete(key), key);
     }
     this.#leases.remove(lease);

@@ -3,7 +3,7 @@ import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
-import { keyToString } from '../../machine/bytes.ts';
+import { mapKeyOf } from '../../machine/bytes.ts';
 import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import { followsGap } from '../../machine/keys/revision-gap.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -218,7 +218,7 @@ export class Watches {
     this.#groups.set(name, group);
     if (range.end !== null) this.#ranges.add(group);
     else {
-      const key = keyToString(range.key);
+      const key = mapKeyOf(range.key);
       this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(group));
     }
     return group;
@@ -229,9 +229,9 @@ export class Watches {
     this.#ranges.delete(group);
     const { key, end } = group.request.range;
     if (end !== null) return;
-    const others = this.#byKey.get(keyToString(key));
+    const others = this.#byKey.get(mapKeyOf(key));
     others?.delete(group);
-    if (others?.size === 0) this.#byKey.delete(keyToString(key));
+    if (others?.size === 0) this.#byKey.delete(mapKeyOf(key));
   }
 
   #dispatchSoon(): void {
@@ -279,7 +279,7 @@ export class Watches {
   #addTouched(location: RecordLocation, touched: Set<Group>): void {
     const { store } = this.#machine;
     if (this.#byKey.size > 0)
-      for (const group of this.#byKey.get(keyToString(store.keyAt(location))) ?? []) touched.add(group);
+      for (const group of this.#byKey.get(mapKeyOf(store.keyAt(location))) ?? []) touched.add(group);
     for (const group of this.#ranges)
       if (!touched.has(group) && store.isIn(location, group.request.range)) touched.add(group);
   }
@@ -350,7 +350,5 @@ function tooLarge(revision: number): Reply {
 }
 
 function nameOf({ key, end }: KeyRange): string {
-  return end === null
-    ? `${key.length} ${keyToString(key)}`
-    : `${key.length} ${keyToString(key)}…${keyToString(end)}`;
+  return end === null ? `${key.length} ${mapKeyOf(key)}` : `${key.length} ${mapKeyOf(key)}…${mapKeyOf(end)}`;
 }
