@@ -99,6 +99,15 @@ it('requires the right key, and one that is long enough', async () => {
   expect(await BackupWriter.resume(join(directory, 'none'), null)).toBeNull();
 });
 
+it.each([
+  ['1f8b08', 'unpack it'],
+  ['504b0304', 'unpack it'],
+  [`${'00'.repeat(16)}edda0ced`, 'seaworthy-server restore FILE --verify'],
+])('says what to do with a file that begins with %s', async (start, advice) => {
+  await writeFile(file, Buffer.from(start, 'hex'));
+  await expect(read(null)).rejects.toThrow(advice);
+});
+
 const BINARY_KEY = new Uint8Array(32).fill(0xff);
 
 it('uses every byte of a binary key, and text from a file as that text', async () => {

@@ -2,6 +2,7 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes, type Hash } 
 import { open, type FileHandle } from 'node:fs/promises';
 
 import { BackupError } from './backup-error.ts';
+import { notABackup } from './not-a-backup.ts';
 import { headerIn, headerLine } from './backup-header.ts';
 import { checkKey, cipherKeyOf, isBinary } from './backup-key.ts';
 import type { BackupHeader, BackupKey } from './backup-types.ts';
@@ -229,7 +230,7 @@ class BackupReader {
     const start = Buffer.alloc(MAX_HEADER_BYTES);
     const { bytesRead } = await file.read(start, 0, start.length, 0);
     const head = start.subarray(0, bytesRead);
-    if (head.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new BackupError('this is not a backup');
+    if (head.toString('latin1', 0, MAGIC.length) !== MAGIC) throw notABackup(head);
     const end = head.indexOf('\n', MAGIC.length) + 1;
     if (end === 0) throw new BackupError('the backup ends within its header');
     return new BackupReader(file, head.subarray(MAGIC.length, end), end, passphrase);

@@ -1,5 +1,8 @@
 import { MIN_PASSWORD } from '../service/auth/accounts.ts';
 
+/** Control characters, a byte order mark, and bytes that are not UTF-8: nobody could type such a password. */
+const NOT_TEXT = /[\p{Cc}\ufeff\ufffd]/u;
+
 /** The password in the file of `--root-password-file`: its one line. Calls `complain` if there is none. */
 export function readRootPassword(
   file: string | undefined,
@@ -9,8 +12,11 @@ export function readRootPassword(
   if (file === undefined) return undefined;
   try {
     const password = readFile(file).replace(/\r?\n$/, '');
-    if (password.length >= MIN_PASSWORD && !/[\r\n]/.test(password)) return password;
-    complain(`expected one line of at least ${MIN_PASSWORD} characters in ${file}`);
+    if (password.length < MIN_PASSWORD || /[\r\n]/.test(password))
+      complain(`expected one line of at least ${MIN_PASSWORD} characters in ${file}`);
+    else if (NOT_TEXT.test(password))
+      complain(`expected UTF-8 without control characters or a byte order mark in ${file}`);
+    else return password;
   } catch (error) {
     complain(`cannot read the file: ${(error as Error).message}`);
   }

@@ -59,6 +59,10 @@ export async function restoreNode(
 export async function loadSource(options: SourceOptions): Promise<Source> {
   const file = await open(options.file, 'r').catch(explainUnreadable);
   try {
+    if (!(await file.stat()).isFile())
+      throw new RestoreMistake(
+        `${options.file} is a directory, pipe or device; expected a backup, etcd's snapshot, or its member/snap/db`,
+      );
     const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
     if (source.highestNumber + options.skip > MAX_FLOOR)
       throw new RestoreMistake(`revisions cannot go on above ${MAX_FLOOR}; give fewer --skip-revisions`);

@@ -135,6 +135,13 @@ it('writes nothing of a backup that is not whole', async () => {
   expect(await readdir(directory)).toEqual(['backup']);
 });
 
+it('says which file to give in place of a directory', async () => {
+  expect(await run(directory, '--verify')).toEqual({
+    code: EXIT.configuration,
+    formatted: expect.stringContaining('member/snap/db') as string,
+  });
+});
+
 it.each([
   ['whose header names another revision', 5, 7, EXIT.data],
   ['whose revisions would soon stop being exact', 2 ** 53 - 9, 2 ** 53 - 9, EXIT.configuration],

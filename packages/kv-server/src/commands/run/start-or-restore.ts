@@ -31,13 +31,16 @@ export async function startOrRestore(
   const { restoreExitCode, restoreNode, UNFINISHED } = await import('../restore/restore-node.ts');
   await dropUnfinished(directory, UNFINISHED);
   const joined = await startUnlessFirst(options);
-  if (joined !== null) return joined;
-
   const { file, keyFile } = restore;
+  if (joined !== null) {
+    logger.info({ file }, 'the cluster exists, so the file is not read');
+    return joined;
+  }
+
   logger.info({ file }, 'no node has data: restoring');
   await whileAlive(options.listenHealth, async () => {
     const key = keyFile === undefined ? null : readFileSync(keyFile);
-    for (const entry of BLANK_FILES) await rm(join(directory, entry), { recursive: true, force: true });
+    await removeBlankFiles(directory);
     const node = { name, directory, cluster, names: [...members.keys()] };
     const { summary, warnings } = await restoreNode({ file, key, skip: 0, keepsAccess: true, node });
     for (const warning of warnings) logger.warn(warning);
@@ -48,11 +51,20 @@ export async function startOrRestore(
   return await startServer(options);
 }
 
-/** Removes what an interrupted restore has left, which the storage would refuse as foreign. */
+/**
+ * Removes what an interrupted restore has left, which the storage would refuse as foreign. `identity` leaves the folder
+ * last: while it is there, the files beside the folder are the restore's, and no server has run on them.
+ */
 async function dropUnfinished(directory: string, folder: string): Promise<void> {
   const entries = existsSync(directory) ? readdirSync(directory) : [];
-  if (entries.includes(folder) && !entries.some((entry) => BLANK_FILES.includes(entry)))
-    await rm(join(directory, folder), { recursive: true });
+  if (!entries.includes(folder) || entries.includes('identity')) return;
+  if (existsSync(join(directory, folder, 'identity'))) await removeBlankFiles(directory);
+  else if (entries.some((entry) => BLANK_FILES.includes(entry))) return;
+  await rm(join(directory, folder), { recursive: true });
+}
+
+async function removeBlankFiles(directory: string): Promise<void> {
+  for (const entry of BLANK_FILES) await rm(join(directory, entry), { recursive: true, force: true });
 }
 
 /** Resolves when the server belongs to a cluster; or with null, and stopped, if it would have formed one. */

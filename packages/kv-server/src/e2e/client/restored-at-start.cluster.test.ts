@@ -39,7 +39,10 @@ it('--restore-from starts a new cluster, and never replaces a living one', async
   expect(await n2.status()).toBeNull();
 
   await writeBackup(file);
+  // What a restore leaves that was killed while it moved its files into place.
   await mkdir(join(n1.directory, 'restoring', 'wal'), { recursive: true });
+  await writeFile(join(n1.directory, 'restoring', 'identity'), '');
+  await mkdir(join(n1.directory, 'snapshots'));
   n1.start(...flags);
   await untilVoters(n2, 'n1', 'n2');
   const kv = await connect({ endpoints: [n1.url, n2.url], timeoutMs: 60_000 });
@@ -48,6 +51,8 @@ it('--restore-from starts a new cluster, and never replaces a living one', async
   } finally {
     await kv.close();
   }
+
+  await n2.says(/the file is not read/);
 
   await n1.kill();
   await n1.empty();

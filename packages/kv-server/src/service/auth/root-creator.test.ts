@@ -81,6 +81,9 @@ it.each([
   [' with spaces \r\n', ' with spaces '],
   ['1234567\n', undefined],
   ['two lines\nof text', undefined],
+  ['\ufeffwith a byte order mark', undefined],
+  ['U\0T\0F\0-\x001\x006\0', undefined],
+  ['random \ufffd bytes', undefined],
 ])('the file %j holds the password %j', (text, password) => {
   const complaints: string[] = [];
   expect(readRootPassword('f', () => text, complaints.push.bind(complaints))).toBe(password);

@@ -11,17 +11,18 @@ export interface KeyTotals {
   readonly quotaBytes: number;
 }
 
-/** Compares the current keys with a server's limits and with the leases. */
-export function checkKeys(
+/** Compares the current keys with a server's limits and with the leases. Yields after each key. */
+export function* checkKeys(
   store: KeyValueStore,
   leases: readonly CapturedLease[],
   findings: Findings,
-): KeyTotals {
+): Generator<void, KeyTotals, undefined> {
   const { keyBytes, valueBytes } = DEFAULT_LIMITS;
   const known = new Set(leases.map(({ id }) => id));
   let leasedKeys = 0;
   let quotaBytes = store.liveBytes + leases.length * LEASE_OVERHEAD_BYTES;
   for (const number of store.keys.numbers()) {
+    yield;
     const { key, value, version, lease } = store.itemAt(store.keys.locationOf(number));
     if (version === 0) continue;
     quotaBytes += keyOverhead(key.length, lease);

@@ -3,8 +3,9 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
+import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { ServerCluster } from '../../../testing/server-cluster.ts';
 import { loadSource, restoreNode, type Restored } from '../restore-node.ts';
@@ -28,7 +29,10 @@ beforeEach(async () => {
   cluster = await ServerCluster.create();
 });
 
-afterEach(() => cluster.close());
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await cluster.close();
+});
 
 function optionsFor(bytes: Uint8Array, more: Partial<SourceOptions>): SourceOptions {
   const file = join(cluster.directory, 'file');
@@ -89,6 +93,15 @@ it('ends leases and leaves out users on request', async () => {
   const client = new GatewayClient(await start());
   await expect(client.put('new', '', LEASE)).rejects.toThrow('lease not found');
   expect(await client.keys()).toHaveLength(122);
+});
+
+it('lets the event loop answer probes while it reads and checks keys', async () => {
+  let now = 0;
+  vi.spyOn(systemClock, 'monotonicNow').mockImplementation(() => (now += 1_000));
+  const pauses = vi.spyOn(systemClock, 'defer');
+  await load(SNAPSHOT);
+  // Each of the 122 keys is read, replayed and checked.
+  expect(pauses.mock.calls.length).toBeGreaterThan(3 * 122);
 });
 
 it('takes a database without a hash only on request, and warns', async () => {

@@ -1,6 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 
 import { configuration, logIndex, nodeId, systemClock, systemRandom, term } from '@seaworthy/core';
+import { runInSlices } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 
 import { Access } from '../../../machine/access/access.ts';
@@ -38,10 +39,10 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
   const database = await openDatabase(file, !skipsHashCheck, findings);
   const leases = readLeases(database, endsLeases, findings);
   const access = keepsAccess ? readAccess(database, findings) : new Access();
-  const { store, oversized } = readKeys(database);
+  const { store, oversized } = await inSlices(readKeys(database));
   for (const key of oversized)
     findings.refuse(`keys that have more than ${MAX_RECORD_BYTES} bytes with their value`, key);
-  const { leasedKeys, quotaBytes } = checkKeys(store, leases, findings);
+  const { leasedKeys, quotaBytes } = await inSlices(checkKeys(store, leases, findings));
   checkAlarms(database, findings);
   findings.throwIfRefused();
   const renewal = endsLeases ? 'ends after one more TTL' : 'begins its TTL anew and can be renewed';
@@ -61,6 +62,11 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
     revisionOffset: 1,
     write: (storage, node) => writeNode(storage, node, { store, leases, access }, skip),
   };
+}
+
+/** Millions of keys take longer than a liveness probe waits for a server that restores at its start. */
+async function inSlices<Value>(work: Generator<void, Value, undefined>): Promise<Value> {
+  return (await runInSlices(work, systemClock, systemClock))?.value as Value;
 }
 
 function originOf(database: BoltFile): string {

@@ -30,7 +30,7 @@ export async function openDatabase(
   } else if (needsHash && database.has('key')) {
     throw new EtcdSnapshotError(
       "etcd's database does not end with a SHA-256, so damage could go unnoticed. " +
-        'Use `etcdctl snapshot save`, or pass --skip-hash-check for a copy of member/snap/db',
+        'Use `etcdctl snapshot save`, or `seaworthy-server restore --skip-hash-check` for a copy of member/snap/db',
     );
   } else {
     findings.warn(

@@ -22,17 +22,20 @@ export interface EtcdKeys {
 /** No read could return a key that, with its value, is larger. */
 export const MAX_RECORD_BYTES = 4_194_304;
 
-/** Reads the bucket `key`, which holds every change since the last compaction in the order of revisions. */
-export function readKeys(database: BoltFile): EtcdKeys {
+/**
+ * Reads the bucket `key`, which holds every change since the last compaction in the order of revisions. Yields after
+ * each change.
+ */
+export function* readKeys(database: BoltFile): Generator<void, EtcdKeys, undefined> {
   // etcd allows histories that the store does not, such as two changes of a key at one revision.
-  return read(database, INITIAL_HISTORY.historyBytes) ?? (read(database, 0) as EtcdKeys);
+  return (yield* read(database, INITIAL_HISTORY.historyBytes)) ?? ((yield* read(database, 0)) as EtcdKeys);
 }
 
 /**
  * Goes from the newest change to the oldest. The first `historyBytes` become the history; of the others, the
  * first of each key is its state before that history. Null if the store cannot hold that history.
  */
-function read(database: BoltFile, historyBytes: number): EtcdKeys | null {
+function* read(database: BoltFile, historyBytes: number): Generator<void, EtcdKeys | null, undefined> {
   const compacted = compactedRevision(database);
   const [newest] = database.descending('key');
   // A compaction may have removed the deletions that were the last changes.
@@ -52,6 +55,7 @@ function read(database: BoltFile, historyBytes: number): EtcdKeys | null {
   let since = compacted;
   let bytesLeft = historyBytes;
   for (const record of changesIn(database, compacted)) {
+    yield;
     if (record.modRevision > since) {
       bytesLeft -= record.keyAndValue.length + KEY_OVERHEAD_BYTES;
       if (bytesLeft >= 0 && fits(record)) {
@@ -68,7 +72,11 @@ function read(database: BoltFile, historyBytes: number): EtcdKeys | null {
   store.keepHistory(since);
   // A key that is too large may have been replaced or deleted within the history.
   if (oversized.length > 0 && history.length > 0) return null;
-  return history.reverse().every((change) => store.replay(change)) ? { store, oversized } : null;
+  for (const change of history.reverse()) {
+    if (!store.replay(change)) return null;
+    yield;
+  }
+  return { store, oversized };
 }
 
 /** A compaction that was scheduled may already have removed changes. */
