@@ -11,14 +11,13 @@ export interface KeyTotals {
   readonly quotaBytes: number;
 }
 
-/** Compares the current keys with a server's limits and with the leases. Yields after each key. */
+/** Compares the current keys with a server's limits, and counts them. Yields after each key. */
 export function* checkKeys(
   store: KeyValueStore,
   leases: readonly CapturedLease[],
   findings: Findings,
 ): Generator<void, KeyTotals, undefined> {
   const { keyBytes, valueBytes } = DEFAULT_LIMITS;
-  const known = new Set(leases.map(({ id }) => id));
   let leasedKeys = 0;
   let quotaBytes = store.liveBytes + leases.length * LEASE_OVERHEAD_BYTES;
   for (const number of store.keys.numbers()) {
@@ -33,9 +32,7 @@ export function* checkKeys(
         `raise --max-value-bytes to write these values of more than ${valueBytes} bytes again`,
         `${quoted(key)} (${value.length})`,
       );
-    if (lease === 0) continue;
-    leasedKeys++;
-    if (!known.has(lease)) findings.warn('these keys never expire, as their lease is gone', quoted(key));
+    if (lease !== 0) leasedKeys++;
   }
   return { leasedKeys, quotaBytes };
 }

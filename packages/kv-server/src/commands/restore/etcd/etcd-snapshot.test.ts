@@ -95,6 +95,23 @@ it('ends leases and leaves out users on request', async () => {
   expect(await client.keys()).toHaveLength(122);
 });
 
+// A later lease of that id would own the key only on replicas that have read a snapshot since.
+it('gives a key whose lease is gone no lease, and warns', async () => {
+  // The start of the field `lease` in the key's record: its tag, and the lowest 14 bits of the id.
+  const [low, next] = [0n, 7n].map((shift) => 0x80 | Number((BigInt(LEASE) >> shift) & 0x7fn)) as [
+    number,
+    number,
+  ];
+  const text = DATABASE.toString('latin1').replaceAll(
+    String.fromCharCode(0x30, low, next),
+    String.fromCharCode(0x30, low ^ 1, next),
+  );
+  const { warnings } = await restore(Buffer.from(text, 'latin1'), { skipsHashCheck: true });
+  expect(warnings.at(-1)).toMatch(/never expire.*"lock\/1"/);
+  const root = await new GatewayClient(await start()).logIn('root', 'sesame');
+  expect((await root.keys())[2]).not.toHaveProperty('lease');
+});
+
 it('lets the event loop answer probes while it reads and checks keys', async () => {
   let now = 0;
   vi.spyOn(systemClock, 'monotonicNow').mockImplementation(() => (now += 1_000));

@@ -39,7 +39,10 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
   const database = await openDatabase(file, !skipsHashCheck, findings);
   const leases = readLeases(database, endsLeases, findings);
   const access = keepsAccess ? readAccess(database, findings) : new Access();
-  const { store, oversized } = await inSlices(readKeys(database));
+  const { store, oversized, orphaned } = await inSlices(
+    readKeys(database, new Set(leases.map(({ id }) => id))),
+  );
+  for (const key of orphaned) findings.warn('these keys never expire, as their lease is gone', key);
   for (const key of oversized)
     findings.refuse(`keys that have more than ${MAX_RECORD_BYTES} bytes with their value`, key);
   const { leasedKeys, quotaBytes } = await inSlices(checkKeys(store, leases, findings));

@@ -17,6 +17,8 @@ export interface EtcdKeys {
   readonly store: KeyValueStore;
   /** The keys that are too large for any server, which the store lacks. */
   readonly oversized: readonly string[];
+  /** The keys whose lease etcd lacks. They have none in the store, so that a new lease of that id never owns them. */
+  readonly orphaned: readonly string[];
 }
 
 /** No read could return a key that, with its value, is larger. */
@@ -24,18 +26,28 @@ export const MAX_RECORD_BYTES = 4_194_304;
 
 /**
  * Reads the bucket `key`, which holds every change since the last compaction in the order of revisions. Yields after
- * each change.
+ * each change. `leases`: the numbers of those that exist.
  */
-export function* readKeys(database: BoltFile): Generator<void, EtcdKeys, undefined> {
+export function* readKeys(
+  database: BoltFile,
+  leases: ReadonlySet<number>,
+): Generator<void, EtcdKeys, undefined> {
   // etcd allows histories that the store does not, such as two changes of a key at one revision.
-  return (yield* read(database, INITIAL_HISTORY.historyBytes)) ?? ((yield* read(database, 0)) as EtcdKeys);
+  return (
+    (yield* read(database, leases, INITIAL_HISTORY.historyBytes)) ??
+    ((yield* read(database, leases, 0)) as EtcdKeys)
+  );
 }
 
 /**
  * Goes from the newest change to the oldest. The first `historyBytes` become the history; of the others, the
  * first of each key is its state before that history. Null if the store cannot hold that history.
  */
-function* read(database: BoltFile, historyBytes: number): Generator<void, EtcdKeys | null, undefined> {
+function* read(
+  database: BoltFile,
+  leases: ReadonlySet<number>,
+  historyBytes: number,
+): Generator<void, EtcdKeys | null, undefined> {
   const compacted = compactedRevision(database);
   const [newest] = database.descending('key');
   // A compaction may have removed the deletions that were the last changes.
@@ -45,21 +57,33 @@ function* read(database: BoltFile, historyBytes: number): Generator<void, EtcdKe
   const history: KeyRecord[] = [];
   const absent = new Set<string>();
   const oversized: string[] = [];
+  const orphaned: string[] = [];
+  const inHistory = new Set<string>();
+  const isAdded = (key: Uint8Array): boolean => store.get(key) !== null || absent.has(keyToString(key));
+  const withoutLostLease = (record: KeyRecord): KeyRecord => {
+    if (record.lease === 0 || leases.has(record.lease)) return record;
+    const key = keyOf(record);
+    if (inHistory.has(keyToString(key)) || isAdded(key)) return record;
+    orphaned.push(quoted(key));
+    return { ...record, lease: 0 };
+  };
   const addUnlessReplaced = (record: KeyRecord): void => {
     const key = keyOf(record);
-    if (store.get(key) !== null || absent.has(keyToString(key))) return;
+    if (isAdded(key)) return;
     if (record.version > 0 && fits(record)) return void store.restore(record);
     absent.add(keyToString(key));
     if (record.version > 0) oversized.push(quoted(key));
   };
   let since = compacted;
   let bytesLeft = historyBytes;
-  for (const record of changesIn(database, compacted)) {
+  for (const change of changesIn(database, compacted)) {
     yield;
+    const record = withoutLostLease(change);
     if (record.modRevision > since) {
       bytesLeft -= record.keyAndValue.length + KEY_OVERHEAD_BYTES;
       if (bytesLeft >= 0 && fits(record)) {
         history.push(record);
+        inHistory.add(keyToString(keyOf(record)));
         continue;
       }
       since = record.modRevision;
@@ -76,7 +100,7 @@ function* read(database: BoltFile, historyBytes: number): Generator<void, EtcdKe
     if (!store.replay(change)) return null;
     yield;
   }
-  return { store, oversized };
+  return { store, oversized, orphaned };
 }
 
 /** A compaction that was scheduled may already have removed changes. */
