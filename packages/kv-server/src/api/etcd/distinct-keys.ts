@@ -2,12 +2,12 @@ import { etcdError } from './errors.ts';
 import type { RequestOp, TxnRequest } from './messages.ts';
 
 /**
- * The keys that operations may change, in any branch. A key is represented by its rank among the
+ * The keys that operations may change, in any branch, as sets of bits. A key's bit is its rank among the
  * transaction's keys.
  */
 interface Touched {
-  readonly puts: ReadonlySet<number>;
-  readonly deletes: readonly { readonly from: number; readonly to: number }[];
+  readonly puts: bigint;
+  readonly deletes: bigint;
 }
 
 type Ranks = ReadonlyMap<Uint8Array, number>;
@@ -18,17 +18,20 @@ type Ranks = ReadonlyMap<Uint8Array, number>;
  * deletions.
  */
 export function checkKeysDiffer({ success, failure }: TxnRequest): void {
-  const ranks = ranksOf([...keysIn(success), ...keysIn(failure)]);
+  const ranks = ranksOf(keysIn([...success, ...failure], []));
   touchedBy(success, ranks);
   touchedBy(failure, ranks);
 }
 
-function* keysIn(operations: readonly RequestOp[]): Generator<Uint8Array, void, undefined> {
+/** Adds to `keys`, and returns it. */
+function keysIn(operations: readonly RequestOp[], keys: Uint8Array[]): Uint8Array[] {
   for (const { request_put, request_delete_range, request_txn } of operations) {
-    if (request_put !== undefined) yield request_put.key;
-    if (request_delete_range !== undefined) yield* [request_delete_range.key, request_delete_range.range_end];
-    if (request_txn !== undefined) yield* keysIn([...request_txn.success, ...request_txn.failure]);
+    if (request_put !== undefined) keys.push(request_put.key);
+    if (request_delete_range !== undefined)
+      keys.push(request_delete_range.key, request_delete_range.range_end);
+    if (request_txn !== undefined) keysIn([...request_txn.success, ...request_txn.failure], keys);
   }
+  return keys;
 }
 
 /** Equal keys have the same rank. */
@@ -43,26 +46,27 @@ function ranksOf(keys: Uint8Array[]): Ranks {
 }
 
 function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
-  const rankOf = (key: Uint8Array): number => ranks.get(key) as number;
-  const puts = new Set<number>();
-  const deletes = operations.flatMap(({ request_delete_range: request }) => {
-    if (request === undefined) return [];
-    const from = rankOf(request.key);
+  const bitOf = (key: Uint8Array): bigint => 1n << BigInt(ranks.get(key) as number);
+  let [puts, deletes] = [0n, 0n];
+  for (const { request_delete_range: request } of operations) {
+    if (request === undefined) continue;
+    const from = bitOf(request.key);
     // As in etcd, this check does not treat a `range_end` of one zero byte as unbounded.
-    return [{ from, to: request.range_end.length === 0 ? from + 1 : rankOf(request.range_end) }];
-  });
-  const put = (key: number): void => {
-    if (puts.has(key) || deletes.some(({ from, to }) => key >= from && key < to))
+    const range = request.range_end.length === 0 ? from : bitOf(request.range_end) - from;
+    if (range > 0n) deletes |= range;
+  }
+  const put = (keys: bigint): void => {
+    if ((keys & puts) !== 0n || (keys & deletes) !== 0n)
       throw etcdError('invalidArgument', 'duplicate key given in txn request');
-    puts.add(key);
+    puts |= keys;
   };
   for (const { request_txn: inner } of operations) {
     if (inner === undefined) continue;
     const [then, otherwise] = [touchedBy(inner.success, ranks), touchedBy(inner.failure, ranks)];
     // Only one branch runs, so both may put the same key.
-    for (const key of new Set([...then.puts, ...otherwise.puts])) put(key);
-    deletes.push(...then.deletes, ...otherwise.deletes);
+    put(then.puts | otherwise.puts);
+    deletes |= then.deletes | otherwise.deletes;
   }
-  for (const { request_put: request } of operations) if (request !== undefined) put(rankOf(request.key));
+  for (const { request_put: request } of operations) if (request !== undefined) put(bitOf(request.key));
   return { puts, deletes };
 }

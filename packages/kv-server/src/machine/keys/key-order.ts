@@ -17,6 +17,11 @@ interface Block {
   lastDeletedAt: number;
 }
 
+interface Position {
+  block: number;
+  slot: number;
+}
+
 /** Shared by all blocks without a deleted key. */
 const NONE_DELETED = new Float64Array(MAX_BLOCK).fill(Infinity);
 
@@ -46,6 +51,8 @@ export interface KeyComparer {
 export class KeyOrder {
   readonly #comparer: KeyComparer;
   #blocks: Block[] = [];
+  /** The position that {@link #find} returned last. It may be stale. */
+  #found: Position = { block: 0, slot: 0 };
 
   private constructor(comparer: KeyComparer) {
     this.#comparer = comparer;
@@ -107,14 +114,12 @@ export class KeyOrder {
 
   /** A key that is there was deleted, or exists again. */
   refresh(number: KeyNumber): void {
-    const { compare } = this.#comparer;
-    (this.#blocks[this.#search((other) => compare(other, number) < 0).block] as Block).deletedAt = null;
+    (this.#blocks[this.#find(number).block] as Block).deletedAt = null;
   }
 
   /** Takes out a key that is there, and can still be compared with others. */
   remove(number: KeyNumber): void {
-    const { compare } = this.#comparer;
-    const at = this.#search((other) => compare(other, number) < 0);
+    const at = this.#find(number);
     const block = this.#blocks[at.block];
     if (block?.numbers[at.slot] !== number) throw new RangeError(`key ${number} is not in its place`);
     block.numbers.copyWithin(at.slot, at.slot + 1, block.length);
@@ -192,8 +197,19 @@ export class KeyOrder {
     return block.lastDeletedAt > revision ? block.deletedAt : null;
   }
 
+  /** The position of a key that is there. The keys of a range come one after another, so it looks beside the last one first. */
+  #find(number: KeyNumber): Position {
+    const last = this.#found;
+    const block = this.#blocks[last.block];
+    if (block !== undefined)
+      for (let slot = Math.max(0, last.slot - 1); slot <= last.slot + 1 && slot < block.length; slot++)
+        if (block.numbers[slot] === number) return (this.#found = { block: last.block, slot });
+    const { compare } = this.#comparer;
+    return (this.#found = this.#search((other) => compare(other, number) < 0));
+  }
+
   /** The position of the first key for which `isBefore` is false; past the last block if there is none. */
-  #search(isBefore: (number: KeyNumber) => boolean): { block: number; slot: number } {
+  #search(isBefore: (number: KeyNumber) => boolean): Position {
     let low = 0;
     let high = this.#blocks.length;
     while (low < high) {

@@ -192,3 +192,12 @@ describe('long keys', () => {
     expect(typeof replica.do(...times(100, () => count))).toBe('string');
   });
 });
+
+it('deletes a range without a search for each of its keys', () => {
+  const replica = new Replica(5);
+  replica.do(...times(1_000, (at) => put(`q/${at}`)), get(ALL));
+  const visits = vi.spyOn(RecordPages.prototype, 'compareKeys');
+  expect(replica.do(remove(ALL), get(ALL))).toMatchObject([{ deleted: 1_000 }, { count: 0 }]);
+  expect(visits.mock.calls.length).toBeLessThan(100);
+  visits.mockRestore();
+});
