@@ -281,7 +281,7 @@ export class Bootstrap {
   ): MemberIdentity | null {
     const names = Object.keys(this.#sees);
     const directoryIds = new Set(others.map(({ who }) => who.life));
-    const found = `waits for ${count} nodes to start the cluster; found: ${names.join(', ')}`;
+    const found = `waits${count > 1 ? ` for ${count} nodes` : ''} to start the cluster; found: ${names.join(', ')}`;
     if (directoryIds.size + 1 !== names.length)
       return this.#wait(`${found}; two of them have the same name: give each its own --node-id`);
     if (names.length < count) return this.#wait(found);
