@@ -78,6 +78,10 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await set.scale(3);
     await untilScaled(set);
     const writer = new Writer(healthy);
+    for (const { program } of [healthy, updated])
+      await program.until('all addresses in the log', ({ stdout }) =>
+        /"addresses":\{([^,}]+,){2}/.test(stdout),
+      );
     set.isApiDown = true;
     hanging.program.child.kill('SIGSTOP');
     const stopped = updated.stop();

@@ -159,7 +159,7 @@ export class Bootstrap {
     // counted.
     this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
-    if (settled.length > 0) return await this.#enter(settled);
+    if (settled.length > 0) return await this.#enter(settled, others);
     if (doubt !== null) return this.#wait(doubt);
     switch (this.#mode.kind) {
       case 'listed':
@@ -340,7 +340,7 @@ export class Bootstrap {
   /**
    * Adopts the existing cluster's identity if this node is one of its founders; otherwise requests admission.
    */
-  async #enter(settled: readonly Responder[]): Promise<MemberIdentity | null> {
+  async #enter(settled: readonly Responder[], others: readonly Responder[]): Promise<MemberIdentity | null> {
     const { name, directoryId } = this.#options;
     const identities = new Set(settled.map(({ who }) => who.place?.identity));
     if (identities.size > 1) {
@@ -360,7 +360,12 @@ export class Bootstrap {
     if (memberIdentity && (newest === null || name in newest.addresses)) {
       const reported = settled.flatMap(({ who }) => Object.entries(who.members?.addresses ?? {}));
       const addresses = reported.filter((entry): entry is [string, string] => entry[1] !== null);
-      return this.#found(memberIdentity.identity, memberIdentity.founders, Object.fromEntries(addresses));
+      // Until the log has the addresses, discovered founders could not reach each other without the first one.
+      const { identity, founders } = memberIdentity;
+      const met =
+        this.#mode.kind === 'expected' ? others.filter(({ who }) => founders[who.name] === who.life) : [];
+      const discovered = met.map(({ who, address }) => [who.name, address] as const);
+      return this.#found(identity, founders, Object.fromEntries([...discovered, ...addresses]));
     }
     const mode = this.#mode;
     const members = Object.keys(newest?.addresses ?? settled[0]?.who.place?.founders ?? {});
@@ -465,9 +470,8 @@ function sorted(directoryIds: Readonly<Record<string, string>>): string {
 }
 
 function describe(silent: readonly Unreachable[], others: readonly Responder[]): string {
-  const lines = silent.map(({ why }) => why);
   const empty = others.map(({ address, who }) => `${who.name} at ${address} has no data either`);
-  return [...lines, ...empty].join('; ');
+  return [...silent.map(({ why }) => why), ...empty].join('; ');
 }
 
 function describeMode(mode: PeerInfo['party']): string {
