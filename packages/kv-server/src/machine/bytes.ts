@@ -1,3 +1,4 @@
+// eslint-disable-next-line no-restricted-imports -- a digest is pure
 import { createHash } from 'node:crypto';
 
 /** V8 hashes a string of 16 KiB or more by its length alone, so a `Map` of many would take quadratic time. Two of these stay below. */
