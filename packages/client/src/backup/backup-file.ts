@@ -227,13 +227,8 @@ class BackupReader {
   }
 
   static async begin(file: FileHandle, passphrase: BackupKey | null): Promise<BackupReader> {
-    const start = Buffer.alloc(MAX_HEADER_BYTES);
-    const { bytesRead } = await file.read(start, 0, start.length, 0);
-    const head = start.subarray(0, bytesRead);
-    if (head.toString('latin1', 0, MAGIC.length) !== MAGIC) throw notABackup(head);
-    const end = head.indexOf('\n', MAGIC.length) + 1;
-    if (end === 0) throw new BackupError('the backup ends within its header');
-    return new BackupReader(file, head.subarray(MAGIC.length, end), end, passphrase);
+    const line = await readHeaderLine(file);
+    return new BackupReader(file, line, MAGIC.length + line.length, passphrase);
   }
 
   /** A cipher positioned after the first `count` frames. */
@@ -261,6 +256,26 @@ class BackupReader {
     const buffer = Buffer.alloc(length);
     const { bytesRead } = await this.#file.read(buffer, 0, length, at);
     return bytesRead === length ? buffer : null;
+  }
+}
+
+async function readHeaderLine(file: FileHandle): Promise<Buffer> {
+  const start = Buffer.alloc(MAX_HEADER_BYTES);
+  const { bytesRead } = await file.read(start, 0, start.length, 0);
+  const head = start.subarray(0, bytesRead);
+  if (head.toString('latin1', 0, MAGIC.length) !== MAGIC) throw notABackup(head);
+  const end = head.indexOf('\n', MAGIC.length) + 1;
+  if (end === 0) throw new BackupError('the backup ends within its header');
+  return head.subarray(MAGIC.length, end);
+}
+
+/** The header of a backup, which needs no key. Fails with {@link BackupError}, or as `fs.open` does. */
+export async function readBackupHeader(path: string): Promise<BackupHeader> {
+  const file = await open(path, 'r');
+  try {
+    return headerIn(await readHeaderLine(file)).header;
+  } finally {
+    await file.close();
   }
 }
 

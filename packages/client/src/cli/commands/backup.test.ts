@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -60,6 +60,28 @@ it('adds one backup to a series with --keep alone, and deletes none if that fail
   expect((await backUp(folder)).code).toBe(0);
   expect((await readdir(folder)).sort()).toEqual([old[2], expect.stringMatching(/^(?!200).*-backup$/)]);
   expect((await backUp(join(folder, 'file'))).stderr).toContain('a directory that exists');
+});
+
+it('never deletes the last backup of a cluster that an empty one has replaced', async () => {
+  const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
+  const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
+  const folder = dirname(await newFile());
+  const nameOf = (year: number): string => `${year}-01-01T00-00-00Z.seaworthy-backup`;
+  const warnings: boolean[] = [];
+  for (const [at, revision] of [800, 900, 1, 1, 1000].entries()) {
+    answer.revision = revision;
+    const args = ['backup', folder, '--keep', '2', '--json'];
+    const { stdout, stderr } = await runProgram({ args, endpoints });
+    warnings.push(stderr.includes(nameOf(2001)));
+    await rename((JSON.parse(stdout) as { file: string }).file, join(folder, nameOf(2000 + at)));
+  }
+  expect((await readdir(folder)).sort()).toEqual([
+    nameOf(2001),
+    `${nameOf(2001)}.keep`,
+    nameOf(2003),
+    nameOf(2004),
+  ]);
+  expect(warnings).toEqual([false, false, true, false, false]);
 });
 
 /** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */
