@@ -128,6 +128,21 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await untilVoters(best, ...set.pods.map(({ name }) => name));
     await writer.confirm(...set.pods);
   });
+
+  it('form no second cluster when a recovery was requested on a working one, and that pod crashes', async (context) => {
+    const set = await openSet(context);
+    const [first, , mistaken] = set.pods;
+    await set.scale(3);
+    await untilScaled(set);
+    await mistaken.ready();
+    await mistaken.run('recover', mistaken.directory, '--yes', '--at-next-start');
+    await mistaken.says(/will not recover at its next start/);
+    await mistaken.kill();
+    await set.start(mistaken).ready();
+    const writer = new Writer(mistaken);
+    await writer.write();
+    await writer.confirm(first);
+  });
 });
 
 describe('a leader that is stopped with --shutdown-delay-ms', () => {

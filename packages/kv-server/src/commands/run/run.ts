@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 
 import { systemClock } from '@seaworthy/core';
 import {
+  every,
   formatAddress,
   MembershipError,
   PEER_DETECTION_MS,
@@ -28,6 +29,7 @@ import { StatefulSet } from './stateful-set.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
+const RECOVERY_CHECK_MS = 500;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
 const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
   EXIT.configuration,
@@ -97,7 +99,8 @@ class Daemon {
       this.#explain('the server could not start', error);
       return exitCodeOf(error);
     }
-    return await ended;
+    const cancel = every(systemClock, RECOVERY_CHECK_MS, () => this.#dropNeedlessRecovery());
+    return await ended.finally(cancel);
   }
 
   async #start(): Promise<void> {
@@ -161,6 +164,13 @@ class Daemon {
       );
   }
 
+  /** The log of an idle cluster does not change, so after a crash the request would make a second cluster beside it. */
+  #dropNeedlessRecovery(): void {
+    const hasLeader = (this.#server?.node?.status().leader ?? null) !== null;
+    if (hasLeader && cancelRecovery(this.#configuration.dataDirectory))
+      this.#logger.warn('will not recover at its next start, because its cluster has a leader');
+  }
+
   #orchestration(): Orchestration | undefined {
     const { statefulSet } = this.#configuration;
     if (statefulSet === undefined) return undefined;
@@ -220,14 +230,12 @@ class Daemon {
     if (this.#stopping) return;
     this.#stopping = true;
     this.#logger.info({ reason }, 'stopping');
-    const { dataDirectory, shutdownDelayMs = 0, shutdownWaitMs = 0 } = this.#configuration;
+    const { shutdownDelayMs = 0, shutdownWaitMs = 0 } = this.#configuration;
     const limitMs = STOP_MS + shutdownDelayMs + shutdownWaitMs;
     systemClock.schedule(limitMs, () =>
       this.#die('shutdown took too long', new Error(`more than ${limitMs} ms`)),
     );
-    const hasLeader = (this.#server?.node?.status().leader ?? null) !== null;
-    if (hasLeader && cancelRecovery(dataDirectory))
-      this.#logger.warn('will not recover at its next start, because its cluster has a leader');
+    this.#dropNeedlessRecovery();
     await this.#server?.stop();
     this.#logger.info('stopped');
     this.#end(EXIT.ok);
