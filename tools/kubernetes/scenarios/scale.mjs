@@ -34,5 +34,9 @@ export const scale = {
       await release.kubectl('scale', 'statefulset/seaworthy', `--replicas=${replicas}`);
       await release.untilHealthy();
     }
+    // kubectl now owns the field, and the release still has five.
+    await release.helm('upgrade', 'seaworthy', 'docker/chart', '--reuse-values', '--force-conflicts');
+    await release.untilHealthy();
+    assert.equal((await release.pods()).length, 5);
   },
 };
