@@ -36,7 +36,12 @@ const EVERYTHING = {
   tls: { enabled: true, certManager: { issuerRef: { name: 'ca' } } },
   auth: { enabled: true },
   backup: { enabled: true, keySecret: 'key' },
-  restore: { volume: { persistentVolumeClaim: { claimName: 'old' } }, file: 'a.db', keySecret: 'key' },
+  restore: {
+    volume: { persistentVolumeClaim: { claimName: 'old' } },
+    file: 'a.db',
+    keySecret: 'key',
+    endLeases: true,
+  },
   networkPolicy: { enabled: true, clients: [] },
   podMonitor: { enabled: true },
   spread: { hosts: 'required', zones: 'required' },
@@ -61,6 +66,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
       expect(mounts).toEqual(spec.volumes.map(({ name }) => name));
     }
     expect(variablesOf(objects.StatefulSet).SEAWORTHY_ADVERTISE_CLIENTS).toMatch(/^https:/);
+    expect(variablesOf(objects.StatefulSet).SEAWORTHY_RESTORE_END_LEASES).toBe('true');
     expect(variablesOf(job)).toMatchObject({
       SEAWORTHY_ENDPOINTS: 'https://shop-seaworthy.space.svc:7400',
       SEAWORTHY_PASSWORD: { secretKeyRef: { name: 'shop-seaworthy-root' } },

@@ -80,6 +80,8 @@ restore:
   file: ''
   # A Secret with the key `key`, if the backup is encrypted.
   keySecret: ''
+  # The leases of a snapshot of etcd cannot be renewed. Set it if locks may have changed hands since the snapshot.
+  endLeases: false
 
 # How long Kubernetes waits before it signals a pod to stop, so that Services no longer send new clients to it.
 preStopSeconds: 2

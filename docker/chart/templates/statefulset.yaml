@@ -110,6 +110,9 @@ spec:
             - name: SEAWORTHY_RESTORE_FROM
               value: {{ printf "/restore/%s" . | replace "$" "$$" | toJson }}
             {{- end }}
+            {{- if and .Values.restore.file .Values.restore.endLeases }}
+            - { name: SEAWORTHY_RESTORE_END_LEASES, value: 'true' }
+            {{- end }}
             {{- if .Values.restore.keySecret }}
             - { name: SEAWORTHY_RESTORE_KEY_FILE, value: /restore-key/key }
             {{- end }}

@@ -325,14 +325,17 @@ function tooLate(): SeaworthyError {
 function exceeds({ request, bytes }: Call, limits: Limits): SeaworthyError | undefined {
   const key = 'key' in request ? request.key.length : 0;
   if (key > limits.keyBytes)
-    return new SeaworthyError('key_too_long', `the key has ${key} bytes; the maximum is ${limits.keyBytes}`);
+    return new SeaworthyError(
+      'key_too_long',
+      `the key has ${key} bytes; the maximum is ${limits.keyBytes} (--max-key-bytes)`,
+    );
   const values = [
     'value' in request ? request.value.length : 0,
     request.op === 'cas' ? (request.expected?.length ?? 0) : 0,
   ];
   const value = Math.max(...values);
   if (value > limits.valueBytes) {
-    const text = `the value has ${value} bytes; the maximum is ${limits.valueBytes}`;
+    const text = `the value has ${value} bytes; the maximum is ${limits.valueBytes} (--max-value-bytes)`;
     return new SeaworthyError('value_too_large', text);
   }
   const frame = 1 + ITEM_HEADER_BYTES + bytes.length;

@@ -167,7 +167,7 @@ export class CommandReader implements IdempotencyKey {
     if (limits !== undefined && this.keyLength > limits.keyBytes)
       throw new WireError(
         'key_too_long',
-        `the key has ${this.keyLength} bytes; the maximum is ${limits.keyBytes}`,
+        `the key has ${this.keyLength} bytes; the maximum is ${limits.keyBytes} (--max-key-bytes)`,
       );
     if ((op === 'get' || op === 'delete') && this.#end !== this.#keyEnd)
       throw malformed(`${op} has no value`);
@@ -191,7 +191,7 @@ function checkLength(length: number, limits: Limits | undefined): void {
   if (limits !== undefined && length > limits.valueBytes)
     throw new WireError(
       'value_too_large',
-      `the value has ${length} bytes; the maximum is ${limits.valueBytes}`,
+      `the value has ${length} bytes; the maximum is ${limits.valueBytes} (--max-value-bytes)`,
     );
 }
 

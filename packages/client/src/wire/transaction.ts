@@ -136,8 +136,8 @@ export interface TransactionShape {
 
 /** @internal What every release reads. */
 export const NATIVE_SHAPE: TransactionShape = { actions: MAX_ACTIONS, depth: MAX_DEPTH };
-/** @internal What the log may hold from feature level 5 on, for the etcd API. */
-export const WIDE_SHAPE: TransactionShape = { actions: 8_192, depth: 128 };
+/** @internal What the log may hold from feature level 5 on, for the etcd API. Servers admit fewer actions, by an option. */
+export const WIDE_SHAPE: TransactionShape = { actions: 1_048_576, depth: 128 };
 
 /** @internal A range begins with its kind: 0 a single key, 1 up to a key, 2 without end. */
 export function writeRange(writer: ByteWriter, { key, end }: KeyRange): void {
@@ -405,7 +405,10 @@ class TransactionReader {
     const value = this.#reader.bytes();
     const most = this.#limits?.valueBytes ?? Infinity;
     if (value.length > most)
-      throw new WireError('value_too_large', `the value has ${value.length} bytes; the maximum is ${most}`);
+      throw new WireError(
+        'value_too_large',
+        `the value has ${value.length} bytes; the maximum is ${most} (--max-value-bytes)`,
+      );
     return value;
   }
 }
@@ -429,7 +432,10 @@ function aliasOf(bytes: Uint8Array): Uint8Array {
 
 function checkKey(key: Uint8Array, limits: Limits | undefined): void {
   if (limits !== undefined && key.length > limits.keyBytes)
-    throw new WireError('key_too_long', `the key has ${key.length} bytes; the maximum is ${limits.keyBytes}`);
+    throw new WireError(
+      'key_too_long',
+      `the key has ${key.length} bytes; the maximum is ${limits.keyBytes} (--max-key-bytes)`,
+    );
 }
 
 function malformed(message: string): WireError {

@@ -50,6 +50,11 @@ export class Headroom {
     return this.#usableBytes < Infinity && this.#used() + this.#reserved > this.#usableBytes;
   }
 
+  /** The usable memory that is neither used nor reserved. */
+  get spareBytes(): number {
+    return this.#usableBytes - this.#used() - this.#reserved;
+  }
+
   /** Whether memory is exhausted, and not because of `storeBytes` alone. */
   isExhaustedBeside(storeBytes: number): boolean {
     return this.isExhausted && this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;

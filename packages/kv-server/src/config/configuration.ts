@@ -61,7 +61,11 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
   /** What a new cluster starts from. The files need not exist once it runs. */
-  readonly restore?: { readonly file: string; readonly keyFile: string | undefined };
+  readonly restore?: {
+    readonly file: string;
+    readonly keyFile: string | undefined;
+    readonly endsLeases: boolean;
+  };
   readonly listenClients: Address;
   readonly listenLines?: Address | undefined;
   readonly listenPeers: Address;
@@ -256,6 +260,8 @@ function checkTogether(reading: Reading): void {
     );
   if (values['restore-key-file'] !== undefined && !reading.isGiven('restore-from'))
     reading.complain('restore-key-file', 'requires --restore-from');
+  if (values['restore-end-leases'] === true && !reading.isGiven('restore-from'))
+    reading.complain('restore-end-leases', 'requires --restore-from');
   if (values.repair === true && !hasOthers(values))
     reading.complain('repair', 'repairing data requires other nodes in the cluster');
   const { 'heartbeat-ms': heartbeat, 'election-timeout-ms': election } = values;
@@ -353,7 +359,7 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 }
 
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
-  const { cluster, join, 'restore-from': file } = options;
+  const { cluster, join, 'restore-from': file, 'restore-end-leases': endsLeases } = options;
   // Options that are not set stay absent, so that the leader derives them from the memory.
   const history: Partial<Settings> = {
     historyBytes: options['history-bytes'],
@@ -366,7 +372,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     discover: 'size' in cluster ? null : { at: cluster, expect: options.expect ?? 1 },
     join: join ?? (options['wait-to-be-added'] ? [] : null),
     joinAs: options['join-as'],
-    ...(file === undefined ? {} : { restore: { file, keyFile: options['restore-key-file'] } }),
+    ...(file === undefined ? {} : { restore: { file, keyFile: options['restore-key-file'], endsLeases } }),
     listenClients: options['listen-clients'],
     listenLines: options['listen-lines'],
     listenPeers: options['listen-peers'],

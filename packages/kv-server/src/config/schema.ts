@@ -100,6 +100,11 @@ export const configurationSchema = z.strictObject({
     placeholder: 'path',
     defaultText: 'none',
   }),
+  'restore-end-leases': described(truth(), {
+    description:
+      'The leases of that snapshot of etcd cannot be renewed; use it if locks may have changed hands since',
+    default: false,
+  }),
   'listen-clients': described(address(), {
     description: 'Listen address for clients (HTTP and WebSocket)',
     placeholder: 'host:port',
@@ -268,7 +273,7 @@ export const configurationSchema = z.strictObject({
   }),
   'max-transaction-keys': described(wholeNumber(10_000, 10_000_000), {
     description:
-      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Replicated',
+      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Multiples of the default raise related limits. Replicated',
     placeholder: 'n',
     default: DEFAULT_SETTINGS.maxTransactionKeys,
   }),

@@ -39,5 +39,8 @@ export function resultOf(succeeded: boolean, revision: number, outcomes: readonl
 }
 
 export function tooLarge(bytes: number, limit: number): Reply {
-  return refusal('value_too_large', `the value would have ${bytes} bytes; the maximum is ${limit}`);
+  return refusal(
+    'value_too_large',
+    `the value would have ${bytes} bytes; the maximum is ${limit} (--max-value-bytes)`,
+  );
 }

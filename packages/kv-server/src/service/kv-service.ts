@@ -19,6 +19,7 @@ import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { scaleOf } from '../machine/transactions/limits.ts';
 import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -46,6 +47,7 @@ import { SortedIndexBuilder } from './sorted-index-builder.ts';
 import { guardWatch } from './watch/guard-watch.ts';
 import { StallDetector } from './watch/stall-detector.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
+import { whyUnwatchable } from './watch/why-unwatchable.ts';
 
 export const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
@@ -173,6 +175,11 @@ export class KvService extends DeprecatedMethods {
     return this.#watches.waiting;
   }
 
+  /** @internal The factor by which `--max-transaction-keys` raises the limits of etcd's requests. */
+  get limitScale(): number {
+    return scaleOf(this.#options.stateMachine.settings);
+  }
+
   /** Requests so far, by operation. */
   get requests(): ReadonlyMap<Operation, number> {
     return this.#counters.requests;
@@ -285,12 +292,12 @@ export class KvService extends DeprecatedMethods {
     request: WatchRequest,
     encoded: Uint8Array,
     onChanges: OnChanges,
-    { caller, whenWritable }: RequestContext,
+    { caller, whenWritable, maxRevisionBytes }: RequestContext,
   ): OpenWatch {
     this.#stalls.start();
     return guardWatch(
       (done) => this.#guard.judge(caller, encoded, done),
-      (guarded) => this.#watches.watch(request, guarded, whenWritable),
+      (guarded) => this.#watches.watch({ ...request, maxRevisionBytes }, guarded, whenWritable),
       (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
     );
   }
@@ -315,7 +322,12 @@ export class KvService extends DeprecatedMethods {
     if (op === 'txn') {
       const write = (scanCost = 0): void => this.#takeWrite(op, encoded, respond, context, scanCost);
       if (this.#whyNoWrites(forwardWrites) !== null) return write();
-      const measured = (): void => write(scanCostOf(transaction, this.#options.stateMachine));
+      const measured = (): void => {
+        const { stateMachine } = this.#options;
+        const cost = scanCostOf(transaction, stateMachine);
+        const why = context.isWide === true ? null : whyUnwatchable(transaction, cost, stateMachine.store);
+        return why === null ? write(cost) : this.#refuse(respond, why);
+      };
       return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
     const whenScheduled: WhenWritable = usesOrder

@@ -75,5 +75,5 @@ export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) =
 /** Why a key of this length is refused, or null. */
 export function whyNoKey(bytes: number, { keyBytes }: Limits): ErrorReply | null {
   if (bytes <= keyBytes) return null;
-  return refusal('key_too_long', `the key has ${bytes} bytes; the maximum is ${keyBytes}`);
+  return refusal('key_too_long', `the key has ${bytes} bytes; the maximum is ${keyBytes} (--max-key-bytes)`);
 }

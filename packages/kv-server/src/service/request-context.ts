@@ -20,6 +20,8 @@ export interface RequestContext {
   readonly isLightClient?: boolean;
   /** @internal Whether a transaction may be as wide and deep as the etcd API allows. Default false. */
   readonly isWide?: boolean;
+  /** @internal The bytes that one revision may have in a watch now, if that is more than native clients take. */
+  readonly maxRevisionBytes?: () => number;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
 }

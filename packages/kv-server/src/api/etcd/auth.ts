@@ -9,7 +9,7 @@ import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { permissionTextOf, rangeTextOf } from './permissions.ts';
-import { isReversed, rangeOf, type EtcdStore } from './store.ts';
+import type { EtcdStore } from './store.ts';
 
 /** Lifetime of a token. Clients log in again automatically. */
 const TOKEN_MS = 3_600_000;
@@ -242,11 +242,7 @@ class EtcdAuth {
 
   async grant(name: string, wanted: messages.Permission | undefined, { caller }: CallContext): Promise<void> {
     await this.#mayChange(caller);
-    if (wanted === undefined) throw etcdError('invalidArgument', 'permission not given');
-    const { key = NOTHING, range_end = NOTHING } = wanted;
-    if (key.length + range_end.length === 0 || isReversed(rangeOf(key, range_end)))
-      throw etcdError('invalidArgument', 'invalid auth management');
-    const permission = permissionTextOf(wanted);
+    const permission = permissionTextOf(wanted ?? {});
     this.#role(name);
     await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }

@@ -34,13 +34,14 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
 
 /** The error for a key of `bytes`, where `most` are allowed. */
 export function keyTooLong(bytes: number, most: number): string {
-  return `etcdserver: request is too large${detailOf('key_too_long', `the key has ${bytes} bytes; the maximum is ${most}`)}`;
+  return `etcdserver: request is too large${detailOf('key_too_long', `the key has ${bytes} bytes; the maximum is ${most} (--max-key-bytes)`)}`;
 }
 
 /** Explains the limits that etcd does not have. No client of etcd can rely on the text there. */
 function detailOf(code: ErrorCode, message: string): string {
-  if (code === 'key_too_long') return `: ${message} (--max-key-bytes)`;
-  return code === 'transaction_too_large' ? `: ${message}` : '';
+  const isOurs =
+    code === 'key_too_long' || code === 'transaction_too_large' || message.includes('--max-transaction-keys');
+  return isOurs ? `: ${message}` : '';
 }
 
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */

@@ -183,7 +183,12 @@ async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Pr
   try {
     return bytes.length === 0
       ? [{}]
-      : await readExactJson(bytes, throttleOf(service), kind === 'stream' ? MAX_STREAM_MESSAGES : 1);
+      : await readExactJson(
+          bytes,
+          throttleOf(service),
+          kind === 'stream' ? MAX_STREAM_MESSAGES : 1,
+          service.limitScale,
+        );
   } catch (error) {
     throw error instanceof ApiError ? new GrpcError('invalidArgument', error.message) : error;
   }

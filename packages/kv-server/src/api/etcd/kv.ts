@@ -118,7 +118,7 @@ export async function deleteRange(
   const action = deleteAction(request);
   if (isReversed(action.range)) return { header: store.header() };
   try {
-    const { outcomes, revision } = await store.transact(only(action), call);
+    const { outcomes, revision } = await store.transact(only(action), { ...call, isDivisible: true });
     return { header: store.header(revision), ...deleteResponse(store, outcomes[0]) };
   } catch (error) {
     if (isAnswerTooLarge(error)) {
@@ -171,7 +171,7 @@ export async function txn(
   request: messages.TxnRequest,
   call: CallContext,
 ): Promise<messages.TxnResponse> {
-  checkTxn(request);
+  checkTxn(request, store.service.limitScale);
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request, mayChange);
   const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {

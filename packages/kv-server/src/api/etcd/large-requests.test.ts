@@ -1,7 +1,8 @@
 import { until } from '@seaworthy/test-support';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 
 import { DEFAULT_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
 const MAX_KEYS = 300;
@@ -104,4 +105,47 @@ it('reads one key of the greatest length in descending order, in an answer of an
   expect(await post('kv/txn', { success })).toMatchObject({
     responses: times(4, () => ({ response_range: { count: '1' } })),
   });
+});
+
+it('takes more operations and fields where --max-transaction-keys is raised', async () => {
+  const compare = times(100, () => ({
+    key: 'AQ',
+    range_end: 'Ag',
+    target: 1,
+    result: 3,
+    create_revision: 1,
+    x: 0,
+  }));
+  const body = JSON.stringify({ success: times(110, () => ({ request_txn: { compare } })) });
+  const send = async (): Promise<string> =>
+    await (await fetch(`${server.clientUrl}/v3/kv/txn`, { method: 'POST', body })).text();
+  expect(await send()).toContain('--max-transaction-keys');
+  const settings = { ...DEFAULT_SETTINGS, maxTransactionKeys: 100_000 };
+  const raised = vi.spyOn(KvStateMachine.prototype, 'settings', 'get').mockReturnValue(settings);
+  onTestFinished(() => raised.mockRestore());
+  expect(await send()).toContain('"succeeded":true');
+});
+
+it('names the options for the size of keys and values at the native API', async () => {
+  const refusalOf = async (put: string, value: string): Promise<string> => {
+    const body = JSON.stringify({ then: [{ put, value }] });
+    return await (
+      await fetch(`${server.clientUrl}/v1/txn`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body,
+      })
+    ).text();
+  };
+  expect(await refusalOf('k'.repeat(65_537), '')).toContain('--max-key-bytes');
+  expect(await refusalOf('k', 'v'.repeat(1_600_000))).toContain('--max-value-bytes');
+});
+
+it('accepts unknown sort options, and permissions that cover no key, as release 0.1.0 does', async () => {
+  expect(await post('kv/range', { key: base64('c0/0'), sort_order: 7, sort_target: 9 })).toMatchObject({
+    count: '1',
+  });
+  await post('auth/role/add', { name: 'r' });
+  for (const perm of [range('b', 'a'), range('a', 'a'), {}, undefined])
+    expect(await post('auth/role/grant', { name: 'r', perm })).toHaveProperty('header');
 });

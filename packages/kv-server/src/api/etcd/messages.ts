@@ -163,7 +163,7 @@ export const txnRequest: MessageType<{
     success: list(later<RequestOp, RequestOpDraft>(2, () => requestOp)),
     failure: list(later<RequestOp, RequestOpDraft>(3, () => requestOp)),
   },
-  'etcdserver: too many operations in txn request',
+  'etcdserver: too many operations in txn request: ',
 );
 
 const responseOp: MessageType = new MessageType({

@@ -13,7 +13,9 @@ it('a node without free memory refuses a long range and answers one with a limit
   const value = Buffer.alloc(1_000_000).toString('base64');
   for (let key = 1; key <= 10; key++) await post('put', { key: Buffer.of(key).toString('base64'), value });
   const everything = { key: 'AA==', range_end: 'AA==' };
-  expect(await (await post('range', everything)).text()).toContain('too little memory for the answer');
+  expect(await (await post('range', everything)).text()).toContain(
+    'too little memory for the answer (--memory-bytes)',
+  );
   expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '10' });
 
   const success = [{ request_put: { key: 'AQ==' } }, { request_range: everything }];

@@ -13,8 +13,8 @@ import { nearestWhole } from './whole-number.ts';
 type Get = Extract<Action, { do: 'get' }>;
 type Got = Extract<Outcome, { did: 'get' }>;
 
-/** Maximum size of a response, which is one message and stays in memory until it is sent. */
-export const MAX_ANSWER_BYTES: number = 512 * 1_048_576;
+/** The longest message that etcd sends and gRPC's clients read. */
+export const MAX_ANSWER_BYTES: number = 2 ** 31;
 /** Memory needed to encode a response: this multiple of its bytes, plus an overhead for each key. */
 const ENCODING_FACTOR = 3;
 const ENCODING_BYTES_EACH = 400;
@@ -23,14 +23,12 @@ const ENCODING_BYTES_EACH = 400;
  * that a node short of memory still serves reads.
  */
 const BASE_RESERVATION_BYTES = 16 * 1_048_576;
-const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
+const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer (--memory-bytes)';
 const KEYS_PER_TICK = 4_096;
 const NOTHING = new Uint8Array(0);
 
-export function checkRange({ key, sort_order, sort_target }: RangeRequest): void {
+export function checkRange({ key }: RangeRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
-  if (sort_order < SORT.none || sort_order > SORT.descend || TARGETS[sort_target] === undefined)
-    throw etcdError('invalidArgument', 'invalid sort option');
 }
 
 /**

@@ -216,7 +216,7 @@ export class EtcdStore {
   async #attempt(
     operation: Request,
     idempotencyKey: IdempotencyKey,
-    { caller, whenWritable, isCancelled }: CallContext,
+    { caller, whenWritable, isCancelled, isDivisible = false }: CallContext,
     endsAt: number,
   ): Promise<{ readonly result: Answer | ErrorReply; readonly isFull: boolean }> {
     const { service } = this;
@@ -235,7 +235,7 @@ export class EtcdStore {
           service.execute(encodeCommand(operation, idempotencyKey), respond, {
             caller,
             forwardWrites: true,
-            isWide: true,
+            isWide: !isDivisible,
             whenWritable,
           });
         } catch (error) {

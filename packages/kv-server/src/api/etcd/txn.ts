@@ -30,6 +30,8 @@ import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
 /** Maximum number of entries in each list of a transaction. */
 export const MAX_OPERATIONS = 128;
+/** Conditions and operations of a transaction with its nested ones. Grows with `--max-transaction-keys`. */
+export const MAX_NESTED_OPERATIONS = 8_192;
 /**
  * Bytes that the ranges of a transaction may return beyond twice the size of the store. Only ranges that
  * overlap many times reach this.
@@ -75,8 +77,8 @@ export function deleteResponse(store: EtcdStore, outcome: Outcome | undefined): 
 }
 
 /** Throws a `GrpcError` if etcd would refuse a transaction whatever the store holds. */
-export function checkTxn(request: TxnRequest): void {
-  checkParts(request, 1, { count: 0 });
+export function checkTxn(request: TxnRequest, scale = 1): void {
+  checkParts(request, 1, { count: 0, most: MAX_NESTED_OPERATIONS * scale });
   checkKeysDiffer(request);
 }
 
@@ -86,16 +88,16 @@ export function checkTxn(request: TxnRequest): void {
 function checkParts(
   { compare, success, failure }: TxnRequest,
   depth: number,
-  total: { count: number },
+  total: { count: number; readonly most: number },
 ): void {
   total.count += compare.length + success.length + failure.length;
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > MAX_OPERATIONS || depth > WIDE_SHAPE.depth)
     throw etcdError('invalidArgument', 'too many operations in txn request');
-  if (total.count > WIDE_SHAPE.actions)
+  if (total.count > total.most)
     throw etcdError(
       'invalidArgument',
-      `too many operations in txn request: more than ${WIDE_SHAPE.actions} in all`,
+      `too many operations in txn request: more than ${total.most} in all (--max-transaction-keys)`,
     );
   if (compare.some(({ key }) => key.length === 0)) throw etcdError('invalidArgument', 'key is not provided');
   for (const { request_range, request_put, request_delete_range, request_txn } of [...success, ...failure]) {

@@ -222,3 +222,17 @@ it('refuses a watch on a key that is too long before it keeps it', () => {
     ],
   ]);
 });
+
+it('takes watches on a stream until memory is exhausted', () => {
+  const { store } = setUp();
+  // The watches need not begin.
+  vi.spyOn(store, 'query').mockReturnValue(new Promise(() => undefined));
+  const heard = outgoing<WatchResponse>();
+  const stream = new WatchStream(store, heard, ANONYMOUS);
+  const request = watchRequest.complete({ create_request: { key: KEY } });
+  for (let count = 0; count <= 16_384; count++) stream.onMessage(request);
+  expect(heard.send).not.toHaveBeenCalled();
+  vi.spyOn(store.headroom, 'isExhausted', 'get').mockReturnValue(true);
+  stream.onMessage(request);
+  expect(heard.send.mock.lastCall?.[0].cancel_reason).toContain('--memory-bytes');
+});

@@ -1,6 +1,12 @@
-import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
+import {
+  encodeCommand,
+  encodeWatch,
+  type ErrorReply,
+  type KeyRange,
+  type Reply,
+} from '@seaworthy/client/wire';
 
-import type { OpenWatch } from '../../service/watch/watches.ts';
+import { LARGE_REVISION, type OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
 import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
@@ -8,6 +14,7 @@ import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
 import { errorOf, etcdError, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
+import { MAX_ANSWER_BYTES } from './range.ts';
 import { isReversed, isTransient, pastLogin, rangeOf, type EtcdStore } from './store.ts';
 import { WatchResponses } from './watch-responses.ts';
 
@@ -22,8 +29,11 @@ const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDe
 const RETRY_MS = 500;
 /** After this many consecutive refusals the stream fails, so that the client fails over to another server. */
 const MAX_RETRIES = 20;
-/** Maximum number of watches in one stream. */
-export const MAX_WATCHERS = 16_384;
+/** A stream gets more watches than this only while memory is not exhausted. */
+const ASSURED_WATCHERS = 16_384;
+/** Memory needed to encode the events of a revision, as a multiple of their bytes. */
+const ENCODING_FACTOR = 6;
+const NO_MEMORY = 'this server has too little memory (--memory-bytes)';
 /** The `watch_id` of a response that belongs to no single watch. */
 const NO_ID = -1;
 /** Below every revision. */
@@ -116,7 +126,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
     if (this.#watchers.has(request.watch_id) && request.watch_id !== 0)
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
-    if (this.#watchers.size >= MAX_WATCHERS) return this.#refuse('etcdserver: too many requests');
+    if (this.#watchers.size >= ASSURED_WATCHERS && this.#store.headroom.isExhausted)
+      return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, { watch_id: id });
     const watcher: Watcher = {
@@ -206,7 +217,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     };
     const { whenWritable, caller } = this.#admitted;
     const { retries } = watcher;
-    watcher.open = this.#store.service.openWatch(encoded, onChanges, { caller, whenWritable });
+    const context = { caller, whenWritable, maxRevisionBytes: revisionLimitOf(this.#store) };
+    watcher.open = this.#store.service.openWatch(encoded, onChanges, context);
     // The stream may have failed at the first answer, before there was a watch to end.
     if (this.#isOver) watcher.open?.end();
     if (watcher.retries === retries) watcher.retries = 0;
@@ -238,7 +250,7 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   #onRefusal(watcher: Watcher, { refusal }: Extract<Reply, { ok: false }>): void {
     const error = errorOf(refusal, this.#call.caller.authorization !== undefined);
-    if (refusal.code === 'compacted') return this.#cancelCompacted(watcher, refusal.since ?? 0);
+    if (refusal.code === 'compacted') return this.#cancelCompacted(watcher, refusal);
     if (isTransient(refusal.code, this.#call) || refusal.code === 'busy') {
       // Not "no leader", on which the Go client cancels its watches.
       if (++watcher.retries > this.#maxRetries)
@@ -259,10 +271,10 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /**
-   * Cancels a watcher whose start revision is compacted. `since`: the oldest available revision, in this
+   * Cancels a watcher whose start revision is compacted, or too large. `since`: the oldest available revision, in this
    * store's numbering.
    */
-  #cancelCompacted(watcher: Watcher, since: number): void {
+  #cancelCompacted(watcher: Watcher, { since = 0, message }: ErrorReply): void {
     this.#watchers.delete(watcher.id);
     const { cluster_id, member_id, raft_term } = this.#store.header();
     this.#outgoing.send({
@@ -270,6 +282,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       watch_id: watcher.id,
       canceled: true,
       compact_revision: since + 1,
+      ...(message.startsWith(LARGE_REVISION) ? { cancel_reason: `${message}, and ${NO_MEMORY}` } : {}),
     });
   }
 
@@ -299,6 +312,10 @@ export class WatchStream implements Incoming<WatchRequest> {
     // As in etcd, the request is dropped while a watcher waits for a future revision.
     if (furthest <= newest) this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
   }
+}
+
+function revisionLimitOf({ headroom }: EtcdStore): () => number {
+  return () => Math.min(MAX_ANSWER_BYTES, headroom.spareBytes / ENCODING_FACTOR);
 }
 
 function optionsOf({

@@ -71,6 +71,8 @@ export class GrpcCall implements StreamListener, Outgoing {
   #hasBegun = false;
   #hasHead = false;
   #isOver = false;
+  /** What was unsent after the latest shared message. Those wait for backpressure, but one revision may be of any size. */
+  #sharedBytes = 0;
 
   constructor(options: GrpcCallOptions) {
     const { api, method, headers } = options;
@@ -93,6 +95,10 @@ export class GrpcCall implements StreamListener, Outgoing {
   get isCancelled(): boolean {
     if (this.#isOver) return true;
     return this.#deadline < Infinity && this.#options.api.clock.monotonicNow() >= this.#deadline;
+  }
+
+  get #maxFields(): number {
+    return MAX_REQUEST_FIELDS * this.#options.api.service.limitScale;
   }
 
   /** Starts the call, and opens a streaming method. A refusal fails the call. */
@@ -136,6 +142,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   sendShared(shared: SharedFields, own: SharedFields): void {
     try {
       if (this.#mayWrite()) this.#write(shared.framed(own.bytes.length), own.bytes);
+      this.#sharedBytes = this.#options.stream.unsentBytes;
     } catch (error) {
       this.fail(error);
     }
@@ -150,7 +157,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   #mayWrite(): boolean {
     const { stream } = this.#options;
     if (this.#isOver) return false;
-    if (stream.unsentBytes > MAX_UNREAD_BYTES) {
+    if (stream.unsentBytes > MAX_UNREAD_BYTES + this.#sharedBytes) {
       // Reset the stream: a client that does not read would not read a status either.
       stream.reset('calm');
       return false;
@@ -219,8 +226,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     this.#options.onMessage(message.length);
     try {
       if (this.isCancelled) throw deadlineExceeded();
-      if (this.#incoming !== null)
-        this.#incoming.onMessage(method.request.decode(message, MAX_REQUEST_FIELDS));
+      if (this.#incoming !== null) this.#incoming.onMessage(method.request.decode(message, this.#maxFields));
       else if (method.kind === 'unary' && !this.#hasBegun) this.#answer(method, message);
     } catch (error) {
       this.fail(error);
@@ -230,7 +236,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   #answer(method: UnaryMethod, encoded: Buffer): void {
     const { context, stream } = this.#options;
     this.#hasBegun = true;
-    const request = method.request.decode(encoded, MAX_REQUEST_FIELDS);
+    const request = method.request.decode(encoded, this.#maxFields);
     const answer = (): Promise<unknown> =>
       method.answer(request, context, (listener) => (this.#onGone = listener));
     (encoded.length > UNCOUNTED_BYTES ? this.#withMemory(encoded.length, answer) : answer())

@@ -95,15 +95,17 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
 export const MAX_MESSAGE_DEPTH = 260;
 /**
  * Fields and list items of one request, nested and unknown ones included. That is eight for each operation of the largest transaction.
- * Two bytes can decode to an object of a hundred, so the limit on bytes bounds neither time nor memory.
+ * Two bytes can decode to an object of a hundred, so the limit on bytes bounds neither time nor memory. Grows with
+ * `--max-transaction-keys`.
  */
 export const MAX_REQUEST_FIELDS = 65_536;
 const writer = new ProtoWriter();
 
-/** How many more fields the decoder may read, and the error message beyond that. */
+/** How many more fields the decoder may read, of how many, and how the error begins beyond that. */
 interface FieldBudget {
   left: number;
-  readonly refusal: string;
+  readonly most: number;
+  readonly prefix: string;
 }
 
 /** A protobuf message type with its codec. Fields have their JSON names. */
@@ -116,10 +118,10 @@ export class MessageType<All extends Fields = Fields> {
   readonly #tooManyFields: string;
 
   /**
-   * `tooManyFields`: the error for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a
+   * `tooManyFields`: how the error begins for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a
    * certain text.
    */
-  constructor(fields: All, tooManyFields = `the message has more than ${MAX_REQUEST_FIELDS} fields`) {
+  constructor(fields: All, tooManyFields = '') {
     this.fields = fields;
     this.#tooManyFields = tooManyFields;
     const entries = Object.entries(fields).sort(([, a], [, b]) => a.number - b.number);
@@ -135,7 +137,7 @@ export class MessageType<All extends Fields = Fields> {
    * `maxFields`.
    */
   decode(encoded: Buffer, maxFields = Infinity): Message<All> {
-    const budget = { left: maxFields, refusal: this.#tooManyFields };
+    const budget = { left: maxFields, most: maxFields, prefix: this.#tooManyFields };
     return this.read(new ProtoReader(encoded), 0, budget) as Message<All>;
   }
 
@@ -254,7 +256,11 @@ function addTo(read: Record<string, unknown>, name: string, value: unknown): voi
 }
 
 function countField(budget: FieldBudget): void {
-  if (--budget.left < 0) throw new GrpcError('invalidArgument', budget.refusal);
+  if (--budget.left < 0)
+    throw new GrpcError(
+      'invalidArgument',
+      `${budget.prefix}the message has more than ${budget.most} fields (--max-transaction-keys)`,
+    );
 }
 
 function readValue(reader: ProtoReader, field: Field, depth: number, budget: FieldBudget): unknown {

@@ -17,6 +17,8 @@ export interface CallContext {
    * several ticks.
    */
   readonly hold?: () => () => void;
+  /** Whether a transaction has the limits of a native one, because the caller can do a refused one in parts. */
+  readonly isDivisible?: boolean;
   /** Reports progress of a long call, which extends the server's timeout for it. */
   readonly onProgress?: () => void;
   /**

@@ -172,7 +172,7 @@ export async function withBody(
   requireWhole(req.header('content-encoding'), req.header('content-range'));
   const { valueBytes, frameBytes } = service.limits;
   if (type === RAW && bytes > valueBytes && bytes <= frameBytes) {
-    const message = `the value has ${bytes} bytes; the maximum is ${valueBytes}`;
+    const message = `the value has ${bytes} bytes; the maximum is ${valueBytes} (--max-value-bytes)`;
     throw apiErrorOf(service.refused(refusal('value_too_large', message)));
   }
   let body: Body | null = null;

@@ -9,11 +9,16 @@ export class EncodedRefusals {
 
   encode(refusal: ErrorReply): Uint8Array {
     if (this.#last === null || !areAlike(this.#last, refusal)) {
-      this.#bytes = new Uint8Array(encodeRefusal(refusal));
+      this.#bytes = new Uint8Array(encodeRefusal(withReleasedCode(refusal)));
       this.#last = refusal;
     }
     return this.#bytes;
   }
+}
+
+/** A client of release 0.1.0 takes a code that it does not know for a broken connection, and retries until its timeout. */
+function withReleasedCode(refusal: ErrorReply): ErrorReply {
+  return refusal.code === 'store_corrupt' ? { ...refusal, code: 'permission_denied' } : refusal;
 }
 
 function areAlike(a: ErrorReply, b: ErrorReply): boolean {

@@ -70,29 +70,32 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 /**
  * Parses JSON for protobuf's JSON mapping: strings get no placeholders, and integers of
  * 16 digits or more become strings, so that 64-bit ids stay exact. Resolves with up to `most` values
- * that follow one another. Overwrites `body`. Throws
+ * that follow one another. `scale` multiplies the limit on nested values. Overwrites `body`. Throws
  * {@link ApiError}.
  */
 export async function readExactJson(
   body: Uint8Array,
   throttle: Throttle,
   most = 1,
+  scale = 1,
 ): Promise<readonly unknown[]> {
   const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);
   const json = hasMark ? body.subarray(BYTE_ORDER_MARK.length) : body;
-  return await runInSteps(new DocumentReader(json, true).read(most), throttle);
+  return await runInSteps(new DocumentReader(json, true, scale).read(most), throttle);
 }
 
 class DocumentReader {
   readonly long: Uint8Array[] = [];
   readonly #reader: JsonReader;
   readonly #isExact: boolean;
+  readonly #maxValues: number;
   #count = 0;
   /** The input offset at the last yield. */
   #yieldedAt = 0;
 
-  constructor(body: Uint8Array, isExact: boolean) {
+  constructor(body: Uint8Array, isExact: boolean, scale = 1) {
     this.#isExact = isExact;
+    this.#maxValues = isExact ? EXACT_LIMITS.values * scale : LIMITS.values;
     this.#reader = new JsonReader(body);
   }
 
@@ -105,7 +108,10 @@ class DocumentReader {
 
   *#value(depth: number): Work<unknown> {
     const most = this.#isExact ? EXACT_LIMITS : LIMITS;
-    if (++this.#count > most.values) throw invalid(`it has more than ${most.values} values`);
+    if (++this.#count > this.#maxValues)
+      throw invalid(
+        `it has more than ${this.#maxValues} values${this.#isExact ? ' (--max-transaction-keys)' : ''}`,
+      );
     if (depth > most.depth) throw invalid(`it is nested deeper than ${most.depth}`);
     const { at } = this.#reader;
     if (at - this.#yieldedAt > PIECE_BYTES || this.#count % VALUES_PER_TICK === 0) {

@@ -31,7 +31,7 @@ export async function startOrRestore(
   const { restoreExitCode, restoreNode, UNFINISHED } = await import('../restore/restore-node.ts');
   await dropUnfinished(directory, UNFINISHED);
   const joined = await startUnlessFirst(options);
-  const { file, keyFile } = restore;
+  const { file, keyFile, endsLeases } = restore;
   if (joined !== null) {
     logger.info({ file }, 'the cluster exists, so the file is not read');
     return joined;
@@ -42,7 +42,14 @@ export async function startOrRestore(
     const key = keyFile === undefined ? null : readFileSync(keyFile);
     await removeBlankFiles(directory);
     const node = { name, directory, cluster, names: [...members.keys()] };
-    const { summary, warnings } = await restoreNode({ file, key, skip: 0, keepsAccess: true, node });
+    const { summary, warnings } = await restoreNode({
+      file,
+      key,
+      skip: 0,
+      keepsAccess: true,
+      endsLeases,
+      node,
+    });
     for (const warning of warnings) logger.warn(warning);
     logger.info({ file }, `restored ${summary}`);
   }).catch((error: unknown) => {

@@ -1,9 +1,12 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 
 import { connect } from '@seaworthy/client';
+import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
+import { GatewayClient } from '../../commands/restore/etcd/gateway-client.test.support.ts';
 import { cluster, ProcessCluster, untilVoters } from '../../testing/process-cluster.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
@@ -58,4 +61,18 @@ it('--restore-from starts a new cluster, and never replaces a living one', async
   await n1.empty();
   await n1.start(...flags).says(/trying to join/);
   expect(n1.log).not.toContain('restoring');
+});
+
+it("--restore-end-leases keeps the leases of etcd's snapshot from being renewed", async () => {
+  const file = join(processCluster.directory, 'etcd.db');
+  const zipped = await readFile(new URL('../../commands/restore/etcd/etcd-3.4.test.db.gz', import.meta.url));
+  await writeFile(file, gunzipSync(zipped));
+  const [node] = await processCluster.machines('alone');
+  await node
+    .start(...cluster(node), '--restore-from', file, '--restore-end-leases')
+    .says(/restored 122 keys/);
+  const root = await until('a login', () =>
+    new GatewayClient(node.url).logIn('root', 'sesame').catch(() => null),
+  );
+  await expect(root.put('new', '', '7587869753309471237')).rejects.toThrow('lease not found');
 });

@@ -4,8 +4,7 @@ import { expect, it } from 'vitest';
 
 import { MAX_WATCHERS } from '../../admission/watch-limiter.ts';
 import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
-import { MAX_OPERATIONS } from '../../api/etcd/txn.ts';
-import * as etcdWatch from '../../api/etcd/watch.ts';
+import { MAX_NESTED_OPERATIONS, MAX_OPERATIONS } from '../../api/etcd/txn.ts';
 import * as http2 from '../../api/grpc/http2/session.ts';
 import { MAX_MESSAGE_BYTES } from '../../api/grpc/message-reader.ts';
 import { MAX_REQUEST_FIELDS } from '../../api/grpc/message-type.ts';
@@ -55,7 +54,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'answer to a native transaction': [ANSWER_BYTES + MAX_EXCESS_BYTES],
   'stored values that a transaction appends to or keeps': [MAX_COPIED_BYTES],
   'later versions skipped to read old revisions': [MAX_VERSIONS],
-  'one revision in a watch, with previous values': [MAX_REVISION_BYTES],
+  'one revision in a native watch, with previous values': [MAX_REVISION_BYTES],
   'HTTP and line watches of a node': [MAX_WATCHERS],
   'HTTP body, WebSocket frame, line': [flag('max-frame-bytes')],
   'request headers': [listener.MAX_HEADER_BYTES, listener.HEADERS_TIMEOUT_MS],
@@ -88,10 +87,10 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'gRPC message, also after decompression': [MAX_MESSAGE_BYTES],
   'fields of a message, including nested ones and list items': [MAX_REQUEST_FIELDS],
   'entries in each list of a transaction': [MAX_OPERATIONS],
-  'conditions and operations of a transaction, with nested ones': [WIDE_SHAPE.actions],
+  'conditions and operations of a transaction, with nested ones': [MAX_NESTED_OPERATIONS],
   'levels of a transaction': [WIDE_SHAPE.depth],
   'response to a range': [MAX_ANSWER_BYTES],
-  'watches of one stream': [etcdWatch.MAX_WATCHERS],
+  'watches of one stream, and one revision in a watch': [],
 };
 
 it('the page of limits gives the constants of the code', () => {

@@ -22,6 +22,14 @@ export function weightOf(key: Uint8Array): number {
   return Math.max(1, Math.ceil(key.length / 1_024));
 }
 
+/**
+ * Whether `count` keys of this total {@link weightOf} are within `maxTransactionKeys`. A fifth of it fits at any length,
+ * which by default are the 10,000 keys that release 0.1.0 accepts.
+ */
+export function fits(count: number, weight: number, maxKeys: number): boolean {
+  return weight <= maxKeys || 5 * count <= maxKeys;
+}
+
 /** The overhead of a key that has `lease`; 0 means no lease. */
 export function keyOverhead(keyLength: number, lease: number): number {
   return KEY_OVERHEAD_BYTES + (lease === 0 ? 0 : leasedKeyOverhead(keyLength));

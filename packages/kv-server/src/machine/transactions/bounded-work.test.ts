@@ -152,28 +152,40 @@ describe('leases', () => {
     const size = vi.spyOn(Leases.prototype, 'size', 'get').mockReturnValue(MAX_LEASES);
     const grant = { do: 'grant', lease: 0, ttlMs: 5 } as const;
     const codes = [new Replica(5).do(grant), whyTooMuchWork(only(grant), new Replica(4).machine)?.code];
+    const raised = new Replica(5);
+    raised.apply(encodeSettings({ ...INITIAL_SETTINGS, maxTransactionKeys: 100_000 }));
+    const granted = raised.do(grant);
     size.mockRestore();
     expect(codes).toEqual(['quota_exceeded', 'quota_exceeded']);
+    expect(granted).toMatchObject([{ did: 'lease' }]);
   });
 });
 
 describe('long keys', () => {
   const long = (at: number, length = 20 * 1_024): string => `q${String(at).padStart(length - 1, '0')}`;
-  const limited = (): Replica => {
+  const limited = (maxTransactionKeys = 100): Replica => {
     const replica = new Replica(5);
-    replica.apply(encodeSettings({ ...INITIAL_SETTINGS, maxTransactionKeys: 100 }));
+    replica.apply(encodeSettings({ ...INITIAL_SETTINGS, maxTransactionKeys }));
     return replica;
   };
 
   it('count for each KiB in a deletion', () => {
     const replica = limited();
-    replica.do(...times(6, (at) => put(long(at))));
+    replica.do(...times(26, (at) => put(long(at, 4_096))));
     expect(replica.do(remove(ALL))).toBe('transaction_too_large');
-    expect(replica.do(remove({ ...ALL, end: bytes(long(5)) }))).toMatchObject([{ deleted: 5 }]);
+    expect(replica.do(remove({ ...ALL, end: bytes(long(25, 4_096)) }))).toMatchObject([{ deleted: 25 }]);
+  });
+
+  it('of any length fit up to a fifth of the limit, as the 10,000 of release 0.1.0 do by default', () => {
+    const replica = limited();
+    replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 });
+    expect(replica.do(...times(20, (at) => put(long(at), '', 1)))).toHaveLength(20);
+    expect(replica.do(put(long(20), '', 1))).toBe('transaction_too_large');
+    expect(replica.do(remove(ALL))).toMatchObject([{ deleted: 20 }]);
   });
 
   it('count for each KiB in a lease, which gives them back in order', () => {
-    const replica = limited();
+    const replica = limited(25);
     const keys = [long(3), long(1), 'r', long(2), long(0)];
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 }, ...keys.map((key) => put(key, '', 1)));
     expect(replica.do(put(long(4), '', 1))).toBe('transaction_too_large');

@@ -13,7 +13,7 @@ export interface ChangePage {
 const PAGE_BYTES = 524_288;
 /** The changes scanned for one page, so that a read does not block the event loop. */
 const MAX_SCANNED = 20_000;
-/** Clients take no longer messages. One deletion may have the whole store as its previous values. */
+/** Native clients take no longer messages. One deletion may have the whole store as its previous values. */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
 /** Reads changes from `since` on, all of a revision or none. Null where those of `since` itself are too many bytes. */
@@ -21,6 +21,7 @@ export function readChanges(
   store: KeyValueStore,
   { range, previous, only }: Pick<WatchRequest, 'range' | 'previous' | 'only'>,
   since: number,
+  maxFirstBytes = MAX_REVISION_BYTES,
 ): ChangePage | null {
   const { journal, revision: newest } = store;
   const pieces: Uint8Array[] = [];
@@ -48,7 +49,7 @@ export function readChanges(
     }
     pieces.push(piece);
     bytes += piece.length;
-    if (bytes <= MAX_REVISION_BYTES) continue;
+    if (bytes <= (revision === since ? maxFirstBytes : MAX_REVISION_BYTES)) continue;
     if (revision === since) return null;
     pieces.length = first;
     through = current - 1;

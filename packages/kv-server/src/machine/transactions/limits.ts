@@ -1,6 +1,7 @@
 import { OPERATION_NUMBERS, type Action, type Transaction } from '@seaworthy/client/wire';
 
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
+import type { Settings } from '../entries/settings.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
 
@@ -12,8 +13,21 @@ import { Refused } from '../refused.ts';
 export const MAX_VERSIONS = 1_000_000;
 /** Bytes of stored values that appends, and puts that keep the value, write again. */
 export const MAX_COPIED_BYTES: number = 64 * 1_048_576;
-/** Leases have no pages, and every snapshot begins with a copy of all of them. */
+/** Leases have no pages, and every snapshot begins with a copy of all of them. Grows by {@link scaleOf}. */
 export const MAX_LEASES = 1_000_000;
+/** A `Map` holds 2^24 entries, deleted ones included until it is rehashed. */
+const MAX_SCALED_LEASES = 8_000_000;
+/** The value of `maxTransactionKeys` up to which the limits that grow with it have their base values. */
+const BASE_KEYS = 50_000;
+
+/** The factor by which a raised `maxTransactionKeys` raises the other limits on how long a member pauses. */
+export function scaleOf({ maxTransactionKeys = 0 }: Pick<Settings, 'maxTransactionKeys'>): number {
+  return Math.max(1, Math.floor(maxTransactionKeys / BASE_KEYS));
+}
+
+export function maxLeasesOf(settings: Pick<Settings, 'maxTransactionKeys'>): number {
+  return Math.min(MAX_SCALED_LEASES, MAX_LEASES * scaleOf(settings));
+}
 
 /** The server's estimate counts the changes of all keys, so it may be this many times too high. */
 const ESTIMATE_MARGIN = 20;
@@ -32,8 +46,8 @@ export function tooMuchCopied(): Refused {
   );
 }
 
-export function tooManyLeases(): Refused {
-  return new Refused('quota_exceeded', `the store has ${MAX_LEASES} leases already`);
+export function tooManyLeases(most: number): Refused {
+  return new Refused('quota_exceeded', `the store has ${most} leases already (--max-transaction-keys)`);
 }
 
 interface State {
@@ -51,7 +65,7 @@ export function whyTooMuchWork(transaction: Transaction, { level, leases, store 
   const { journal } = store;
   let [versions, copied] = [0, 0];
   for (const action of actionsOf(transaction)) {
-    if (action.do === 'grant' && leases >= MAX_LEASES) return tooManyLeases();
+    if (action.do === 'grant' && leases >= MAX_LEASES) return tooManyLeases(MAX_LEASES);
     if (action.do === 'get' && action.revision > 0)
       versions += journal.end - journal.find(action.revision + 1);
     copied += copiedBy(action, store);

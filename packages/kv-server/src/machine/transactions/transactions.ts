@@ -6,14 +6,14 @@ import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
-import { LEASE_OVERHEAD_BYTES, weightOf } from '../keys/overhead.ts';
+import { fits, LEASE_OVERHEAD_BYTES, weightOf } from '../keys/overhead.ts';
 import { isInGap } from '../keys/revision-gap.ts';
 import { Refused } from '../refused.ts';
 import {
   copiedBy,
   MAX_COPIED_BYTES,
-  MAX_LEASES,
   MAX_VERSIONS,
+  maxLeasesOf,
   tooManyLeases,
   tooManyVersions,
   tooMuchCopied,
@@ -70,6 +70,8 @@ export class Transactions {
   /** The setting `maxTransactionKeys`, and the keys that were counted against it. */
   #maxKeys: number | undefined;
   #countedKeys = 0;
+  #countedWeight = 0;
+  #maxLeases = 0;
   #copiedBytes = 0;
   #valueBytes = 0;
   #level = 0;
@@ -89,7 +91,8 @@ export class Transactions {
     this.#valueBytes = settings.valueBytes;
     this.#level = level;
     this.#maxKeys = settings.maxTransactionKeys;
-    this.#countedKeys = 0;
+    this.#countedKeys = this.#countedWeight = 0;
+    this.#maxLeases = maxLeasesOf(settings);
     const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
     this.#copiedBytes = 0;
@@ -113,7 +116,7 @@ export class Transactions {
   read(transaction: Transaction, now: number, { settings }: Rules): TransactionResult {
     this.#now = now;
     this.#maxKeys = settings.maxTransactionKeys;
-    this.#countedKeys = 0;
+    this.#countedKeys = this.#countedWeight = 0;
     this.#level = Infinity;
     this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES, versions: MAX_VERSIONS };
     return this.#choose(transaction);
@@ -160,7 +163,7 @@ export class Transactions {
   /** Counts a key that is compared or deleted. */
   #countKey(weight = 1): void {
     if (this.#maxKeys === undefined) this.#takeFromBudget();
-    else if ((this.#countedKeys += weight) > this.#maxKeys)
+    else if (!fits(++this.#countedKeys, (this.#countedWeight += weight), this.#maxKeys))
       throw tooLarge(`the transaction compares or deletes more than ${this.#maxKeys} keys (${KEYS_OPTION})`);
   }
 
@@ -259,8 +262,9 @@ export class Transactions {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.isInherited) throw noLease(id);
     const most = this.#maxKeys ?? MAX_KEYS_OF_LEASE;
-    const needed = this.#maxKeys === undefined ? lease.keys.size + 1 : lease.keys.weight + weightOf(key);
-    if (needed <= most || (this.#level >= 4 && lease.keys.has(key))) return;
+    const count = lease.keys.size + 1;
+    const weight = this.#maxKeys === undefined ? count : lease.keys.weight + weightOf(key);
+    if (fits(count, weight, most) || (this.#level >= 4 && lease.keys.has(key))) return;
     const option = this.#maxKeys === undefined ? '' : ` (${KEYS_OPTION})`;
     throw tooLarge(`lease ${id} has ${most} keys already${option}`);
   }
@@ -269,7 +273,7 @@ export class Transactions {
     if (bytes > this.#valueBytes)
       throw new Refused(
         'value_too_large',
-        `the value would have ${bytes} bytes; the maximum is ${this.#valueBytes}`,
+        `the value would have ${bytes} bytes; the maximum is ${this.#valueBytes} (--max-value-bytes)`,
       );
   }
 
@@ -327,7 +331,8 @@ export class Transactions {
     const leases = this.#leases;
     if (leases.get(wanted) !== undefined) throw new Refused('lease_exists', `lease ${wanted} exists already`);
     if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES)) throw quotaExceeded(this.#store);
-    if (leases.size >= MAX_LEASES && this.#level >= WORK_LIMITS_LEVEL) throw tooManyLeases();
+    if (leases.size >= this.#maxLeases && this.#level >= WORK_LIMITS_LEVEL)
+      throw tooManyLeases(this.#maxLeases);
     const id = wanted === 0 ? leases.choose() : wanted;
     if (wanted === 0) leases.take(id);
     const lease = leases.add(id, ttlMs, this.#now, alias);
@@ -350,7 +355,7 @@ export class Transactions {
     const outcome = this.#describe(lease, id, true);
     // A lease may have more keys than the setting allows now, and must still be revocable alone.
     const isExempt = this.#maxKeys !== undefined && this.#countedKeys === 0;
-    if (isExempt) this.#countedKeys = lease.keys.weight;
+    if (isExempt) [this.#countedKeys, this.#countedWeight] = [lease.keys.size, lease.keys.weight];
     for (const key of keysOf(lease)) {
       if (!isExempt) this.#countKey(weightOf(key));
       this.#changed(this.#store.delete(key), key);

@@ -23,6 +23,11 @@ export interface OpenWatch {
   readonly told: number | null;
 }
 
+interface WantedWatch extends WatchRequest {
+  /** Asked when a revision has more than `MAX_REVISION_BYTES`: how many it may have. */
+  readonly maxRevisionBytes?: (() => number) | undefined;
+}
+
 /** One open watch. */
 interface Waiter {
   /** The first revision whose changes it lacks. */
@@ -44,7 +49,7 @@ interface Waiter {
 /** Watches with the same request. Their changes are found and encoded once for all of them. */
 interface Group {
   readonly name: string;
-  readonly request: Pick<WatchRequest, 'range' | 'previous' | 'only'>;
+  readonly request: Pick<WantedWatch, 'range' | 'previous' | 'only' | 'maxRevisionBytes'>;
   readonly waiters: Set<Waiter>;
 }
 
@@ -110,8 +115,8 @@ export class Watches {
     return this.#waiting;
   }
 
-  watch(request: WatchRequest, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
-    const { range, since, waitMs, previous, only, stays = false } = request;
+  watch(request: WantedWatch, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
+    const { since, waitMs, stays = false } = request;
     const { revision } = this.#machine;
     const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : this.isReplaying() ? REPLAYING : null;
     if (why !== null) {
@@ -119,7 +124,7 @@ export class Watches {
       return { end: () => undefined, told: null };
     }
     if (this.#waiting === 0) this.#seen = Math.max(this.#seen, revision);
-    const group = this.#groupOf({ range, previous, only });
+    const group = this.#groupOf(request);
     const waiter: Waiter = {
       since: since === 0 ? revision + 1 : since,
       stays,
@@ -205,8 +210,8 @@ export class Watches {
   }
 
   #groupOf(request: Group['request']): Group {
-    const { range, previous, only } = request;
-    const name = `${only} ${previous} ${nameOf(range)}`;
+    const { range, previous, only, maxRevisionBytes } = request;
+    const name = `${only} ${previous} ${maxRevisionBytes === undefined} ${nameOf(range)}`;
     const known = this.#groups.get(name);
     if (known !== undefined) return known;
     // The key is a view of a frame that may be much larger.
@@ -214,7 +219,11 @@ export class Watches {
       key: new Uint8Array(range.key),
       end: range.end === null ? null : new Uint8Array(range.end),
     };
-    const group: Group = { name, request: { range: kept, previous, only }, waiters: new Set() };
+    const group: Group = {
+      name,
+      request: { range: kept, previous, only, maxRevisionBytes },
+      waiters: new Set(),
+    };
     this.#groups.set(name, group);
     if (range.end !== null) this.#ranges.add(group);
     else {
@@ -317,7 +326,10 @@ export class Watches {
 
   #read(group: Group, since: number): WatchPage | null {
     const { store, revision } = this.#machine;
-    const changes = readChanges(store, group.request, since);
+    const { request } = group;
+    let changes = readChanges(store, request, since);
+    if (changes === null && request.maxRevisionBytes !== undefined)
+      changes = readChanges(store, request, since, request.maxRevisionBytes());
     if (changes === null) return null;
     const { result, isEmpty, through } = changes;
     const reply = answerOf(through, !isEmpty, result);
@@ -343,9 +355,12 @@ function historyLost(since: number, store: number): Reply {
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, since: store + 1 } };
 }
 
+/** How the refusal of a revision that is too large for a watch begins. */
+export const LARGE_REVISION = 'the changes of revision';
+
 /** Reported as `compacted`, because the remedy is the same: the client reads the keys again. */
 function tooLarge(revision: number): Reply {
-  const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
+  const message = `${LARGE_REVISION} ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
   return { ok: false, refusal: { ...refusal('compacted', message), since: revision + 1 } };
 }
 

@@ -29,6 +29,10 @@ export function readLeases(
     const alias = number === id ? null : encodeLeaseId(id);
     leases.set(number, { id: number, ttlMs: 1_000 * Number(seconds), endsAt: null, alias, isInherited });
   }
-  if (leases.size > MAX_LEASES) findings.refuse(`more than ${MAX_LEASES} leases`, String(leases.size));
+  if (leases.size > MAX_LEASES)
+    findings.warn(
+      `raise --max-transaction-keys to grant leases while there are more than ${MAX_LEASES}`,
+      String(leases.size),
+    );
   return [...leases.values()].sort((a, b) => a.id - b.id);
 }
