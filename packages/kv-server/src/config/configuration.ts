@@ -61,11 +61,7 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
   /** What a new cluster starts from. The files need not exist once it runs. */
-  readonly restore?: {
-    readonly file: string;
-    readonly keyFile: string | undefined;
-    readonly endsLeases: boolean;
-  };
+  readonly restore?: Readonly<{ file: string; keyFile: string | undefined; endsLeases: boolean }>;
   readonly listenClients: Address;
   readonly listenLines?: Address | undefined;
   readonly listenPeers: Address;

@@ -39,8 +39,5 @@ export function resultOf(succeeded: boolean, revision: number, outcomes: readonl
 }
 
 export function tooLarge(bytes: number, limit: number): Reply {
-  return refusal(
-    'value_too_large',
-    `the value would have ${bytes} bytes; the maximum is ${limit} (--max-value-bytes)`,
-  );
+  return refusal('value_too_large', `the value would have ${bytes} bytes; the maximum is ${limit}`);
 }

@@ -1,15 +1,5 @@
-import {
-  CommandReader,
-  encodeCommand,
-  encodeTransaction,
-  type ErrorCode,
-  type ErrorReply,
-  type Limits,
-  type Operation,
-  type Reply,
-  stampChecked,
-  type WatchRequest,
-} from '@seaworthy/client/wire';
+import { CommandReader, encodeCommand, encodeTransaction, stampChecked } from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply, Limits, Operation, Reply, WatchRequest } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';

@@ -273,7 +273,7 @@ export class Transactions {
     if (bytes > this.#valueBytes)
       throw new Refused(
         'value_too_large',
-        `the value would have ${bytes} bytes; the maximum is ${this.#valueBytes} (--max-value-bytes)`,
+        `the value would have ${bytes} bytes; the maximum is ${this.#valueBytes}`,
       );
   }
 

@@ -4,9 +4,9 @@ import { connect } from 'node:http2';
 import { connect as connectNative } from '@seaworthy/client';
 import { expect, it, onTestFinished } from 'vitest';
 
+import { watchRequest, watchResponse } from '../../api/etcd/messages.ts';
 import { DEFAULT_SETTINGS } from '../../machine/entries/settings.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
-import { watchRequest, watchResponse } from './messages.ts';
 
 const KEYS = 50;
 
