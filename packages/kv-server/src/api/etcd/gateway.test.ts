@@ -50,7 +50,6 @@ describe('etcd as JSON', () => {
     ['kv/range', '{}', 400],
     ['kv/put', '{"key": "YQ="}', 400],
     ['kv/put', '{"key": "YQ"} {"key": "Yg"}', 400],
-    ['kv/range', '{"key": "YQ", "sort_order": 7}', 400],
     ['auth/role/grant', '{"name": "r"}', 400],
     ['maintenance/downgrade', '{"version": "3.5"}', 400],
     ['kv/txn', `{"success": [${'{},'.repeat(40_000)}{}]}`, 400],

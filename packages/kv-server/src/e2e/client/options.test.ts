@@ -36,7 +36,7 @@ it('tx.get and tx.delete warn of options, also in a typed scope', async () => {
 });
 
 it("the first read of a transaction fails with the key and the caller's stack", async () => {
-  const key = 'k'.repeat(10_000);
+  const key = 'k'.repeat(100_000);
   const error = await kv
     .scope('scope/')
     .transaction(async function readsTooLongKey(tx) {
