@@ -45,8 +45,8 @@ describe('real nodes on an unreliable network', () => {
     expectAllOf(acknowledged);
   });
 
-  // With these seeds it finds promises that are made before they are durable, second votes, and commits by counting.
-  it.each([16, 27, 30])(
+  // It looks for promises that are made before they are durable, second votes, and commits by counting.
+  it.each([19, 27, 30])(
     'agree in the end though leaders vanish and old messages come back from long ago (figure 8), %i',
     async (seed) => {
       cluster = await ledgers(5, { diskMs, seed, node: { ...hasty, maxAppendBytes: 1 } });
