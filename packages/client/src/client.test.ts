@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from './bench/random.ts';
 import { connect, createClient } from './client.ts';
 import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { World } from './testing/world.test.support.ts';
@@ -187,6 +188,7 @@ describe('connect', () => {
   const options = (world: World) => ({
     endpoints: world.endpoints,
     clock: world.clock,
+    random: seededRandom(7),
     connectSocket: world.network.connectSocket,
   });
 
