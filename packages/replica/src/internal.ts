@@ -44,6 +44,7 @@ export { tryForClients, tryForPeers } from './tls/test-handshake.ts';
 export { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from './util/address.ts';
 export { within } from './util/deadline.ts';
 export { every } from './util/every.ts';
+export { pause } from './util/pause.ts';
 export { SERVER_REMEDIES } from './util/remedies.ts';
 export type { Warning } from './util/warning.ts';
 export { LevelMonitor } from './level/level-monitor.ts';

@@ -1,5 +1,5 @@
 import type { Clock, NodeId } from '@seaworthy/core';
-import { within, type Departure, type Member, type PeerHooks } from '@seaworthy/replica/internal';
+import { pause, within, type Departure, type Member, type PeerHooks } from '@seaworthy/replica/internal';
 
 import type { KvService } from '../service/kv-service.ts';
 import type { CompleteOptions } from './server-options.ts';
@@ -80,8 +80,4 @@ async function handOverPaused(
   // Members of earlier releases refuse the request.
   await within(clock, PAUSE_MS, Promise.allSettled([service.handoverGate.close(node.id), ...paused]));
   await within(clock, TRANSFER_MS, node.transferLeadership(successor));
-}
-
-function pause(clock: Clock, ms: number): Promise<void> {
-  return new Promise((resolve) => clock.schedule(ms, resolve));
 }

@@ -8,6 +8,7 @@ import {
   type Random,
 } from '@seaworthy/core';
 
+import { pause } from '../util/pause.ts';
 import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { isNamed, laterId, nameOf, roleOfUnstarted, startedId, unstartedId } from './member-id.ts';
@@ -346,7 +347,7 @@ export class MemberChanges {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.schedule(RETRY_MS, resolve));
+    return pause(this.#options.clock, RETRY_MS);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Configuration, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
+import { pause } from '../util/pause.ts';
 import {
   acknowledgedBy,
   committedOn,
@@ -282,7 +283,7 @@ export class Membership implements PeerHooks {
   async #detectPeers(): Promise<void> {
     const { clock, peerDetectionMs, clusterId } = this.#options;
     if (peerDetectionMs === 0) return;
-    await new Promise<void>((resolve) => clock.schedule(peerDetectionMs, resolve));
+    await pause(clock, peerDetectionMs);
     if (this.#unknownPeers.size === 0) return;
     const others = [...this.#unknownPeers].join(', ');
     throw new MembershipError(
@@ -418,7 +419,7 @@ export class Membership implements PeerHooks {
     this.#bootstrap.invite({ kind: 'joining', addresses, role, replaces });
     for (let tries = 0; tries < INVITATION_TRIES; tries++) {
       if (this.id !== null) return { id: this.id };
-      await new Promise<void>((resolve) => clock.schedule(INVITATION_MS / INVITATION_TRIES, resolve));
+      await pause(clock, INVITATION_MS / INVITATION_TRIES);
     }
     throw new MembershipError('change_in_progress', `${name} has not joined yet and keeps trying`);
   }
