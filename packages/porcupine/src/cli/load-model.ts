@@ -5,7 +5,7 @@ import type { BuiltInModel } from '../models/built-in.ts';
 import { mayStartAnywhere, parseValue, startingAt } from '../models/register/starting-at.ts';
 import { importModel } from '../parallel/import-model.ts';
 import type { ModelReference } from '../parallel/import-model.ts';
-import { UsageError } from './command.ts';
+import { parseCommand, UsageError } from './command.ts';
 
 /** A model, and how to find it from another thread. */
 export interface LoadedModel {
@@ -26,6 +26,19 @@ export async function loadModel(name: string, initial?: string): Promise<LoadedM
     throw new UsageError(`expected --initial with a model of registers or keys, found ${name}`);
   const value = parseValue(initial);
   return { model: startingAt(loaded.model, value), reference: { name, initial: value } };
+}
+
+/** Whether the arguments are valid and name a model by its path. */
+export function namesModule(args: readonly string[]): boolean {
+  try {
+    const command = parseCommand(args);
+    return (
+      typeof command !== 'string' && command.transactions === undefined && !builtInModels.has(command.model)
+    );
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
 }
 
 async function load(name: string): Promise<LoadedModel> {
