@@ -66,9 +66,18 @@ async function bundle(root, options) {
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'warning',
     ...options,
+    plugins: [withoutLocales, ...(options.plugins ?? [])],
   });
   return { code: outputFiles[0].text, files: Object.keys(metafile.inputs).map((file) => join(root, file)) };
 }
+
+/** zod's `z` refers to all translations of its messages, an eighth of the server's bundle. It imports English by itself. */
+const withoutLocales = {
+  name: 'without-locales',
+  setup(plugin) {
+    plugin.onLoad({ filter: /zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({ contents: 'export {};' }));
+  },
+};
 
 /** Replaces what only a module can contain by the arguments that launch.cjs passes. */
 function asScript(root, directory) {
