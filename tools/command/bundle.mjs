@@ -36,7 +36,7 @@ export async function bundleLaunched(root, directory, { fromSources = false } = 
   mkdirSync(directory, { recursive: true });
   writeFileSync(
     join(directory, 'program.cjs'),
-    `// The licences of the libraries within are in LICENSES.txt.\n(async function (require, __urlOf, __import) {\n'use strict';\n${body}})\n`,
+    `// The licences of the libraries within are in LICENSES.txt.\n(async function (require, __urlOf, __import, __loadOnUse) {\n'use strict';\n${body}})\n`,
   );
   writeFileSync(join(directory, 'LICENSES.txt'), `${licencesOf(files)}\n`);
   writeFileSync(join(directory, 'build-records.json'), JSON.stringify(buildRecordsOf(files, directory)));
@@ -84,12 +84,17 @@ function asScript(root, directory) {
   return {
     name: 'as-script',
     setup(plugin) {
-      plugin.onResolve({ filter: /^(node:|[a-z_0-9/]+$)/ }, ({ path, kind }) => {
-        if (!isBuiltin(path)) return undefined;
+      plugin.onResolve({ filter: /^(node:|[a-z_0-9/]+$)/ }, (request) => {
+        const { path, kind } = request;
+        if (!isBuiltin(path) || request.namespace !== 'file') return undefined;
+        if (mayLoadOnUse(request)) return { path, namespace: 'on-use' };
         return kind === 'require-call' ? { path, external: true } : { path, namespace: 'builtin' };
       });
       plugin.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
         contents: `module.exports = require(${JSON.stringify(path)});`,
+      }));
+      plugin.onLoad({ filter: /./, namespace: 'on-use' }, ({ path }) => ({
+        contents: `module.exports = __loadOnUse(${JSON.stringify(path)});`,
       }));
       plugin.onLoad({ filter: /\.[jt]s$/ }, ({ path }) => {
         if (!path.startsWith(join(root, sep))) return undefined;
@@ -102,6 +107,18 @@ function asScript(root, directory) {
       });
     },
   };
+}
+
+/** Whether the importer of one of Node's modules does nothing with it but read its properties. */
+function mayLoadOnUse({ path, kind, importer }) {
+  if (kind === 'require-call')
+    return (
+      /node_modules[\\/](?:ws|commander)[\\/]/.test(importer) &&
+      /^(?:node:)?(?:https|tls|child_process)$/.test(path)
+    );
+  if (kind !== 'import-statement' || importer.includes('node_modules')) return false;
+  const importsWhole = new RegExp(`import\\s+(?!type\\b|\\{)[^;]*['"]${path}['"]`);
+  return !importsWhole.test(readFileSync(importer, 'utf8'));
 }
 
 /** One character beyond Latin-1 makes V8 keep the whole source in two bytes a character. esbuild escapes those in code. */

@@ -3,6 +3,7 @@
 // It is CommonJS because Node's loader of ES modules takes a tenth of a short command's time to start. It keeps the
 // cache itself because Node 20 has no `module.enableCompileCache`.
 'use strict';
+const { isAscii } = require('node:buffer');
 const fs = require('node:fs');
 const { dirname, isAbsolute, join } = require('node:path');
 const { pathToFileURL } = require('node:url');
@@ -39,7 +40,10 @@ function runBundle() {
   const source = fs.readFileSync(PROGRAM);
   const cacheFile = attempt(() => cacheFileOf(source));
   const cachedData = cacheFile && attempt(() => readCache(cacheFile));
-  const script = new Script(source.toString(), { filename: PROGRAM, cachedData });
+  const script = new Script(source.toString(isAscii(source) ? 'latin1' : 'utf8'), {
+    filename: PROGRAM,
+    cachedData,
+  });
   if (cacheFile && (cachedData === undefined || script.cachedDataRejected)) saveLater(cacheFile, script);
   const onUnsettled = () => void (process.exitCode ??= UNSETTLED);
   process.once('beforeExit', onUnsettled);
@@ -48,8 +52,23 @@ function runBundle() {
       require,
       (path) => pathToFileURL(join(__dirname, path)).href,
       (specifier) => import(specifier),
+      loadOnUse,
     )
     .then(() => process.off('beforeExit', onUnsettled));
+}
+
+/**
+ * Stands for one of Node's modules, and loads it when an export is first read: each takes up to milliseconds, and most
+ * commands use few. The proxy is the prototype, which esbuild passes on to its wrapper of the module.
+ */
+function loadOnUse(name) {
+  const get = (_, key, receiver) => {
+    if (key === '__esModule') return undefined;
+    const value = require(name)[key];
+    Object.defineProperty(receiver, key, { value });
+    return value;
+  };
+  return Object.create(new Proxy({}, { get }));
 }
 
 /** The cache is optional: no failure of it may fail a command. */

@@ -1,11 +1,13 @@
 #!/usr/bin/env node
-import { createReadStream } from 'node:fs';
+import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { addAbortSignal } from 'node:stream';
 import { namesModule } from './cli/load-model.ts';
 import { main } from './cli/main.ts';
 
 declare const SEAWORTHY_VERSION: string | undefined;
+
+const SMALL_FILE_BYTES = 65_536;
 
 /**
  * A user's model imports the modules of this package. It is checked by those, not by the copy in the bundle, which would
@@ -23,11 +25,18 @@ const onInterrupt = (): void => interrupt.abort();
 // Only the first one: the second is left to end the process.
 process.once('SIGINT', onInterrupt);
 
+/** A small file is read at once: starting a stream and the thread pool takes longer than checking it. */
+async function* read(path: string): AsyncIterable<Uint8Array> {
+  const stats = path === '-' ? undefined : statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() === true && stats.size <= SMALL_FILE_BYTES) yield readFileSync(path);
+  else yield* addAbortSignal(interrupt.signal, path === '-' ? process.stdin : createReadStream(path));
+}
+
 const args = process.argv.slice(2);
 const run = await mainFor(args);
 process.exitCode = await run(args, {
-  read: (path) => addAbortSignal(interrupt.signal, path === '-' ? process.stdin : createReadStream(path)),
-  writeFile,
+  read,
+  writeFile: (path, text) => writeFile(path, text),
   out: (text) => void process.stdout.write(text),
   err: (text) => void process.stderr.write(text),
   columns: process.stderr.isTTY ? process.stderr.columns : undefined,
