@@ -37,6 +37,20 @@ function runModules() {
 }
 
 function runBundle() {
+  const onUnsettled = () => void (process.exitCode ??= UNSETTLED);
+  process.once('beforeExit', onUnsettled);
+  void compile()
+    .runInThisContext()(
+      require,
+      (path) => pathToFileURL(join(__dirname, path)).href,
+      (specifier) => import(specifier),
+      loadOnUse,
+    )
+    .then(() => process.off('beforeExit', onUnsettled));
+}
+
+/** A function of its own, so that no closure keeps the bytes of the source and of the cache for a server's whole life. */
+function compile() {
   const source = fs.readFileSync(PROGRAM);
   const cacheFile = attempt(() => cacheFileOf(source));
   const cachedData = cacheFile && attempt(() => readCache(cacheFile));
@@ -45,16 +59,7 @@ function runBundle() {
     cachedData,
   });
   if (cacheFile && (cachedData === undefined || script.cachedDataRejected)) saveLater(cacheFile, script);
-  const onUnsettled = () => void (process.exitCode ??= UNSETTLED);
-  process.once('beforeExit', onUnsettled);
-  void script
-    .runInThisContext()(
-      require,
-      (path) => pathToFileURL(join(__dirname, path)).href,
-      (specifier) => import(specifier),
-      loadOnUse,
-    )
-    .then(() => process.off('beforeExit', onUnsettled));
+  return script;
 }
 
 /**
@@ -84,7 +89,7 @@ function attempt(action) {
 function cacheFileOf(source) {
   const directory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : cacheDirectory();
   if (directory === undefined) return undefined;
-  const subcommand = process.argv.slice(2).find((word) => /^[a-z]+$/.test(word));
+  const subcommand = /^[a-z]+$/.exec(process.argv[2] ?? '')?.[0];
   const variant = [process.version, process.arch, process.execArgv, process.env.NODE_OPTIONS, subcommand];
   return join(directory, `${crc32(source).toString(16)}-${crc32(JSON.stringify(variant)).toString(16)}.v8`);
 }
