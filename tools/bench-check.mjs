@@ -1,12 +1,12 @@
 // Whether anything became slower: measures some shapes and compares their ratios to the floor and to etcd, which hardly
 // depend on the machine, with those that bench-ratios.json has. Ends with 1 if one is worse by more than the tolerance.
 // On a machine that does other things meanwhile it proves nothing.
-// npx nx run tools:bench-check [--tolerance 0.3] [--store: writes bench-ratios.json] [--dir DIRECTORY]
+// npx nx run tools:bench-check [--tolerance 0.3] [--store: writes bench-ratios.json] [--etcd PROGRAM] [--dir DIRECTORY]
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { measureLoads } from './bench/loads.mjs';
+import { measureLoads, wantedGroups } from './bench/loads.mjs';
 import { compareRatios, ratiosOf } from './bench/ratios.mjs';
 import { withWorkplace } from './bench/workplace.mjs';
 
@@ -17,6 +17,7 @@ const { values: flags } = parseArgs({
   options: {
     tolerance: { type: 'string', default: '0.3' },
     store: { type: 'boolean', default: false },
+    etcd: { type: 'string' },
     dir: { type: 'string' },
   },
 });
@@ -24,10 +25,14 @@ const tolerance = Number(flags.tolerance);
 if (!(tolerance > 0 && tolerance < 1))
   throw new RangeError(`--tolerance: expected a number above 0 and below 1, got ${flags.tolerance}`);
 
-const { loads, machine } = await withWorkplace(flags.dir, async (workplace) => ({
-  loads: await measureLoads({ ...LENGTHS, ...workplace }, ({ quick }) => quick),
-  machine: workplace.machine,
-}));
+async function measure(workplace) {
+  const options = { ...LENGTHS, ...workplace, onRow: ({ shape }) => console.error(`${shape}: done`) };
+  const loads = [];
+  for (const group of wantedGroups(({ quick }) => quick)) loads.push(...(await measureLoads(group, options)));
+  return { loads, machine: workplace.machine };
+}
+
+const { loads, machine } = await withWorkplace(flags.dir, measure, { etcd: flags.etcd });
 const ratios = ratiosOf(loads);
 if (flags.store) {
   const date = new Date().toISOString().slice(0, 10);
@@ -37,5 +42,9 @@ if (flags.store) {
 } else {
   const rows = compareRatios(ratios, JSON.parse(await readFile(STORED, 'utf8')).ratios, tolerance);
   console.table(rows);
+  if (rows.length < ratios.length)
+    console.log(
+      `${ratios.length - rows.length} ratios are not compared: none is stored for that load or that etcd`,
+    );
   process.exitCode = rows.some(({ verdict }) => verdict === 'WORSE') ? 1 : 0;
 }

@@ -1,11 +1,8 @@
 // etcd's API: three nodes of this project against three of etcd, with the same calls of gRPC to the leader of each.
-// npx nx run tools:bench-etcd-api [--only TEXT] [--rounds 5] [--seconds 1.5]   (needs etcd-server of Debian)
-import { startEtcd } from './bench/clusters/etcd.mjs';
-import { startWithEtcdApi } from './bench/clusters/seaworthy.mjs';
+// npx nx run tools:bench-etcd-api [--only TEXT] [--rounds 5] [--seconds 1.5] [--etcd PROGRAM]
 import { readFlags } from './bench/flags.mjs';
-import { measureGroup } from './bench/measure-group.mjs';
+import { measureEtcdApi } from './bench/parts/etcd-api.mjs';
 import { pairedRatio } from './bench/report.mjs';
-import { GROUPS } from './bench/shapes.mjs';
 import { withWorkplace } from './bench/workplace.mjs';
 
 const WANTED = [
@@ -19,15 +16,13 @@ const WANTED = [
 ];
 const flags = readFlags();
 
-await withWorkplace(flags.dir, async (workplace) => {
-  const shapes = GROUPS.flatMap((group) => group.shapes).filter(
-    ({ name }) => WANTED.includes(name) && (flags.only?.some((text) => name.includes(text)) ?? true),
-  );
-  const rows = await measureGroup([startWithEtcdApi, startEtcd], shapes, {
-    ...flags,
-    ...workplace,
-    onRow: ({ shape }) => console.error(`${shape}: done`),
-  });
+await withWorkplace(flags.dir, measure, { etcd: flags.etcd });
+
+async function measure(workplace) {
+  if (workplace.etcd === undefined) throw new Error('install etcd, or name it with --etcd');
+  const names = WANTED.filter((name) => flags.only?.some((text) => name.includes(text)) ?? true);
+  const onRow = ({ shape }) => console.error(`${shape}: done`);
+  const rows = await measureEtcdApi({ ...flags, ...workplace, onRow }, names);
   console.table(
     rows.map((row) => {
       const { seaworthy, etcd } = row.systems;
@@ -35,11 +30,11 @@ await withWorkplace(flags.dir, async (workplace) => {
         shape: row.shape,
         'seaworthy/s': Math.round(seaworthy.perSecond.median),
         'etcd/s': Math.round(etcd.perSecond.median),
-        '× etcd': pairedRatio(row, 'perSecond', 'seaworthy', 'etcd'),
+        [`× ${etcd.label}`]: pairedRatio(row, 'perSecond', 'seaworthy', 'etcd'),
         'server µs s/e': `${seaworthy.serverMicros.median} / ${etcd.serverMicros.median}`,
         'p99 ms s/e': `${seaworthy.p99.median} / ${etcd.p99.median}`,
         errors: Object.values({ ...seaworthy.errors, ...etcd.errors }).length,
       };
     }),
   );
-});
+}

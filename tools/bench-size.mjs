@@ -4,12 +4,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { until } from '@seaworthy/test-support';
-
-import { startSeaworthy, status } from './bench/clusters/seaworthy.mjs';
+import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
 import { Loader } from './bench/load/loader.mjs';
 import { describeMachine, machineLine } from './bench/machine.mjs';
-import { cpuSeconds, residentBytes, stop } from './bench/processes.mjs';
+import { timeRestart } from './bench/parts/join.mjs';
+import { cpuSeconds, residentBytes } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 import { MIB, round, sum } from './numbers.mjs';
 
@@ -39,7 +38,7 @@ console.table(lines);
 
 async function measure(directory, keys) {
   const cluster = await startSeaworthy(directory);
-  const { processes, endpoints } = cluster;
+  const { processes } = cluster;
   const resident = () => Math.max(...processes.map(({ pid }) => residentBytes(pid)));
   const empty = resident();
   const loader = await Loader.start(cluster);
@@ -49,28 +48,14 @@ async function measure(directory, keys) {
   await loader.leave();
   const memory = resident() - empty;
 
-  const leader = await cluster.leader();
-  const follower = (leader + 1) % endpoints.length;
-  /** Ends a follower, and says how long it takes until it has all that the leader has. */
-  const timeWithout = async (act) => {
-    await stop([processes[follower]], 'SIGTERM');
-    await act();
-    const begin = performance.now();
-    cluster.restart(follower);
-    const { commit } = await status(endpoints[leader]);
-    const isBack = async () => ((await status(endpoints[follower])).applied >= commit ? true : undefined);
-    await until('a node to come back', isBack, { retryOnError: true, timeoutMs: MOST_SECONDS * 1000 });
-    return round((performance.now() - begin) / 1000);
-  };
+  const wipe = (follower) => rm(join(directory, `n${follower + 1}`), { recursive: true });
   const line = {
     keys,
     'filled in s': round(result.fillSeconds),
     'CPU of all s': round(cpu),
     'MiB of each': Math.round(memory / MIB),
-    'restarted in s': await timeWithout(() => undefined),
-    'emptied one back in s': await timeWithout(() =>
-      rm(join(directory, `n${follower + 1}`), { recursive: true }),
-    ),
+    'restarted in s': round(await timeRestart(cluster, MOST_SECONDS)),
+    'emptied one back in s': round(await timeRestart(cluster, MOST_SECONDS, wipe)),
   };
   await cluster.stop();
   return line;

@@ -4,6 +4,10 @@ export function median(values) {
   return [...values].sort((a, b) => a - b)[values.length >> 1];
 }
 
+export function p99(values) {
+  return [...values].sort((a, b) => a - b)[Math.floor(values.length * 0.99)];
+}
+
 export function sum(values) {
   return values.reduce((total, value) => total + value, 0);
 }

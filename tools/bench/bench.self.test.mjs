@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,10 @@ import { promisify } from 'node:util';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { readFlags } from './flags.mjs';
+import { findEtcd } from './clusters/etcd.mjs';
+import { findNats } from './clusters/nats.mjs';
+import { readFlags, selector } from './flags.mjs';
+import { wantedGroups } from './loads.mjs';
 
 const run = promisify(execFile);
 const program = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
@@ -47,9 +50,29 @@ it('measures real clusters in turn, and leaves nothing behind', async () => {
     expect(eachServerMicros).toHaveLength(3);
     expect(errors).toEqual({});
   }
-  expect(targets[0]).toMatchObject({ measure: 'puts/s against the floor, 64 in flight', target: '≥ 0.5' });
+  expect(targets[0]).toMatchObject({ measure: 'put, 64 in flight: per second', target: '≥ 0.45' });
   expect(stdout).toContain('put 256 B, 64 in flight');
   expect(await readdir(directory)).toEqual(['bench.json']);
+});
+
+it.each([
+  ['targets', 5],
+  ['basic', 7],
+  ['summary', 14],
+])('selects the set %s, of %d loads', (set, count) => {
+  const groups = wantedGroups(selector(readFlags(['--only', set])));
+  expect(groups.flatMap(({ shapes }) => shapes)).toHaveLength(count);
+});
+
+it('skips a NATS that cannot sync every write', async () => {
+  const nats = join(directory, 'nats-server');
+  await writeFile(nats, '#!/bin/sh\necho nats-server: v2.9.10\n', { mode: 0o755 });
+  expect(await findNats(nats)).toEqual({ skipped: expect.stringContaining('cannot sync every write') });
+});
+
+it('refuses a named program that is missing', async () => {
+  await expect(findEtcd(join(directory, 'missing'))).rejects.toThrow('--etcd');
+  await expect(findNats(join(directory, 'missing'))).rejects.toThrow('--nats');
 });
 
 it('takes names with blanks as nx passes them on', () => {

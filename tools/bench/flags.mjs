@@ -8,6 +8,9 @@ const QUICK = {
   keys: 100_000,
   kills: 2,
   snapshotSeconds: 10,
+  idleSeconds: 2,
+  coldSeconds: 1,
+  checkPerfLoad: 's',
 };
 const FULL = {
   rounds: 5,
@@ -17,6 +20,9 @@ const FULL = {
   keys: 1_000_000,
   kills: 5,
   snapshotSeconds: 90,
+  idleSeconds: 10,
+  coldSeconds: 3,
+  checkPerfLoad: 'l',
 };
 
 /** The options of the benchmark from the command line. Throws a `RangeError` or `TypeError` that says what is wrong. */
@@ -29,6 +35,9 @@ export function readFlags(args = process.argv.slice(2)) {
       rounds: { type: 'string' },
       seconds: { type: 'string' },
       heat: { type: 'string' },
+      warmup: { type: 'string' },
+      etcd: { type: 'string' },
+      nats: { type: 'string' },
       keys: { type: 'string' },
       'value-bytes': { type: 'string', default: '256' },
       dir: { type: 'string' },
@@ -49,7 +58,14 @@ export function readFlags(args = process.argv.slice(2)) {
     rounds,
     seconds: positive('--seconds', values.seconds ?? defaults.seconds),
     heatSeconds: positive('--heat', values.heat ?? defaults.heatSeconds),
+    warmupSeconds: positive('--warmup', values.warmup ?? defaults.warmupSeconds),
   };
+}
+
+/** Returns whether the flags select a load or a part, by its name or by one of the sets that it is in. */
+export function selector({ only, quick: onlyQuick }) {
+  return ({ name, sets = [], quick = false }) =>
+    (!onlyQuick || quick) && (only?.some((text) => name.includes(text) || sets.includes(text)) ?? true);
 }
 
 /** nx takes the quotes off: the words behind the first of a value are still part of it. */

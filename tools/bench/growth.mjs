@@ -1,4 +1,3 @@
-import { startEtcd } from './clusters/etcd.mjs';
 import { startFloor } from './clusters/floor.mjs';
 import { startSeaworthy } from './clusters/seaworthy.mjs';
 import { measureGroup } from './measure-group.mjs';
@@ -16,7 +15,7 @@ export const AXES = [
 
 /** What a put costs as the cluster, the values and the store grow: for each axis, its points in order. */
 export async function measureGrowth(options) {
-  const starters = [startFloor, startSeaworthy, ...(options.withEtcd ? [startEtcd] : [])];
+  const starters = [startFloor, startSeaworthy, ...(options.etcd ? [options.etcd.start] : [])];
   const onRow = ({ shape }) => console.error(`${shape}: done`);
   const growth = {};
   for (const { name, label, values } of AXES) {

@@ -1,19 +1,22 @@
-import { startEtcd } from './clusters/etcd.mjs';
 import { startFloor } from './clusters/floor.mjs';
 import { startOther, startSeaworthy } from './clusters/seaworthy.mjs';
 import { measureGroup } from './measure-group.mjs';
 import { GROUPS } from './shapes.mjs';
 
-/** Measures the shapes that `isWanted`, and those whose figures they need, on all systems that are there. */
-export async function measureLoads(options, isWanted) {
-  const others = [startFloor, startSeaworthy, ...(options.withEtcd ? [startEtcd] : [])];
-  const starters = options.against === undefined ? others : [startSeaworthy, startOther(options.against)];
-  const rows = [];
-  for (const { shapes } of GROUPS) {
-    const names = new Set(shapes.filter(isWanted).flatMap(({ name, halfOf }) => [name, halfOf]));
-    const chosen = shapes.filter(({ name }) => names.has(name));
-    const onRow = ({ shape }) => console.error(`${shape}: done`);
-    if (chosen.length > 0) rows.push(...(await measureGroup(starters, chosen, { ...options, onRow })));
-  }
-  return rows;
+/** The groups, each with only the shapes that `isWanted` and those whose figures they need. */
+export function wantedGroups(isWanted) {
+  return GROUPS.map(({ name, shapes }) => {
+    const names = new Set(shapes.filter(isWanted).flatMap((shape) => [shape.name, shape.halfOf]));
+    return { name, shapes: shapes.filter((shape) => names.has(shape.name)) };
+  }).filter(({ shapes }) => shapes.length > 0);
+}
+
+/** Measures a group on all systems that are there. */
+export function measureLoads({ shapes }, { stores = [], ...options }) {
+  const { against, etcd } = options;
+  if (against !== undefined) return measureGroup([startSeaworthy, startOther(against)], shapes, options);
+  const hasFloor = shapes.some(({ without }) => !without.includes('floor'));
+  const starters = [...(hasFloor ? [startFloor] : []), startSeaworthy, ...(etcd ? [etcd.start] : [])];
+  const basicStores = shapes.some(({ sets }) => sets.includes('basic')) ? stores : [];
+  return measureGroup(starters, shapes, { ...options, basicStores });
 }

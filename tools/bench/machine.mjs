@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 
-import { median, MIB, round } from '../numbers.mjs';
+import { median, MIB, p99, round } from '../numbers.mjs';
 
 const SYNCS = 300;
 const SYNC_BYTES = 4096;
@@ -28,10 +28,9 @@ export function describeMachine(directory) {
 }
 
 export function machineLine({ cpu, cores, memoryGib, kernel, node, loadBefore, fdatasyncMs }) {
-  const { p50, p99 } = fdatasyncMs;
   return (
     `${cores} × ${cpu}, ${memoryGib} GiB, Linux ${kernel}, Node ${node}; load ${loadBefore} before; ` +
-    `4 KiB on the disk in ${p50} ms (p99 ${p99} ms)`
+    `4 KiB on the disk in ${fdatasyncMs.p50} ms (p99 ${fdatasyncMs.p99} ms)`
   );
 }
 
@@ -47,10 +46,8 @@ function measureSync(directory) {
       fs.writeSync(fd, bytes, 0, SYNC_BYTES, (at * SYNC_BYTES) % MIB);
       fs.fdatasyncSync(fd);
       return performance.now() - begin;
-    })
-      .slice(WARM_UP)
-      .sort((a, b) => a - b);
-    return { p50: round(median(times)), p99: round(times[Math.floor(times.length * 0.99)]) };
+    }).slice(WARM_UP);
+    return { p50: round(median(times)), p99: round(p99(times)) };
   } finally {
     fs.closeSync(fd);
     fs.unlinkSync(path);

@@ -12,57 +12,83 @@ const WARM_UP = { mix: { put: 1 }, inFlight: 256, rounds: 1, warmupSeconds: 0 };
  * machine does meets all of them; every system has a load program of its own, which keeps its connections.
  *
  * @param starters what starts each cluster in a directory.
+ * @param options.basicStores more systems for the shapes of the set `basic`. One that fails is left out from then on.
  * @returns for every shape its name and, by system, the figures of {@link summarize}.
  */
-export async function measureGroup(
-  starters,
-  shapes,
-  { directory, rounds, seconds, heatSeconds, warmupSeconds, onRow },
-) {
+export async function measureGroup(starters, shapes, options) {
+  const { directory, heatSeconds, basicStores = [], onRow, onFailure } = options;
   const folder = await mkdtemp(join(directory, 'group-'));
-  const clusters = [];
-  const loaders = new Map();
+  const systems = [
+    ...starters.map((start) => ({ start })),
+    ...basicStores.map((store) => ({ ...store, basic: true })),
+  ];
+  const inTurn = async (chosen, act) => {
+    for (const system of chosen.filter(({ failed }) => !failed))
+      await act(system).catch(async (error) => {
+        if (!system.basic) throw error;
+        system.failed = true;
+        onFailure(system.label, error);
+        await stopSystem(system);
+      });
+  };
   const rows = [];
   try {
-    for (const start of starters) {
-      const cluster = await start(folder);
-      clusters.push(cluster);
-      loaders.set(cluster.name, await Loader.start(cluster));
-    }
-    for (const loader of loaders.values()) await loader.run({ ...WARM_UP, seconds: heatSeconds });
+    await inTurn(systems, async (system) => {
+      system.cluster = await system.start(folder);
+      system.loader = await Loader.start(system.cluster);
+    });
+    await inTurn(systems, ({ loader, heatFactor = 1 }) =>
+      loader.run({ ...WARM_UP, seconds: heatFactor * heatSeconds }),
+    );
     for (const shape of shapes) {
-      const plans = new Map(
-        [...loaders.keys()]
-          .filter((system) => !shape.without.includes(system))
-          .map((system) => [system, planFor(shape, system, rows)]),
+      const basic = shape.sets?.includes('basic') ?? false;
+      const chosen = systems.filter((each) =>
+        each.basic ? basic : !shape.without.includes(each.cluster.name),
       );
-      for (const [system, plan] of plans)
-        await loaders.get(system).run({ ...plan, rounds: 1, seconds: warmupSeconds, warmupSeconds: 0 });
-      const measured = await alternate(loaders, plans, { rounds, seconds });
-      const row = { shape: shape.name, plan: shape.plan, systems: {} };
-      for (const [system, runs] of measured) row.systems[system] = summarize(runs, plans.get(system));
-      rows.push(row);
-      onRow(row);
+      const figures = await measureShape(shape, (act) => inTurn(chosen, act), { ...options, rows });
+      rows.push({ shape: shape.name, plan: shape.plan, basic, systems: figures });
+      onRow?.(rows.at(-1));
     }
     return rows;
   } finally {
-    for (const loader of loaders.values()) await loader.stop();
-    for (const cluster of clusters) await cluster.stop();
+    for (const system of systems) await stopSystem(system);
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-async function alternate(loaders, plans, { rounds, seconds }) {
-  const measured = new Map([...plans.keys()].map((system) => [system, []]));
-  for (let number = 0; number < rounds; number++) {
-    for (const [system, plan] of plans) {
-      const once = { ...plan, rounds: 1, seconds, warmupSeconds: 0, fill: false, seed: number + 2 };
-      // A seed makes the values, too, and a compare-and-set expects those that are there.
-      if (plan.mix.cas !== undefined || plan.mix.txn !== undefined) once.seed = plan.seed;
-      measured.get(system).push(await loaders.get(system).run(once));
-    }
-  }
-  return measured;
+async function stopSystem({ loader, cluster }) {
+  await loader?.stop();
+  await cluster?.stop();
+}
+
+/** @param inTurn calls a function for each system, one after the other. */
+async function measureShape(shape, inTurn, { rounds, seconds, warmupSeconds, rows }) {
+  const measured = new Map();
+  await inTurn(async (system) => {
+    const plan = { ...planFor(shape, system.cluster.name, rows), rounds: 1, warmupSeconds: 0 };
+    measured.set(system, { plan, runs: [] });
+    // Gets take any value, so one fill serves them all.
+    const fill = system.filled && !expectsValues(plan) ? false : plan.fill;
+    const { result } = await system.loader.run({ ...plan, fill, seconds: warmupSeconds });
+    system.filled ||= result.fillSeconds !== null;
+  });
+  for (let number = 0; number < rounds; number++)
+    await inTurn(async (system) => {
+      const { plan, runs } = measured.get(system);
+      const seed = expectsValues(plan) ? plan.seed : number + 2;
+      runs.push(await system.loader.run({ ...plan, seconds, fill: false, seed }));
+    });
+  const figures = {};
+  await inTurn(async (system) => {
+    const { plan, runs } = measured.get(system);
+    figures[system.cluster.name] = { label: system.cluster.label, ...summarize(runs, plan) };
+  });
+  return figures;
+}
+
+/** A seed makes the values, too, and a compare-and-set expects those that are there. */
+function expectsValues({ mix }) {
+  return mix.cas !== undefined || mix.txn !== undefined;
 }
 
 /** A shape at half of the maximum rate is another for each system. */
@@ -99,7 +125,7 @@ export function summarize(runs, plan) {
   };
 }
 
-function spread(values) {
+export function spread(values) {
   const sorted = [...values].sort((a, b) => a - b);
   return { median: round(median(sorted)), min: round(sorted[0]), max: round(sorted.at(-1)), all: values };
 }

@@ -1,6 +1,6 @@
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 import { withDeadline } from '@seaworthy/test-support';
 
@@ -32,6 +32,15 @@ export function spawnProgram(command, args, { errors = false } = {}) {
   return remembered(spawn(command, args, { stdio: ['ignore', 'ignore', errors ? 'inherit' : 'ignore'] }));
 }
 
+/** Runs any program to its end and returns all that it printed, whatever its exit code. */
+export async function outputOf(command, args, timeoutMs) {
+  const child = remembered(spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] }));
+  const chunks = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk));
+  await withDeadline(`${command} to end`, once(child, 'close'), { timeoutMs });
+  return Buffer.concat(chunks).toString();
+}
+
 function remembered(child) {
   started.add(child);
   child.once('exit', () => started.delete(child));
@@ -41,6 +50,11 @@ function remembered(child) {
 /** Ends all processes that were started, at once and without a wait. */
 export function killAll() {
   for (const child of started) child.kill('SIGKILL');
+}
+
+/** Ends all processes that were started, and waits until they are gone. */
+export function stopAll() {
+  return stop([...started]);
 }
 
 async function endOf(child, name) {
@@ -61,6 +75,14 @@ export async function stop(processes, signal = 'SIGKILL') {
 /** CPU time that a process has used, all threads, in seconds; to 10 ms. */
 export function cpuSeconds(pid) {
   return secondsIn(`/proc/${pid}/stat`);
+}
+
+/** CPU time of the threads that a process has now, in seconds; to the nanosecond, which an idle process needs. */
+export function exactCpuSeconds(pid) {
+  const nanoseconds = readdirSync(`/proc/${pid}/task`).map((thread) =>
+    parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8')),
+  );
+  return sum(nanoseconds) / 1e9;
 }
 
 /** The part of {@link cpuSeconds} that the main thread has used. */

@@ -9,12 +9,12 @@ const FIGURES = [
 ];
 const OTHERS = ['floor', 'etcd'];
 
-/** Every figure of every shape, as a ratio to each of the other systems. */
+/** Every figure of every shape, as a ratio to each of the other systems. A name has etcd's version, so versions are never compared. */
 export function ratiosOf(rows) {
   return rows.flatMap((row) =>
     FIGURES.flatMap(({ figure, name }) =>
       OTHERS.map((other) => ({
-        name: `${row.shape}: ${name} to ${other}`,
+        name: `${row.shape}: ${name} to ${row.systems[other]?.label ?? other}`,
         figure,
         ratio: pairedRatio(row, figure, 'seaworthy', other),
       })),

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 
+import { Rounds } from './parts/rounds.mjs';
 import { compareRatios, ratiosOf } from './ratios.mjs';
 import { compareWithTargets } from './targets.mjs';
 
-const figures = (...all) => ({ all });
+const figures = (...all) => ({ all, median: all[0] });
 const system = (perSecond, serverMicros, p50) => ({
   perSecond: figures(...perSecond),
   serverMicros: figures(...serverMicros),
@@ -42,6 +43,15 @@ describe('compareRatios', () => {
     ]);
   });
 
+  it('compares no ratios to different versions of etcd', () => {
+    const against = (label) =>
+      ratiosOf([
+        { ...row, systems: { seaworthy: row.systems.seaworthy, etcd: { ...row.systems.floor, label } } },
+      ]);
+    expect(compareRatios(against('etcd 3.6.6'), against('etcd 3.6.6'), 0.3)).toHaveLength(3);
+    expect(compareRatios(against('etcd 3.6.6'), against('etcd 3.4.23'), 0.3)).toEqual([]);
+  });
+
   it('leaves out what was not measured both times', () => {
     expect(compareRatios(now('p50', 1), [{ name: 'y', ratio: 1 }], 0.3)).toEqual([]);
   });
@@ -51,7 +61,15 @@ describe('compareWithTargets', () => {
   it('says of what was measured whether the target is reached', () => {
     const found = compareWithTargets({ loads: [row], events: { memory: { 'bytes per key': 2000 } } });
     expect(found).toEqual([
-      { measure: 'puts/s against the floor, 64 in flight', measured: 0.5, target: '≥ 0.5', reached: true },
+      {
+        measure: 'put, 64 in flight: per second',
+        seaworthy: 50,
+        other: 100,
+        against: 'floor',
+        measured: 0.5,
+        target: '≥ 0.45',
+        reached: true,
+      },
       {
         measure: 'memory per key of 64 B with 256 B, bytes',
         measured: 2000,
@@ -60,4 +78,20 @@ describe('compareWithTargets', () => {
       },
     ]);
   });
+
+  it.each([
+    [0, true],
+    [1, false],
+  ])(
+    'names the version of etcd, and with %d errors finds that the target is reached: %s',
+    (errors, reached) => {
+      const measured = new Rounds();
+      const shape = 'etcdctl check perf --load l';
+      measured.add(shape, { name: 'seaworthy' }, { slowestMs: 100, errors });
+      measured.add(shape, { name: 'etcd', label: 'etcd 3.6.6' }, { slowestMs: 200, errors: 0 });
+      expect(compareWithTargets({ loads: [], parts: measured.rows(), events: {} })).toMatchObject([
+        { against: 'etcd 3.6.6', measured: 0.5, reached },
+      ]);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-import { median, round } from '../numbers.mjs';
+import { median, round, sum } from '../numbers.mjs';
 
 /** The median of the ratios of the rounds, which were measured one right after the other; undefined where one lacks. */
 export function pairedRatio(row, figure, system, other) {
@@ -30,7 +30,7 @@ export function loadLine(row) {
     'seaworthy/s': cell(seaworthy),
     'etcd/s': cell(etcd),
     'of floor': times('seaworthy', 'floor'),
-    '× etcd': times('seaworthy', 'etcd'),
+    [`× ${etcd?.label ?? 'etcd'}`]: times('seaworthy', 'etcd'),
     'p50 ms f/s/e': each(row, ({ p50 }) => p50.median),
     'p99 ms f/s/e': each(row, ({ p99 }) => p99.median),
     'p99.9 ms f/s/e': each(row, ({ p999 }) => p999.median),
@@ -42,6 +42,34 @@ export function loadLine(row) {
       ? each(row, ({ errors }) => Object.values(errors).reduce((a, b) => a + b, 0))
       : '',
   };
+}
+
+/** One line for each system of a shape, with the ratio of Seaworthy's rate to that system's. */
+export function storeLines(row) {
+  return Object.entries(row.systems).map(([name, figures]) => ({
+    shape: row.shape,
+    system: figures.label ?? name,
+    'per second': perSecond(figures),
+    'seaworthy ×': pairedRatio(row, 'perSecond', 'seaworthy', name),
+    'p50 ms': figures.p50.median,
+    'p99 ms': figures.p99.median,
+    'server µs': figures.serverMicros.median,
+    'load µs': figures.loadMicros.median,
+    errors: sum(Object.values(figures.errors)),
+  }));
+}
+
+/** One line for each system in a row of a part: the median of each figure, and its range if there were several rounds. */
+export function partLines({ shape, systems }) {
+  return Object.entries(systems).map(([name, { label = name, ...figures }]) => {
+    const cells = Object.entries(figures)
+      .filter(([, values]) => values?.all !== undefined)
+      .map(
+        ([figure, { median: middle, min, max }]) =>
+          `${figure} ${middle}${min < max ? ` (${min}-${max})` : ''}`,
+      );
+    return `  ${shape}, ${label}: ${cells.join('; ')}`;
+  });
 }
 
 /** One line for each event, with its figures by name. */

@@ -8,8 +8,38 @@ const KIB = 1024;
 /** So many operations may wait for each other where they begin at a rate. */
 const MOST_OPEN = 8192;
 
+const flights = (name, ...steps) => steps.map((inFlight) => `${name} 256 B, ${inFlight} in flight`);
+/** What `--only` selects by one word. */
+const SETS = {
+  targets: [
+    ...flights('put', 1, 64, 1000),
+    ...flights('linearizable get', 1),
+    'transactions of 3 operations',
+  ],
+  // ZooKeeper and NATS take part in these.
+  basic: [
+    ...flights('put', 1, 64, 1000),
+    ...flights('linearizable get', 1, 64, 1000),
+    ...flights('serializable get', 1000),
+  ],
+  // The first tables of docs/benchmarks.md.
+  summary: [
+    ...flights('put', ...IN_FLIGHT),
+    ...flights('linearizable get', 1000),
+    'put 256 B at half of the maximum rate',
+    'put 256 B, 1000 in flight, 100 connections',
+    'linearizable get 256 B, 1000 in flight, 100 connections',
+    '50 gets to 50 puts',
+    'compare and set',
+    'transactions of 3 operations',
+    'renewals of a lease',
+    'ranges of 1,000 keys',
+  ],
+};
+
 function shape(name, plan, { quick = false, without = [], ...more } = {}) {
-  return { name, quick, without, plan: { keys: KEYS, connections: 1, ...plan }, ...more };
+  const sets = Object.keys(SETS).filter((set) => SETS[set].includes(name));
+  return { name, sets, quick, without, plan: { keys: KEYS, connections: 1, ...plan }, ...more };
 }
 
 /** How `name` does with so many in flight, all on one connection. */
@@ -42,7 +72,7 @@ function checkPerf(load, rate, clients) {
 
 export const GROUPS = [
   {
-    name: 'put 256 B',
+    name: 'puts and gets',
     shapes: [
       ...ladder('put 256 B', put, { quick: [1, 64, 1000] }),
       // Right behind what it is the half of: an hour of a virtual machine has slow and fast minutes.
@@ -52,18 +82,13 @@ export const GROUPS = [
         { quick: true, halfOf: 'put 256 B, 1000 in flight' },
       ),
       spread('put 256 B', put),
-    ],
-  },
-  { name: 'put 1 KiB', shapes: [...ladder('put 1 KiB', bigPut), spread('put 1 KiB', bigPut)] },
-  { name: 'check perf', shapes: [checkPerf('l', 8000, 500), checkPerf('xl', 15_000, 1000)] },
-  {
-    name: 'get',
-    shapes: [
       ...ladder('linearizable get 256 B', get, { steps: [1, 64, 1000], quick: [1000], ...writesOnly }),
       spread('linearizable get 256 B', get, writesOnly),
       ...ladder('serializable get 256 B', localGet, { steps: [64, 1000], ...writesOnly }),
     ],
   },
+  { name: 'put 1 KiB', shapes: [...ladder('put 1 KiB', bigPut), spread('put 1 KiB', bigPut)] },
+  { name: 'check perf', shapes: [checkPerf('l', 8000, 500), checkPerf('xl', 15_000, 1000)] },
   {
     name: 'mixes',
     shapes: [

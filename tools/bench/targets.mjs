@@ -1,60 +1,94 @@
+import { round, sum } from '../numbers.mjs';
 import { pairedRatio } from './report.mjs';
-
-const HALF_RATE = 'put 256 B at half of the maximum rate';
 
 const atLeast = (limit) => ({ text: `≥ ${limit}`, holds: (value) => value >= limit });
 const atMost = (limit) => ({ text: `≤ ${limit}`, holds: (value) => value <= limit });
-const ratio = (shape, figure, system, other) => (report) =>
-  pairedRatio(
-    report.loads.find((row) => row.shape === shape),
-    figure,
-    system,
-    other,
+const below = (limit) => ({ text: `< ${limit}`, holds: (value) => value < limit });
+const NONE = { text: 'none', holds: () => undefined };
+
+const rowOf = ({ loads, parts = [] }, shape) => [...loads, ...parts].find((row) => row.shape === shape);
+/** A load counts its errors by code, and a part by round. */
+const errorsOf = ({ errors = {} }) => sum(errors.all ?? Object.values(errors));
+
+/** One figure of a row, against that of another system in the same rounds. */
+const ratio =
+  (shape, figure, other, system = 'seaworthy') =>
+  (report) => {
+    const row = rowOf(report, shape);
+    const measured = pairedRatio(row, figure, system, other);
+    if (measured === undefined) return undefined;
+    const [ours, theirs] = [row.systems[system], row.systems[other]];
+    return {
+      seaworthy: ours[figure].median,
+      other: theirs[figure].median,
+      against: theirs.label ?? other,
+      measured,
+      errors: errorsOf(ours),
+    };
+  };
+
+function transactionToPut(report) {
+  const [transaction, put] = ['transactions of 3 operations', 'put 256 B, 1000 in flight'].map(
+    (shape) => rowOf(report, shape)?.systems.seaworthy,
   );
-const event = (name, figure) => (report) => report.events[name]?.[figure];
+  if (transaction === undefined || put === undefined) return undefined;
+  const [seaworthy, other] = [transaction.serverMicros.median, put.serverMicros.median];
+  const errors = errorsOf(transaction) + errorsOf(put);
+  return { seaworthy, other, against: 'its put', measured: round(seaworthy / other), errors };
+}
+
+const event = (name, figure) => (report) => {
+  const measured = report.events[name]?.[figure];
+  return measured === undefined ? undefined : { measured };
+};
+
+const latencies = (measure, shape) =>
+  ['p50', 'p99'].map((figure) => [`${measure}: ${figure}, ms`, below(1), ratio(shape, figure, 'etcd')]);
+
+const PUT = 'put 256 B, 1 in flight';
+const GET = 'linearizable get 256 B, 1 in flight';
+const WATCHERS = 'one change to 1,000 watchers';
 
 /** What this project wants to reach: ratios on one machine in one run, or bounds that follow from its settings. */
 const TARGETS = [
-  ...[64, 1000].flatMap((inFlight) => {
-    const shape = `put 256 B, ${inFlight} in flight`;
-    return [
-      [
-        `puts/s against the floor, ${inFlight} in flight`,
-        atLeast(0.5),
-        ratio(shape, 'perSecond', 'seaworthy', 'floor'),
-      ],
-      [
-        `puts/s against etcd, ${inFlight} in flight`,
-        atLeast(10),
-        ratio(shape, 'perSecond', 'seaworthy', 'etcd'),
-      ],
-    ];
-  }),
-  [
-    'linearizable gets/s against etcd, 1000 in flight',
-    atLeast(10),
-    ratio('linearizable get 256 B, 1000 in flight', 'perSecond', 'seaworthy', 'etcd'),
-  ],
-  ...['transactions of 3 operations', 'renewals of a lease', 'ranges of 1,000 keys'].map((shape) => [
-    `${shape} per second against etcd, 1000 in flight`,
-    atLeast(10),
-    ratio(shape, 'perSecond', 'seaworthy', 'etcd'),
+  ...['restart', 'first start'].flatMap((shape) => [
+    [`${shape} of one node, ms`, atMost(5), ratio(shape, 'ms', 'node')],
+    [`${shape} of one node, ms`, NONE, ratio(shape, 'ms', 'etcd')],
   ]),
+  ['seaworthy get, ms', atMost(2), ratio('seaworthy get', 'ms', 'node')],
+  ['seaworthy get, ms', NONE, ratio('seaworthy get', 'ms', 'etcd')],
+  ['porcupine check, ms', atMost(2), ratio('porcupine check', 'ms', 'node')],
+  ['memory, empty and idle, MiB', atMost(2), ratio('idle memory', 'MiB', 'node')],
+  ['memory after a burst, MiB', NONE, ratio('memory after a burst', 'MiB', 'node')],
+  ['idle CPU of three nodes, % of a core', atMost(1), ratio('idle CPU', 'percent', 'etcd')],
+  ['put, 1 in flight: per second', atLeast(1.3), ratio(PUT, 'perSecond', 'etcd')],
+  ...latencies('put, 1 in flight', PUT),
+  ['put, 1 in flight: p50, ms', atMost(1.6), ratio(PUT, 'p50', 'floor')],
+  ['linearizable get, 1 in flight: per second', atLeast(1.3), ratio(GET, 'perSecond', 'etcd')],
+  ...latencies('linearizable get, 1 in flight', GET),
+  ...latencies('put, 50/s, just started', 'cold put'),
+  ['put, 50/s, just started: p50, ms', atMost(1.6), ratio('cold put', 'p50', 'floor')],
+  ...latencies('linearizable get, 50/s, just started', 'cold linearizable get'),
+  ['put, 64 in flight: per second', atLeast(0.45), ratio('put 256 B, 64 in flight', 'perSecond', 'floor')],
   [
-    'p50 of a put against the floor, 1 in flight',
-    atMost(1.5),
-    ratio('put 256 B, 1 in flight', 'p50', 'seaworthy', 'floor'),
+    'put, 1000 in flight: per second',
+    atLeast(0.35),
+    ratio('put 256 B, 1000 in flight', 'perSecond', 'floor'),
   ],
   [
-    'p99 of a put at half of the maximum rate against etcd at half of its own',
+    'etcdctl check perf --load l: slowest, ms',
     atMost(1),
-    ratio(HALF_RATE, 'p99', 'seaworthy', 'etcd'),
+    ratio('etcdctl check perf --load l', 'slowestMs', 'etcd'),
   ],
+  ['transaction of 3 operations: server CPU, µs', atMost(3), transactionToPut],
+  [`${WATCHERS}, ms`, atMost(1), ratio(WATCHERS, 'ms', 'etcd')],
+  [`${WATCHERS} by etcd's API, ms`, atMost(1), ratio(WATCHERS, 'ms', 'etcd', "seaworthy, etcd's API")],
   [
-    'server CPU per put against etcd, all nodes, 1000 in flight',
-    atMost(0.2),
-    ratio('put 256 B, 1000 in flight', 'serverMicros', 'seaworthy', 'etcd'),
+    "lease renewals by etcd's API: per second",
+    atLeast(1),
+    ratio("renewals of a lease, by etcd's API", 'perSecond', 'etcd'),
   ],
+  ['a node joins with a million keys, s', atMost(3), ratio('join, 1000000 keys', 'seconds', 'restart')],
   [
     'leader killed to first successful put, in election timeouts',
     atMost(2),
@@ -64,10 +98,13 @@ const TARGETS = [
   ['memory per key of 64 B with 256 B, bytes', atMost(1024), event('memory', 'bytes per key')],
 ];
 
-/** What was measured of it against each target. */
+/** A line for each target that the report has figures for. One whose operations failed is not reached, however fast. */
 export function compareWithTargets(report) {
-  return TARGETS.map(([measure, { text, holds }, read]) => {
-    const measured = read(report);
-    return { measure, measured, target: text, reached: measured !== undefined && holds(measured) };
-  }).filter(({ measured }) => measured !== undefined);
+  return TARGETS.flatMap(([measure, { text, holds }, read]) => {
+    const found = read(report);
+    if (found === undefined) return [];
+    const { errors = 0, ...figures } = found;
+    const line = { measure, ...figures, target: text, reached: holds(found.measured) };
+    return [errors === 0 ? line : { ...line, reached: false, errors }];
+  });
 }

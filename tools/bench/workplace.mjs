@@ -3,7 +3,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { etcdVersion } from './clusters/etcd.mjs';
+import { findEtcd } from './clusters/etcd.mjs';
 import { describeMachine, machineLine } from './machine.mjs';
 import { killAll } from './processes.mjs';
 
@@ -30,15 +30,13 @@ export async function inDirectory(parent, work) {
   }
 }
 
-/** As {@link inDirectory}, and says first what machine this is. */
-export function withWorkplace(parent, measure) {
+/** As {@link inDirectory}, and says first what machine this is, and which etcd: the one named, or the installed one. */
+export function withWorkplace(parent, measure, programs = {}) {
   return inDirectory(parent, async (directory) => {
     const machine = describeMachine(directory);
-    const etcd = (await etcdVersion()) ?? null;
+    const etcd = await findEtcd(programs.etcd);
     console.log(machineLine(machine));
-    console.log(
-      etcd === null ? 'etcd is left out: it is not installed (apt-get install etcd-server)' : `etcd ${etcd}`,
-    );
-    return await measure({ directory, machine, etcd, withEtcd: etcd !== null });
+    console.log(etcd?.label ?? 'etcd is skipped: it is not installed (apt-get install etcd-server)');
+    return await measure({ directory, machine, etcd });
   });
 }

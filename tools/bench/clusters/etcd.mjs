@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { freePorts, until } from '@seaworthy/test-support';
@@ -14,6 +14,37 @@ export async function etcdVersion(program = 'etcd') {
   return printed?.stdout.split('\n')[0].replace('etcd Version: ', '');
 }
 
+/** The etcd to compare with and the etcdctl beside it. Undefined if no program is named and none is installed. */
+export async function findEtcd(named) {
+  const program = named ?? 'etcd';
+  const version = await etcdVersion(program);
+  if (version === undefined && named !== undefined) throw new Error(`--etcd: ${named} cannot be run`);
+  if (version === undefined) return undefined;
+  const label = `etcd ${version}`;
+  const start = async (directory, options) => ({
+    ...(await startEtcd(directory, { ...options, program })),
+    label,
+  });
+  const beside = program.includes('/') ? await findEtcdctl(`${dirname(program)}/etcdctl`) : undefined;
+  return { name: 'etcd', program, version, label, start, etcdctl: beside ?? (await findEtcdctl('etcdctl')) };
+}
+
+async function findEtcdctl(program) {
+  const printed = await run(program, ['version']).catch(() => undefined);
+  return printed && { program, label: printed.stdout.split('\n')[0].replace(' version:', '') };
+}
+
+/** Starts the process of one of the `members`. */
+export function spawnEtcd(program, directory, { name, port, peer }, members) {
+  const cluster = members.map((member) => `${member.name}=${member.peer}`).join(',');
+  return spawnProgram(program, [
+    ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
+    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    ...['--listen-client-urls', `http://127.0.0.1:${port}`],
+    ...['--advertise-client-urls', `http://127.0.0.1:${port}`],
+  ]);
+}
+
 /** etcd with its default settings. The load goes straight to its leader, which suits it best. */
 export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {}) {
   const ports = await freePorts(2 * nodes);
@@ -22,15 +53,7 @@ export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {})
     port: ports[position],
     peer: `http://127.0.0.1:${ports[nodes + position]}`,
   }));
-  const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(',');
-  const processes = members.map(({ name, port, peer }) =>
-    spawnProgram(program, [
-      ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
-      ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-      ...['--listen-client-urls', `http://127.0.0.1:${port}`],
-      ...['--advertise-client-urls', `http://127.0.0.1:${port}`],
-    ]),
-  );
+  const processes = members.map((member) => spawnEtcd(program, directory, member, members));
   const leader = () => findLeader(members);
   try {
     return {

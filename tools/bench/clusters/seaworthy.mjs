@@ -15,12 +15,28 @@ export function startOther(checkout) {
     startSeaworthy(join(directory, 'other'), { ...options, checkout, name: 'other' });
 }
 
+/** Starts the process of one node, through the file that the package installs as its command. */
+export function spawnSeaworthy(
+  directory,
+  { id, client, peer },
+  { nodeFlags = [], flags = [], checkout = REPOSITORY } = {},
+) {
+  return spawnProgram(
+    process.execPath,
+    [
+      ...[...nodeFlags, resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js')],
+      ...['--node-id', id, '--log-level', 'warn', '--data-dir', join(directory, id)],
+      ...['--listen-clients', client, '--listen-peers', peer, ...flags],
+    ],
+    { errors: true },
+  );
+}
+
 /** Real server processes with their default settings, which sync every write. `flags` go to each of them. */
 export async function startSeaworthy(
   directory,
   { nodes = 3, nodeFlags = [], flags = [], checkout = REPOSITORY, name = 'seaworthy' } = {},
 ) {
-  const daemonOf = (tree) => resolve(tree, 'packages/kv-server/dist/cli.js');
   const ports = await freePorts(2 * nodes);
   const members = Array.from({ length: nodes }, (_, position) => ({
     id: `n${position + 1}`,
@@ -28,17 +44,8 @@ export async function startSeaworthy(
     peer: `127.0.0.1:${ports[nodes + position]}`,
   }));
   const cluster = members.map(({ id, peer }) => `${id}=${peer}`).join(',');
-  const start = ({ id, client, peer }, way = ['--cluster', cluster], tree = checkout) =>
-    spawnProgram(
-      process.execPath,
-      [
-        ...nodeFlags,
-        ...[daemonOf(tree), '--node-id', id, ...way, '--log-level', 'warn'],
-        ...['--data-dir', join(directory, id), '--listen-clients', client, '--listen-peers', peer],
-        ...flags,
-      ],
-      { errors: true },
-    );
+  const start = (member, way = ['--cluster', cluster], tree = checkout) =>
+    spawnSeaworthy(directory, member, { nodeFlags, flags: [...way, ...flags], checkout: tree });
   const processes = members.map((member) => start(member));
   const endpoints = members.map(({ client }) => client);
   const leader = () => findLeader(endpoints);

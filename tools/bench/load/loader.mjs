@@ -56,6 +56,11 @@ export class Loader {
     return this.#ask({ plan, timeline: true });
   }
 
+  /** Runs a load and returns its `result`, and the `times` of a `Stopwatch`. */
+  time(plan) {
+    return this.#ask({ plan, timed: true });
+  }
+
   /** Ends the load that is going on; its result comes all the same. */
   finish() {
     this.#child.send('stop');

@@ -1,6 +1,7 @@
 // The load, in a process of its own. Its argument describes the target; its parent sends it plans and gets results.
 import { runLoad } from '@seaworthy/client/bench';
 
+import { Stopwatch } from './stopwatch.mjs';
 import { KeptOpen, makeTarget } from './targets.mjs';
 import { Timeline } from './timeline.mjs';
 
@@ -10,12 +11,17 @@ let stop = new AbortController();
 process.on('disconnect', () => process.exit());
 process.on('message', async (message) => {
   if (message === 'stop') return stop.abort();
-  const { plan, timeline: wanted } = message;
+  const { plan, timeline: wanted, timed } = message;
   stop = new AbortController();
   try {
     const timeline = wanted ? new Timeline(target) : undefined;
-    const result = await runLoad(plan, timeline ?? target, { signal: stop.signal });
-    process.send({ result: { ...result, histogram: undefined }, timeline: timeline?.toJSON() });
+    const stopwatch = timed ? new Stopwatch(target) : undefined;
+    const result = await runLoad(plan, timeline ?? stopwatch ?? target, { signal: stop.signal });
+    process.send({
+      result: { ...result, histogram: undefined },
+      timeline: timeline?.toJSON(),
+      times: stopwatch?.times,
+    });
   } catch (error) {
     process.send({ error: error.message });
   }

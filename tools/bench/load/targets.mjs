@@ -2,6 +2,8 @@ import { seaworthyTarget } from '@seaworthy/client/bench';
 
 import { etcdTarget } from '../etcd/target.mjs';
 import { floorTarget } from '../floor/target.mjs';
+import { natsTarget } from './nats-target.mjs';
+import { zooKeeperTarget } from './zookeeper-target.mjs';
 
 /** Long enough for the longest stall that a shape provokes, so that it is measured instead of counted as an error. */
 const TIMEOUT_MS = 30_000;
@@ -15,8 +17,12 @@ export function makeTarget({ system, ...where }) {
       return seaworthyTarget({ ...where, timeoutMs: TIMEOUT_MS });
     case 'etcd':
       return etcdTarget(where);
+    case 'zookeeper':
+      return zooKeeperTarget(where);
+    case 'nats':
+      return natsTarget(where);
     default:
-      throw new RangeError(`expected floor, seaworthy or etcd, got ${system}`);
+      throw new RangeError(`expected floor, seaworthy, etcd, zookeeper or nats, got ${system}`);
   }
 }
 

@@ -1,0 +1,23 @@
+import { measureCheckPerf } from './check-perf.mjs';
+import { measureCold } from './cold.mjs';
+import { measureCommands } from './commands.mjs';
+import { measureEtcdApi } from './etcd-api.mjs';
+import { measureIdle } from './idle.mjs';
+import { measureJoin } from './join.mjs';
+import { measureStart } from './start.mjs';
+import { measureWatchers } from './watchers.mjs';
+
+/**
+ * What the targets need beside loads. A part gets a directory of its own and returns rows; its caller ends the processes
+ * that it leaves.
+ */
+export const PARTS = [
+  { name: 'start', measure: measureStart },
+  { name: 'commands', measure: measureCommands },
+  { name: 'idle', measure: measureIdle },
+  { name: 'cold', measure: measureCold },
+  { name: 'watchers', measure: measureWatchers },
+  { name: 'etcd-api', needs: 'etcd', measure: (options) => measureEtcdApi(options, ['renewals of a lease']) },
+  { name: 'etcdctl', needs: 'etcdctl', measure: measureCheckPerf },
+  { name: 'join', measure: measureJoin },
+];

@@ -1,0 +1,50 @@
+import { mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { freePorts, until } from '@seaworthy/test-support';
+
+import { spawnEtcd } from '../clusters/etcd.mjs';
+import { spawnSeaworthy } from '../clusters/seaworthy.mjs';
+import { stop } from '../processes.mjs';
+import { EMPTY_NODE, timeCommand } from './commands.mjs';
+import { Rounds } from './rounds.mjs';
+
+const POLL_MS = 5;
+
+/** One node, from the start of its process until it says that it is ready: on an empty directory, and again. */
+export async function measureStart({ directory, etcd, rounds }) {
+  const measured = new Rounds();
+  // The first round fills the caches, and is dropped.
+  await measureRound(directory, etcd, new Rounds());
+  for (let round = 0; round < rounds; round++) await measureRound(directory, etcd, measured);
+  return measured.rows();
+}
+
+async function measureRound(directory, etcd, measured) {
+  const folder = await mkdtemp(join(directory, 'round-'));
+  const ports = await freePorts(4);
+  const [client, peer, etcdClient, etcdPeer] = ports.map((port) => `127.0.0.1:${port}`);
+  const etcdMember = { name: 'e1', port: ports[2], peer: `http://${etcdPeer}` };
+  for (const shape of ['first start', 'restart']) {
+    measured.add(shape, EMPTY_NODE, { ms: await timeCommand(process.execPath, ['-e', '0']) });
+    const seaworthy = () => spawnSeaworthy(folder, { id: 'n1', client, peer });
+    measured.add(shape, { name: 'seaworthy' }, await timeStart(seaworthy, `http://${client}/readyz`));
+    if (etcd === undefined) continue;
+    const spawn = () => spawnEtcd(etcd.program, folder, etcdMember, [etcdMember]);
+    measured.add(shape, etcd, await timeStart(spawn, `http://${etcdClient}/health`));
+  }
+}
+
+async function timeStart(spawn, url) {
+  const began = performance.now();
+  const server = spawn();
+  const isReady = async () => {
+    const response = await fetch(url);
+    await response.arrayBuffer();
+    return response.ok;
+  };
+  await until(`${url} to succeed`, isReady, { retryOnError: true, intervalMs: POLL_MS });
+  const ms = performance.now() - began;
+  await stop([server], 'SIGTERM');
+  return { ms };
+}

@@ -1,0 +1,86 @@
+import { connect } from '@seaworthy/client';
+
+import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
+import { GrpcConnection } from '../etcd/grpc-connection.mjs';
+import { fieldsIn, putRequest, watchRequest } from '../etcd/protobuf.mjs';
+import { PREFIX } from './delivery.mjs';
+import { EtcdWatchers } from './etcd-watchers.mjs';
+import { NativeWatchers } from './native-watchers.mjs';
+
+const PUT = '/etcdserverpb.KV/Put';
+const WATCH = '/etcdserverpb.Watch/Watch';
+const EVENTS_FIELD = 11;
+const RETRY_MS = 10;
+const WATCHES_PER_STREAM = 100;
+
+/** The systems whose watches are compared: how each is started, and how a client of it is opened. */
+export function watchedSystems(etcd) {
+  return [
+    { name: 'seaworthy', start: startSeaworthy, open: openSeaworthy },
+    { name: "seaworthy, etcd's API", start: startWithEtcdApi, open: openEtcd },
+    ...(etcd ? [{ name: 'etcd', label: etcd.label, start: etcd.start, open: openEtcd }] : []),
+  ];
+}
+
+/** By the native protocol: puts through the client library. */
+async function openSeaworthy({ endpoints, leader }) {
+  const kv = await connect({ endpoints, timeoutMs: 30_000 });
+  const endpoint = endpoints[await leader()];
+  return {
+    refused: () => 0,
+    put: (key, value) => kv.put(key, value),
+    listen: async (onEvent) => {
+      const watch = await kv.watch({ prefix: PREFIX }).ready();
+      void (async () => {
+        for await (const { events } of watch.revisions())
+          for (const { key, value } of events) onEvent(key, Buffer.from(value));
+      })().catch(() => undefined);
+    },
+    watch: async (count, onEvents) => {
+      const { revision } = await kv.put('elsewhere', 'x');
+      return await NativeWatchers.open(endpoint, { prefix: Buffer.from(PREFIX), count, revision, onEvents });
+    },
+    close: () => kv.close(),
+  };
+}
+
+/** By etcd's API. */
+async function openEtcd({ target }) {
+  const connection = await GrpcConnection.open(target.host, target.port);
+  let refused = 0;
+  return {
+    refused: () => refused,
+    // Who is refused for want of room asks again.
+    put: (key, value) =>
+      new Promise((resolve) => {
+        const ask = () =>
+          connection.call(PUT, putRequest(Buffer.from(key), value), (error) => {
+            if (error === null) return resolve();
+            refused++;
+            setTimeout(ask, RETRY_MS);
+          });
+        ask();
+      }),
+    listen: (onEvent) =>
+      new Promise((resolve, reject) => {
+        const send = connection.stream(WATCH, (error, message) => {
+          if (error !== null) return reject(error);
+          for (const event of fieldsIn(message, EVENTS_FIELD)) {
+            const [pair] = fieldsIn(event, 2);
+            onEvent(String(fieldsIn(pair, 1)[0]), Buffer.from(fieldsIn(pair, 5)[0]));
+          }
+          // The first message says that it has begun.
+          resolve();
+        });
+        send(watchRequest(Buffer.from(PREFIX)));
+      }),
+    watch: (count, onEvents) =>
+      EtcdWatchers.open(target, {
+        prefix: Buffer.from(PREFIX),
+        count,
+        perStream: WATCHES_PER_STREAM,
+        onEvents,
+      }),
+    close: () => connection.close(),
+  };
+}
