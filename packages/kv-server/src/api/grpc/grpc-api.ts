@@ -3,6 +3,7 @@ import { TLSSocket } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 
+import type { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -41,7 +42,7 @@ export class GrpcApi {
    * the server recovers, closes it and returns null: gRPC clients then try another server, whereas most give
    * up if only their calls are refused.
    */
-  take(socket: Socket): TrackedConnection | null {
+  take(socket: Socket, priority?: AcceptPriority): TrackedConnection | null {
     const { clock, service, onViolation, onInternal } = this.#options;
     if (!service.hasRecovered) {
       socket.destroy();
@@ -56,6 +57,7 @@ export class GrpcApi {
       socket,
       clock,
       maxStreams: service.limits.inFlight,
+      postpones: (piece) => priority?.postpones(socket, piece) === true,
       onRequest: (stream, headers) => connection.begin(stream, headers),
       onWritable: () => connection.onWritable(),
       onInternal,

@@ -15,6 +15,7 @@ import { type Clock, systemClock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
+import { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { Scheduler } from '../../admission/bulk-throttle.ts';
 import { creditOf } from '../../admission/client-credit.ts';
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
@@ -184,6 +185,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     overrideGlobalObjects: false,
   });
   const unreadBodies = new UnreadBodies(clock, scheduler);
+  const priority = new AcceptPriority(clock);
   const readThrottle = new ReadThrottle(clock);
   const bulkQueue = new TickQueue(clock, scheduler);
   const lightQueue = new TickQueue(clock);
@@ -220,9 +222,10 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     continueOnceRead(request, response);
     answer(request, response);
   });
-  acceptAt(server, options, { clock, acceptor, readThrottle, enqueue });
+  acceptAt(server, options, { clock, acceptor, priority, readThrottle, enqueue });
   if (options.tls !== undefined) followCertificates(server as Server & TlsServer, options.tls);
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
+  server.on('connection', () => priority.onAccept());
   server.maxConnections = maxConnections + MAX_REJECTING;
   // By default Node silently drops headers after the thousandth, even the session of a write. Their total
   // size is still limited.
@@ -261,6 +264,7 @@ function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): 
 interface AcceptOptions {
   readonly clock: Clock;
   readonly acceptor: Acceptor;
+  readonly priority: AcceptPriority;
   readonly readThrottle: ReadThrottle;
   readonly enqueue: (work: () => void) => void;
 }
@@ -269,7 +273,7 @@ interface AcceptOptions {
 function acceptAt(
   server: Server,
   { tls, grpc }: ClientListenerOptions,
-  { clock, acceptor, readThrottle, enqueue }: AcceptOptions,
+  { clock, acceptor, priority, readThrottle, enqueue }: AcceptOptions,
 ): void {
   const isEncrypted = tls !== undefined;
   const event = isEncrypted ? 'secureConnection' : 'connection';
@@ -285,7 +289,7 @@ function acceptAt(
     readThrottle.join(socket);
   };
   const serveGrpc = (socket: Socket, api: GrpcApi): void => {
-    const tracked = api.take(socket);
+    const tracked = api.take(socket, priority);
     if (tracked !== null) acceptor.connectionAt(socket)?.upgradeTo(tracked);
   };
   server.on(event, (socket: Socket | TLSSocket) => {

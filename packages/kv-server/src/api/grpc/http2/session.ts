@@ -25,6 +25,8 @@ export interface SessionOptions {
   readonly clock: Clock;
   /** Maximum number of concurrent streams. */
   readonly maxStreams: number;
+  /** Whether received bytes were put back into the socket, to be read later. Default: never. */
+  readonly postpones?: (piece: Buffer) => boolean;
   /** Called for each well-formed request. Returns the listener for the rest of its stream. */
   readonly onRequest: (stream: Http2Stream, headers: readonly Header[]) => StreamListener;
   /** Called when the amount of unsent data may have dropped. */
@@ -207,6 +209,7 @@ export class Http2Session implements StreamLink {
   #onBytes(piece: Buffer): void {
     if (this.#isOver) return;
     this.#hasReceived = true;
+    if (this.#options.postpones?.(piece) === true) return;
     try {
       const rest = this.#preface === null ? piece : this.#takePreface(this.#preface, piece);
       if (rest !== null)
