@@ -94,7 +94,7 @@ export async function acquireLock(
       whenDeleted(store, before, Number(ahead.header?.revision), waiter, resolve, (end) => (wake = end));
     });
     cancel?.();
-    if (!isGone && wanted === 0) await renew(store, lease, waiter);
+    if (!isGone && wanted === 0) await renew(store, [lease], waiter);
     if (!isGone) continue;
     // The client has gone: delete its key, so that it does not block later waiters.
     await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, waiter);

@@ -18,6 +18,8 @@ import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 /** Minimum TTL: a shorter lease could expire during a leader election. */
 const MIN_SECONDS = 2;
 const MAX_SECONDS = 9_000_000_000;
+/** Renewals in one transaction. Load shedding counts it as one write, so it must stay cheap. */
+const MAX_RENEWALS = 64;
 
 type Lease = Extract<Outcome, { did: 'lease' }>;
 
@@ -85,11 +87,15 @@ export async function grant(
   return { revision, lease: outcomes[0] as Lease };
 }
 
-/** Renews a lease. Returns null if it does not exist or has expired. */
-export async function renew(store: EtcdStore, id: Int, call: CallContext): Promise<Lease | null> {
-  const { outcomes } = await store.transact(only({ do: 'renew', lease: knownOrNone(id) }), call);
-  const lease = outcomes[0] as Lease;
-  return lease.ttlMs === 0 ? null : lease;
+/** Renews leases. One that does not exist or has expired is returned with a `ttlMs` of 0. */
+export async function renew(
+  store: EtcdStore,
+  ids: readonly Int[],
+  call: CallContext,
+): Promise<readonly Lease[]> {
+  const actions = ids.map((id) => ({ do: 'renew', lease: knownOrNone(id) }) as const);
+  const { outcomes } = await store.transact(only(...actions), call);
+  return outcomes as readonly Lease[];
 }
 
 /** Maps an invalid id to 0, which no lease has. */
@@ -101,11 +107,15 @@ function secondsOf(ms: number): number {
   return Math.ceil(ms / 1_000);
 }
 
-/** A keepalive stream: each message renews a lease, and responses are sent in request order. */
+/**
+ * A keepalive stream: each message renews a lease, and responses are sent in request order. Messages that arrive
+ * together share a transaction, and are answered once that is committed.
+ */
 class KeepAlive implements Incoming<{ readonly ID: Int }> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<object>;
   readonly #call: CallContext;
+  #gathered: Int[] = [];
   #answered: Promise<void> = Promise.resolve();
 
   constructor(store: EtcdStore, outgoing: Outgoing<object>, call: CallContext) {
@@ -116,20 +126,31 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
   }
 
   onMessage({ ID }: { readonly ID: Int }): void {
-    const renewed = renew(this.#store, ID, this.#call);
-    const before = this.#answered;
-    this.#answered = renewed.then(
-      async (lease) => {
-        await before;
-        const TTL = lease === null ? 0 : secondsOf(lease.ttlMs);
-        this.#outgoing.send({ header: this.#store.header(), ID, TTL });
-      },
-      (error: unknown) => this.#outgoing.fail(error),
-    );
+    const count = this.#gathered.push(ID);
+    if (count === MAX_RENEWALS) this.#renewGathered();
+    else if (count === 1) queueMicrotask(() => this.#renewGathered());
   }
 
   onEnd(): void {
+    this.#renewGathered();
     void this.#answered.then(() => this.#outgoing.end());
+  }
+
+  #renewGathered(): void {
+    const ids = this.#gathered;
+    if (ids.length === 0) return;
+    this.#gathered = [];
+    const before = this.#answered;
+    this.#answered = renew(this.#store, ids, this.#call).then(
+      async (leases) => {
+        await before;
+        const header = this.#store.header();
+        leases.forEach(({ ttlMs }, at) =>
+          this.#outgoing.send({ header, ID: ids[at], TTL: secondsOf(ttlMs) }),
+        );
+      },
+      (error: unknown) => this.#outgoing.fail(error),
+    );
   }
 
   onGone(): void {

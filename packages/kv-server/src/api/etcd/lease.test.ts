@@ -1,0 +1,40 @@
+import { expect, it, vi } from 'vitest';
+
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import { notLeader } from '../../testing/fake-node.ts';
+import { grant, leaseMethods } from './lease.ts';
+
+/** A keepalive stream, and the leases 7 and 8 with as many seconds. */
+async function setUp() {
+  const etcd = virtualEtcd();
+  for (const id of [7, 8]) await etcd.done(grant(etcd.store, id, id, ANONYMOUS));
+  const outgoing = { send: vi.fn(), sendShared: vi.fn(), end: vi.fn(), fail: vi.fn() };
+  const method = leaseMethods(etcd.store)['LeaseKeepAlive'];
+  if (method?.kind !== 'stream') throw new Error('expected a stream');
+  return { ...etcd, outgoing, incoming: method.open(outgoing, ANONYMOUS) };
+}
+
+it('renews leases that arrive together in few transactions, and answers each in order before it ends', async () => {
+  const { node, outgoing, incoming, respond } = await setUp();
+  const ids = Array.from({ length: 100 }, (_, at) => 7 + (at % 3));
+  const before = node.proposals;
+  outgoing.end.mockImplementation(() => outgoing.send.mock.calls.length);
+  for (const ID of ids) incoming.onMessage({ ID });
+  incoming.onEnd();
+  await respond();
+  expect(node.proposals - before).toBe(2);
+  expect(outgoing.send.mock.calls).toMatchObject(ids.map((ID) => [{ ID, TTL: ID === 9 ? 0 : ID }]));
+  expect(outgoing.end).toHaveReturnedWith(ids.length);
+});
+
+it('acknowledges no renewal that is not committed', async () => {
+  const { node, outgoing, incoming, respond } = await setUp();
+  node.held = true;
+  for (const ID of [7, 8]) incoming.onMessage({ ID });
+  await respond();
+  node.error = notLeader('n2');
+  node.release();
+  await respond();
+  expect(outgoing.send).not.toHaveBeenCalled();
+  expect(outgoing.fail.mock.calls).toMatchObject([[{ code: 'unavailable' }]]);
+});
