@@ -130,7 +130,9 @@ export async function deleteRange(
           request_txn: undefined,
         },
       ];
-      const { header, responses } = await txn(store, { compare: [], success, failure: [] }, call);
+      const { header, responses } = await txn(store, { compare: [], success, failure: [] }, call, {
+        isAnswerLarge: true,
+      });
       return { ...responses?.[0]?.response_delete_range, ...(header === undefined ? {} : { header }) };
     }
     const isTooLarge = error instanceof GrpcError && error.reason === 'transaction_too_large';
@@ -166,10 +168,12 @@ async function deleteInPieces(
   }
 }
 
+/** `isAnswerLarge`: the store has refused these operations for the size of their answer already. */
 export async function txn(
   store: EtcdStore,
   request: messages.TxnRequest,
   call: CallContext,
+  { isAnswerLarge = false } = {},
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
   const mayChange = isWriting(request);
@@ -190,6 +194,15 @@ export async function txn(
     const done = await store.query(transaction, isSerializable(request), call);
     return await store.history.during(() => respond(done));
   };
+  const runWithoutReads = (): Promise<messages.TxnResponse> =>
+    run(withoutReads(plan.transaction), async (done) => {
+      const outcomes = withUnreadRanges(plan.transaction, done.succeeded, done.outcomes);
+      return await new PreviousKeys(store, call, done.revision).addTo(
+        await finish({ ...done, outcomes }),
+        request,
+      );
+    });
+  if (isAnswerLarge) return await runWithoutReads();
   let hasRun = false;
   try {
     return await run(plan.transaction, (done) => {
@@ -200,13 +213,7 @@ export async function txn(
     // A page that is read after the transaction may be refused too, which must not repeat its writes.
     if (hasRun || !isAnswerTooLarge(error)) throw error;
   }
-  return await run(withoutReads(plan.transaction), async (done) => {
-    const outcomes = withUnreadRanges(plan.transaction, done.succeeded, done.outcomes);
-    return await new PreviousKeys(store, call, done.revision).addTo(
-      await finish({ ...done, outcomes }),
-      request,
-    );
-  });
+  return await runWithoutReads();
 }
 
 /** A transaction is serializable if all its operations are serializable ranges. */

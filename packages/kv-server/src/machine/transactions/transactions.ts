@@ -132,11 +132,15 @@ export class Transactions {
         action.do === 'choose' && decided !== undefined
           ? ({ did: 'choose', ...this.#choose(action, decided) } as const)
           : this.#do(action);
-      if (this.#budget.bytes < -MAX_EXCESS_BYTES)
-        throw tooLarge(`${LARGE_ANSWER} ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
+      this.#checkAnswer();
       return outcome;
     });
     return { succeeded, outcomes };
+  }
+
+  #checkAnswer(): void {
+    if (this.#budget.bytes < -MAX_EXCESS_BYTES)
+      throw tooLarge(`${LARGE_ANSWER} ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
   }
 
   #decide(transaction: Transaction): Decision {
@@ -290,11 +294,15 @@ export class Transactions {
     const items: KeyItem[] = [];
     const keys: Uint8Array[] = [];
     for (const location of locationsIn(this.#store, range)) {
-      const item = this.#store.itemAt(location, previous);
-      this.#countKey(weightOf(item.key));
-      keys.push(item.key);
-      if (previous) items.push(this.#countInReply(item));
+      const item = previous ? this.#store.itemAt(location) : null;
+      const key = item?.key ?? this.#store.keyAt(location);
+      this.#countKey(weightOf(key));
+      keys.push(key);
+      if (item !== null) items.push(this.#countInReply(item));
     }
+    // To delete the keys and roll that back would double the pause. All releases must refuse alike, so a key that is
+    // changed twice still goes first.
+    if (items.every(({ modRevision }) => modRevision <= this.#store.revision)) this.#checkAnswer();
     for (const key of keys) this.#changed(this.#store.delete(key), key);
     return { did: 'delete', deleted: keys.length, previous: items };
   }
