@@ -157,7 +157,8 @@ export class Client extends Keyspace {
       const serializable = isSerializable(options);
       const request: Request = { op: 'get', key: keyBytes(key), serializable };
       const channel = serializable ? this.#localChannel(options.endpoint) : this.#channel;
-      const call = this.#newCall(request, options, channel, foundValueOf(request.key));
+      const toResult = foundValueOf(request.key, typeof key === 'string' ? key : undefined);
+      const call = this.#newCall(request, options, channel, toResult);
       channel.submit(call);
       return call;
     }, key);

@@ -4,6 +4,8 @@ import { invalidArgument } from '../errors.ts';
 export type Bytes = string | Uint8Array;
 
 const encoder = new TextEncoder();
+/** V8 keeps an array of up to this many bytes on its heap; `TextEncoder` always allocates outside, at many times the cost. */
+const SHORT_TEXT = 64;
 
 /** A key's bytes. */
 export function keyBytes(key: Bytes): Uint8Array {
@@ -18,6 +20,8 @@ export function valueBytes(value: Bytes): Uint8Array {
 
 function toBytes(input: Bytes, name: string): Uint8Array {
   if (typeof input === 'string') {
+    const ascii = input.length <= SHORT_TEXT ? asciiBytes(input) : undefined;
+    if (ascii !== undefined) return ascii;
     if (!isWellFormed(input))
       throw invalidArgument(`${name} as text has no lone surrogates; pass bytes instead`);
     return encoder.encode(input);
@@ -25,6 +29,17 @@ function toBytes(input: Bytes, name: string): Uint8Array {
   if (!(input instanceof Uint8Array))
     throw invalidArgument(`expected ${name} to be a string or a Uint8Array`);
   return input;
+}
+
+/** Undefined if `text` is not all ASCII. */
+function asciiBytes(text: string): Uint8Array | undefined {
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code > 0x7f) return undefined;
+    bytes[at] = code;
+  }
+  return bytes;
 }
 
 /** Node has had `isWellFormed` since version 20; the types of ES2023 do not know it yet. */

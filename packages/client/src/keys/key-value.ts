@@ -19,7 +19,9 @@ export const readRaw: ReadKeyValue = (reader, scopeBytes, revision) =>
   new RawKeyValue(reader, scopeBytes, revision);
 
 function toPlain(item: ItemInPlace, revision: number): KeyValue {
-  return plainItem(new Uint8Array(item.keyBytes), item, revision);
+  const { keyBytes } = item;
+  // The original is decoded: reading the buffer of a small copy would move it off the heap.
+  return plainItem(new Uint8Array(keyBytes), item, revision, textOf(keyBytes));
 }
 
 /** A change as plain data; its revision is that of the change. */

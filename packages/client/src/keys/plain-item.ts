@@ -82,16 +82,25 @@ type State = KeyState & { readonly lease?: number };
 
 /**
  * A key as plain data. It takes `keyBytes` as they are, and copies the value, which may be a view of
- * a frame with thousands of other keys.
+ * a frame with thousands of other keys. `key` is the text of `keyBytes`, if that is at hand.
  */
-export function plainItem(keyBytes: Uint8Array, state: Required<State>, revision: number): KeyValue;
-export function plainItem(keyBytes: Uint8Array, state: State, revision: number): ReadValue;
-export function plainItem(keyBytes: Uint8Array, state: State, revision: number): ReadValue {
+export function plainItem(
+  keyBytes: Uint8Array,
+  state: Required<State>,
+  revision: number,
+  key?: string,
+): KeyValue;
+export function plainItem(keyBytes: Uint8Array, state: State, revision: number, key?: string): ReadValue;
+export function plainItem(
+  keyBytes: Uint8Array,
+  state: State,
+  revision: number,
+  key = textOf(keyBytes),
+): ReadValue {
   const { createRevision, modRevision, version, lease } = state;
   const value = new Uint8Array(state.value);
   // The original is decoded: reading the buffer of a small copy would move it off the heap.
   const text = textOf(state.value);
-  const key = textOf(keyBytes);
   return asItem(
     lease === undefined
       ? { key, text, revision, createRevision, modRevision, version, keyBytes, value }

@@ -62,15 +62,20 @@ export function toDeleteResult({ succeeded, revision }: Answer): DeleteResult {
   return { existed: succeeded, revision };
 }
 
-/** Makes the result of a `get` of `key`. */
-export function foundValueOf(key: Uint8Array): (answer: Answer) => ReadValue | null {
-  // A copy, because the caller may reuse its buffer before the answer comes.
-  const keyBytes = new Uint8Array(key);
+/** Makes the result of a `get` of `key`. `text` is the key if the caller gave a string, of which `key` is a new encoding. */
+export function foundValueOf(key: Uint8Array, text?: string): (answer: Answer) => ReadValue | null {
+  // The caller's own bytes are copied, because it may reuse its buffer before the answer comes.
+  const keyBytes = text === undefined ? new Uint8Array(key) : key;
   return ({ current, revision, session }) => {
     if (current === null) return null;
-    if (session === 0) return plainItem(keyBytes, current, revision);
+    if (session === 0) return plainItem(keyBytes, current, revision, text);
     const { value, createRevision, modRevision, version } = current;
-    return plainItem(keyBytes, { value, createRevision, modRevision, version, lease: session - 1 }, revision);
+    return plainItem(
+      keyBytes,
+      { value, createRevision, modRevision, version, lease: session - 1 },
+      revision,
+      text,
+    );
   };
 }
 
