@@ -7,27 +7,20 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import { analyzeRun } from '../run/analyze.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
 import { defaultStore, RunFolder } from '../run/run-folder.ts';
-import { summarize } from '../run/summary.ts';
-import { loadTest } from '../test-file/load-test.ts';
-import { workloadOf } from '../test-file/to-experiment.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { checkCommand, type CheckCommandOptions } from './check-command.ts';
-import { featuresCommand, type FeaturesFlags } from './features-command.ts';
+import type { FeaturesFlags } from './features-command.ts';
 import { findPath, startFolder } from './files.ts';
-import { hostileCommand, type HostileFlags } from './hostile-command.ts';
+import type { HostileFlags } from './hostile-command.ts';
 import { initCommand } from './init-command.ts';
-import { liveCommand, type LiveOptions } from './live-command.ts';
+import type { LiveOptions } from './live-command.ts';
 import { flagOf, FLAGS, readSettings } from './options.ts';
-import { runCommand } from './run-command.ts';
 import { addRun } from './run-flags.ts';
-import { createStoreServer } from './serve-command.ts';
-import { simCommand } from './sim-command.ts';
 import { SIM_FLAGS } from './sim-options.ts';
 
 export interface CliIo {
@@ -69,6 +62,7 @@ function describeCrash(error: unknown): string {
   return `crashed: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`;
 }
 
+/** The large commands import their modules when they run: the server and the simulator take long to load. */
 function makeProgram({ output, printError }: CliIo, exit: (code: number) => void): Command {
   const print = (text: string): void => output.write(`${text}\n`);
   const program = new Command('seaworthy-chaos')
@@ -97,7 +91,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
       'Checks locks, leases and watches on a local cluster that is restored and recovered meanwhile.',
     )
     .option('--seed <number>', 'seed for the order of events and the clients (default: random)', toSeed)
-    .action(async (flags: FeaturesFlags) => exit(await featuresCommand(flags, print)));
+    .action(async (flags: FeaturesFlags) => {
+      const { featuresCommand } = await import('./features-command.ts');
+      exit(await featuresCommand(flags, print));
+    });
   program
     .command('hostile')
     .description('Runs misbehaving clients against a local cluster and checks that it keeps working.')
@@ -105,7 +102,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--seed <number>', 'seed for the choices of the clients (default: random)', toSeed)
     .option('--only <kinds>', 'comma-separated kinds of clients (default: all)')
     .option('--json', 'print the results as JSON', false)
-    .action(async (flags: HostileFlags) => exit(await hostileCommand(flags, print)));
+    .action(async (flags: HostileFlags) => {
+      const { hostileCommand } = await import('./hostile-command.ts');
+      exit(await hostileCommand(flags, print));
+    });
   program
     .command('check')
     .description('Checks a recorded history: JSON, a Jepsen history, or a log from the tests of Porcupine.')
@@ -139,6 +139,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--variant <name>', 'with --test: a test that the file exports by name')
     .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
+      const { analyzeRun } = await import('../run/analyze.ts');
+      const { summarize } = await import('../run/summary.ts');
+      const { loadTest } = await import('../test-file/load-test.ts');
+      const { workloadOf } = await import('../test-file/to-experiment.ts');
       const { test, variant } = flags;
       const { isolation } = readSettings({ isolation: flags.isolation }, FLAGS);
       if (test === undefined && variant !== undefined)
@@ -159,6 +163,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--rate <number>', 'operations per second', Number, 100)
     .option('--env <where>', ENVIRONMENT_CHOICES.join(', '), 'local')
     .action(async (options: Omit<LiveOptions, 'signal' | 'print'>) => {
+      const { liveCommand } = await import('./live-command.ts');
       const interrupt = listenForInterrupts((text) => printError(text));
       try {
         await liveCommand({ ...options, signal: interrupt.signal, print });
@@ -210,11 +215,11 @@ async function runIn(
   io: CliIo,
 ): Promise<number> {
   if (flags['env'] === 'sim') {
-    if (file === undefined) return await simCommand(flags, io);
+    if (file === undefined) return await (await import('./sim-command.ts')).simCommand(flags, io);
     throw new ChaosError('bad_arguments', '--env sim takes no experiment file; use --plan for a plan');
   }
   const [stray] = SIM_FLAGS.filter((name) => flags[name] !== undefined);
-  if (stray === undefined) return await runCommand(file, flags, io.output);
+  if (stray === undefined) return await (await import('./run-command.ts')).runCommand(file, flags, io.output);
   throw new ChaosError('bad_arguments', `${flagOf(stray)} requires --env sim`);
 }
 
@@ -245,6 +250,7 @@ function toSeed(text: string): number {
 }
 
 async function serve(store: string, port: number, print: (text: string) => void): Promise<void> {
+  const { createStoreServer } = await import('./serve-command.ts');
   const server = createStoreServer(store);
   const interrupt = listenForInterrupts(() => undefined);
   server.listen(port, '127.0.0.1');
