@@ -293,6 +293,7 @@ export default tseslint.config(
         AbortController: 'readonly',
         AbortSignal: 'readonly',
         require: 'readonly',
+        __dirname: 'readonly',
         module: 'readonly',
         globalThis: 'readonly',
       },
