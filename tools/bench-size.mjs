@@ -55,7 +55,7 @@ async function measure(directory, keys) {
     'CPU of all s': round(cpu),
     'MiB of each': Math.round(memory / MIB),
     'restarted in s': round(await timeRestart(cluster, MOST_SECONDS)),
-    'emptied one back in s': round(await timeRestart(cluster, MOST_SECONDS, wipe)),
+    'emptied one back in s': round(await timeRestart(cluster, MOST_SECONDS, { whileDown: wipe })),
   };
   await cluster.stop();
   return line;

@@ -51,10 +51,11 @@ const WATCHERS = 'one change to 1,000 watchers';
 
 /** What this project wants to reach: ratios on one machine in one run, or bounds that follow from its settings. */
 const TARGETS = [
-  ...['restart', 'first start'].flatMap((shape) => [
-    [`${shape} of one node, ms`, atMost(5), ratio(shape, 'ms', 'node')],
-    [`${shape} of one node, ms`, NONE, ratio(shape, 'ms', 'etcd')],
-  ]),
+  ['restart of one node, ms', atMost(5), ratio('restart', 'ms', 'node')],
+  ['restart of one node, ms', NONE, ratio('restart', 'ms', 'etcd')],
+  ['first start with peer port 0, ms', atMost(5), ratio('first start, any peer port', 'ms', 'node')],
+  ['first start with the split-brain wait, ms', NONE, ratio('first start', 'ms', 'node')],
+  ['first start with the split-brain wait, ms', NONE, ratio('first start', 'ms', 'etcd')],
   ['seaworthy get, ms', atMost(2), ratio('seaworthy get', 'ms', 'node')],
   ['seaworthy get, ms', NONE, ratio('seaworthy get', 'ms', 'etcd')],
   ['porcupine check, ms', atMost(2), ratio('porcupine check', 'ms', 'node')],

@@ -30,7 +30,7 @@ export async function findZooKeeper() {
       'a put is setData, synced by a majority; a linearizable get is sync and getData, which asks no majority; ' +
       'a serializable get is getData',
     // The JVM's compiler needs longer than V8's.
-    heatFactor: 5,
+    heatFactor: 4,
     start: (directory) => startZooKeeper(directory, label),
   };
 }

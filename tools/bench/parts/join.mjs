@@ -1,3 +1,6 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { until } from '@seaworthy/test-support';
 
 import { startSeaworthy, status } from '../clusters/seaworthy.mjs';
@@ -9,33 +12,41 @@ const FILL = { keyBytes: 64, inFlight: 1000, fill: true, warmupSeconds: 0, round
 /** For each million keys. */
 const PATIENCE_SECONDS = 120;
 
-/** A new node joins three that hold many keys and have no load, against the restart of one of them. */
+/** A new node joins three that hold many keys and have no load, against the mean restart of the followers. */
 export async function measureJoin({ directory, keys, valueBytes }) {
   const patience = PATIENCE_SECONDS * Math.max(1, keys / 1e6);
   const cluster = await startSeaworthy(directory);
   const loader = await Loader.start(cluster);
   await loader.run({ ...FILL, keys, valueBytes });
   await loader.stop();
+  await until('the snapshots to be written', () => !isWritingSnapshot(directory), {
+    timeoutMs: patience * 1000,
+  });
+  // The snapshots of the followers differ in age, and so does the log that each replays.
+  const first = await timeRestart(cluster, patience);
+  const second = await timeRestart(cluster, patience, { afterLeader: 2 });
   const measured = new Rounds();
   const shape = `join, ${keys} keys`;
-  measured.add(
-    shape,
-    { name: 'restart', label: 'its restart' },
-    { seconds: await timeRestart(cluster, patience) },
-  );
+  measured.add(shape, { name: 'restart', label: 'its restart' }, { seconds: (first + second) / 2 });
   const began = performance.now();
   await cluster.add(patience);
   measured.add(shape, { name: 'seaworthy' }, { seconds: (performance.now() - began) / 1000 });
   return measured.rows();
 }
 
+function isWritingSnapshot(directory) {
+  return readdirSync(directory).some((node) =>
+    readdirSync(join(directory, node, 'snapshots')).some((file) => file.endsWith('.tmp')),
+  );
+}
+
 /** Seconds from the restart of a follower until it has all that the leader has. `whileDown` gets its position. */
-export async function timeRestart(cluster, patienceSeconds, whileDown = () => undefined) {
+export async function timeRestart(cluster, patienceSeconds, { afterLeader = 1, whileDown } = {}) {
   const { endpoints, processes } = cluster;
   const leader = await cluster.leader();
-  const follower = (leader + 1) % endpoints.length;
+  const follower = (leader + afterLeader) % endpoints.length;
   await stop([processes[follower]], 'SIGTERM');
-  await whileDown(follower);
+  await whileDown?.(follower);
   const began = performance.now();
   cluster.restart(follower);
   const { commit } = await status(endpoints[leader]);

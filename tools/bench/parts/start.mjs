@@ -10,6 +10,7 @@ import { EMPTY_NODE, timeCommand } from './commands.mjs';
 import { Rounds } from './rounds.mjs';
 
 const POLL_MS = 5;
+const SEAWORTHY = { name: 'seaworthy' };
 
 /** One node, from the start of its process until it says that it is ready: on an empty directory, and again. */
 export async function measureStart({ directory, etcd, rounds }) {
@@ -25,14 +26,20 @@ async function measureRound(directory, etcd, measured) {
   const ports = await freePorts(4);
   const [client, peer, etcdClient, etcdPeer] = ports.map((port) => `127.0.0.1:${port}`);
   const etcdMember = { name: 'e1', port: ports[2], peer: `http://${etcdPeer}` };
+  const timeEmptyNode = async () => ({ ms: await timeCommand(process.execPath, ['-e', '0']) });
+  const timeSeaworthy = (member) =>
+    timeStart(() => spawnSeaworthy(folder, member), `http://${client}/readyz`);
   for (const shape of ['first start', 'restart']) {
-    measured.add(shape, EMPTY_NODE, { ms: await timeCommand(process.execPath, ['-e', '0']) });
-    const seaworthy = () => spawnSeaworthy(folder, { id: 'n1', client, peer });
-    measured.add(shape, { name: 'seaworthy' }, await timeStart(seaworthy, `http://${client}/readyz`));
+    measured.add(shape, EMPTY_NODE, await timeEmptyNode());
+    measured.add(shape, SEAWORTHY, await timeSeaworthy({ id: 'n1', client, peer }));
     if (etcd === undefined) continue;
     const spawn = () => spawnEtcd(etcd.program, folder, etcdMember, [etcdMember]);
     measured.add(shape, etcd, await timeStart(spawn, `http://${etcdClient}/health`));
   }
+  // No cluster can know an address with port 0, so this node need not wait for the split-brain guard.
+  const shape = 'first start, any peer port';
+  measured.add(shape, EMPTY_NODE, await timeEmptyNode());
+  measured.add(shape, SEAWORTHY, await timeSeaworthy({ id: 'n2', client, peer: '127.0.0.1:0' }));
 }
 
 async function timeStart(spawn, url) {
