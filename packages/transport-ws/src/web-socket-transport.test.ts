@@ -154,7 +154,7 @@ describe('connections', () => {
     });
   });
 
-  it('sends what one turn produced as one frame, in order', async () => {
+  it('sends what one caller produced as one frame, in order, without waiting for the event loop', async () => {
     const world = newWorld();
     const atB = handler();
     const a = await world.start(A, handler());
@@ -174,6 +174,8 @@ describe('connections', () => {
       original.apply(this, args);
     });
     for (let round = 0; round < 50; round++) a.send(B, heartbeat(round));
+    await Promise.resolve();
+    expect(frames).toBe(1);
     await until('the messages', () => atB.messages.length === 50);
     expect(atB.messages).toEqual(Array.from({ length: 50 }, (_, round) => heartbeat(round)));
     expect([frames, bytes]).toEqual([1, 1 + 50 * (4 + 18) + 4]);

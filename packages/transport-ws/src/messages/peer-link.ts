@@ -79,9 +79,9 @@ export class PeerLink {
     };
   }
 
-  /** Sends with everything else of this turn in one frame, or drops: without a connection, or with too much waiting for it. */
+  /** Sends with the caller's other messages in one frame, or drops: without a connection, or with too much waiting for it. */
   send(message: Message): void {
-    const { limits, clock, peer } = this.#options;
+    const { limits, peer } = this.#options;
     const bytes = PER_MESSAGE_BYTES + encodedMessageSize(message);
     const excess = whyTooLarge(bytes, itemsOf(message), limits);
     if (excess !== null) {
@@ -94,7 +94,8 @@ export class PeerLink {
       this.#drop(1);
       return;
     }
-    if (this.#waiting.length === 0) clock.defer(() => this.#flush());
+    // A node batches proposals and writes before it sends, so waiting for the event loop would only add latency.
+    if (this.#waiting.length === 0) void Promise.resolve().then(() => this.#flush());
     this.#waiting.push(message);
     this.#waitingBytes += bytes;
   }
