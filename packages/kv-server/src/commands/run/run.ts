@@ -23,6 +23,7 @@ import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
 import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
+import { optimizeEarly } from './optimize-early.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
 import { startOrRestore } from './start-or-restore.ts';
 import { StatefulSet } from './stateful-set.ts';
@@ -74,6 +75,7 @@ function say(text: string): number {
 class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
+  readonly #optimizeEarly = optimizeEarly();
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
   #stopping = false;
@@ -135,7 +137,10 @@ class Daemon {
       limits,
       peerDetectionMs: PEER_DETECTION_MS,
       clock: systemClock,
-      onEvent: (event) => logEvent(this.#logger, systemClock, event),
+      onEvent: (event) => {
+        logEvent(this.#logger, systemClock, event);
+        this.#optimizeEarly(event);
+      },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {
         // A pod would only be started again.
