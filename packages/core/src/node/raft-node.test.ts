@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { configuration } from '../raft/configuration.ts';
 import { RaftError } from '../errors.ts';
@@ -273,6 +273,24 @@ describe('a running node', () => {
     await cluster.restart(behind);
     expect(behind.machine.text.length).toBeGreaterThan(0);
     await cluster.until(() => behind.machine.text === leader.machine.text);
+  });
+
+  it.each([0, 1])('asks the store for the snapshot to send only after a failure: %i', async (failures) => {
+    cluster = await new Cluster(3, { snapshotEveryEntries: 5, keepEntries: 2 }).start();
+    const leader = await cluster.elected();
+    const behind = cluster.members.find((member) => member !== leader) as Member;
+    cluster.hub.cut.add(behind.id);
+    await cluster.clock.advance(1_000);
+    for (let count = 0; count < 12; count++) await cluster.propose(leader, `${count},`);
+    const latest = vi.spyOn(leader.snapshots, 'latest');
+    if (failures > 0)
+      vi.spyOn(leader.snapshots, 'read').mockImplementationOnce(() => {
+        throw new Error('the snapshot is damaged');
+      });
+    cluster.hub.cut.clear();
+    await cluster.until(() => behind.machine.text === leader.machine.text);
+    expect(behind.events.some(({ type }) => type === 'snapshot-installed')).toBe(true);
+    expect(latest).toHaveBeenCalledTimes(failures);
   });
 
   it('hands leadership over', async () => {

@@ -4,7 +4,6 @@ import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effec
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
 import { Raft } from '../raft/raft.ts';
-import type { Restored } from '../raft/state.ts';
 import type { Configuration, Entry, LogIndex, LogPosition, NodeId, SnapshotMeta } from '../raft/types.ts';
 import { Applier } from './applier.ts';
 import { DataLossGuard } from './data-loss-guard.ts';
@@ -18,6 +17,7 @@ import { PendingReads, type SettleRead } from './pending-reads.ts';
 import type { SettleProposal } from './pending-proposals.ts';
 import { ProgressWatch } from './progress-watch.ts';
 import { Proposals } from './proposals.ts';
+import type { Recovered } from './recovery.ts';
 import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { withCheckedRestore } from './restore.ts';
@@ -59,13 +59,13 @@ export class RaftNode<Result> {
   #stopped: Promise<void> | null = null;
   #halted = false;
 
-  constructor(options: NodeOptions<Result>, restored: Restored) {
+  constructor(options: NodeOptions<Result>, restored: Recovered) {
     const config = raftConfigOf(options);
     this.id = options.id;
     this.#options = options;
     this.#listeners = new Listeners(options.callbackErrors === 'fail' ? (error) => this.#fail(error) : null);
     if (typeof options.onEvent === 'function') this.#listeners.add(options.onEvent);
-    this.#schedule = new SnapshotSchedule(options);
+    this.#schedule = new SnapshotSchedule(options, restored.snapshotBytes);
     this.#maxUnappliedBytes = options.maxUnappliedBytes ?? DEFAULT_MAX_UNAPPLIED_BYTES;
     this.#tickMs = tickMsOf(options);
     this.#raft = new Raft(config, restored);
@@ -108,7 +108,7 @@ export class RaftNode<Result> {
         applied: () => this.#appliedPosition(),
         schedule: this.#schedule,
         onRested: () => this.#snapshotIfDue(),
-        newestSnapshot: () => this.#raft.snapshotIndex,
+        newestSnapshot: () => this.#raft.snapshot,
       },
       config.seed,
     );

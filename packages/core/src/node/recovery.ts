@@ -11,6 +11,12 @@ import type { NodeWarning } from './types.ts';
 /** Bytes of the log that are read and applied at a time. */
 const REPLAY_BYTES = 512 * 1024;
 
+/** What a node starts from. */
+export interface Recovered extends Restored {
+  /** The size of the snapshot, if there is one. */
+  readonly snapshotBytes?: number;
+}
+
 /**
  * Reads back what a node stored and restores its state machine from the newest snapshot. Fails with `corrupt_state` if
  * the log needs a snapshot that is not there.
@@ -20,7 +26,7 @@ export async function recover(
   snapshotStore: SnapshotStore,
   stateMachine: StateMachine<unknown>,
   warn: (warning: NodeWarning) => void = () => undefined,
-): Promise<Restored> {
+): Promise<Recovered> {
   const snapshot = await snapshotStore.latest();
   const loaded = await logStore.load(snapshot?.index ?? logIndex(0));
   const stored = await withTermOf(snapshot, loaded, logStore);
@@ -36,13 +42,13 @@ export async function recover(
   const chunks = snapshotStore.read(snapshot);
   const isLogWhole = base.index === 0 && holds(stored, snapshot);
   const unlessEmpty = isLogWhole ? await withBytes(chunks) : chunks;
-  if (unlessEmpty !== null) await restore(stateMachine, unlessEmpty, warn);
-  else {
+  const snapshotBytes = unlessEmpty === null ? 0 : await restore(stateMachine, unlessEmpty, warn);
+  if (unlessEmpty === null) {
     await replay(logStore, stateMachine, snapshot.index);
     const message = `the snapshot at ${snapshot.index} has 0 bytes, so the state was rebuilt from the log; check what snapshot() returns`;
     warn({ type: 'warning', code: 'empty_snapshot', message });
   }
-  if (holds(stored, snapshot)) return { ...stored, snapshot };
+  if (holds(stored, snapshot)) return { ...stored, snapshot, snapshotBytes };
   // The crash came between storing a received snapshot and resetting the log to it: finish that.
   const position = { index: snapshot.index, term: snapshot.term };
   await logStore.reset(position);
@@ -52,6 +58,7 @@ export async function recover(
     base: position,
     entries: [],
     snapshot,
+    snapshotBytes,
     ...(lost !== undefined && { lost }),
     ...(salvaged !== undefined && { salvaged }),
   };

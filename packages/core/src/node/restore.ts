@@ -11,13 +11,13 @@ const READ_ALL = 'it must be async, and read them with `for await (const chunk o
 
 /**
  * Restores a machine, and makes sure that it did: one that ignores its snapshot would go on from a wrong state in silence.
- * Fails with `invalid_argument`, `corrupt_state`, or what the machine or the source throws.
+ * Returns the size of the snapshot. Fails with `invalid_argument`, `corrupt_state`, or what the machine or the source throws.
  */
 export async function restore(
   machine: StateMachine<unknown>,
   chunks: AsyncIterable<Uint8Array>,
   warn: (warning: NodeWarning) => void,
-): Promise<void> {
+): Promise<number> {
   if (typeof machine.restore !== 'function')
     throw new RaftError('invalid_argument', 'there is a snapshot, and the state machine has no restore()');
   const source = new CountedChunks(chunks);
@@ -33,6 +33,7 @@ export async function restore(
     await source.close();
   }
   if (source.isEmpty) warn({ type: 'warning', code: 'empty_snapshot', message: EMPTY });
+  return source.bytes;
 }
 
 /** The machine with {@link restore} in the place of its own. */
@@ -42,7 +43,7 @@ export function withCheckedRestore<Result>(
 ): Pick<StateMachine<Result>, 'apply' | 'restore'> {
   return {
     apply: (commands) => machine.apply(commands),
-    restore: (chunks) => restore(machine, chunks, warn),
+    restore: async (chunks) => void (await restore(machine, chunks, warn)),
   };
 }
 

@@ -16,16 +16,21 @@ export class SnapshotSchedule {
   #applied = 0;
   /** The same, as it was before the snapshot that is being made. */
   #appliedBefore = 0;
-  /** Bytes of the newest snapshot that was written or received since the start. */
-  #newest = 0;
+  /** Bytes of the newest snapshot. */
+  #newest: number;
   readonly #random: Random;
   #share: number;
 
-  constructor({
-    snapshotEveryEntries,
-    snapshotEveryBytes,
-    random,
-  }: Pick<NodeOptions<unknown>, 'snapshotEveryEntries' | 'snapshotEveryBytes' | 'random'>) {
+  /** `restoredBytes`: the size of the snapshot that the node started from. */
+  constructor(
+    {
+      snapshotEveryEntries,
+      snapshotEveryBytes,
+      random,
+    }: Pick<NodeOptions<unknown>, 'snapshotEveryEntries' | 'snapshotEveryBytes' | 'random'>,
+    restoredBytes = 0,
+  ) {
+    this.#newest = restoredBytes;
     this.#everyEntries = snapshotEveryEntries ?? DEFAULT_EVERY_ENTRIES;
     this.#everyBytes = snapshotEveryBytes ?? null;
     this.#random = random;

@@ -26,7 +26,7 @@ export interface SnapshotHost {
   /** What the state machine has applied, with its term and configuration; null where the log no longer tells. */
   applied(): { readonly index: LogIndex; readonly term: Term; readonly configuration: Configuration } | null;
   readonly schedule: SnapshotSchedule;
-  newestSnapshot(): LogIndex;
+  newestSnapshot(): SnapshotMeta | null;
   /** After a failure, another snapshot may be tried. */
   onRested(): void;
 }
@@ -46,6 +46,7 @@ export class Snapshots {
   /** Set while no snapshot is begun unasked, as one has just failed. */
   #cancelRest: Cancel | null = null;
   #receiving = false;
+  #lastSendFailed = false;
   /** Snapshots that were received, and are being restored or wait for it. */
   #restoring = 0;
   #pruned: Promise<unknown> = Promise.resolve();
@@ -63,11 +64,15 @@ export class Snapshots {
   async take(): Promise<boolean> {
     const wanted = this.#host.applied()?.index ?? 0;
     if (this.#taking !== null) await this.#taking;
-    if (!this.#host.isHalted() && this.#host.newestSnapshot() < wanted) {
+    if (!this.#host.isHalted() && this.#newestIndex < wanted) {
       this.#taking ??= this.#take().finally(() => (this.#taking = null));
       await this.#taking;
     }
-    return this.#host.newestSnapshot() >= wanted;
+    return this.#newestIndex >= wanted;
+  }
+
+  get #newestIndex(): number {
+    return this.#host.newestSnapshot()?.index ?? 0;
   }
 
   /** Whether a snapshot is being made, or should not be tried yet. */
@@ -141,7 +146,7 @@ export class Snapshots {
     let meta: SnapshotMeta | null = null;
     let ok = false;
     try {
-      const newest = await snapshotStore.latest();
+      const newest = await this.#snapshotToSend();
       meta = newest;
       if (newest !== null) {
         const read = (offset: number): AsyncIterable<Uint8Array> => {
@@ -154,9 +159,19 @@ export class Snapshots {
     } catch {
       // A receiver may refuse or vanish at any time; the protocol tries again.
     }
+    this.#lastSendFailed = !ok;
     this.#host.step({ type: 'snapshot-sent', to, meta, ok });
     if (meta !== null) this.#host.emit({ type: 'snapshot-sent', to, index: meta.index, ok });
     return ok;
+  }
+
+  /**
+   * `latest` may read the whole snapshot to verify it, which `read` does anyway. So the store is asked only after a failure:
+   * the snapshot may be damaged or gone.
+   */
+  async #snapshotToSend(): Promise<SnapshotMeta | null> {
+    const known = this.#lastSendFailed ? null : this.#host.newestSnapshot();
+    return known ?? (await this.#options.snapshotStore.latest());
   }
 
   /** Says how much of an offered snapshot is here already. */

@@ -1,12 +1,15 @@
 import { describe, expect, it } from 'vitest';
 
 import type { StateMachine, Transport } from '../ports/index.ts';
-import { nodeId, type NodeId } from '../raft/types.ts';
+import { configuration } from '../raft/configuration.ts';
+import { logIndex, nodeId, term, type NodeId } from '../raft/types.ts';
 import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
+import { commandAt } from '../testing/scripting.ts';
 import { SeededRandom } from '../testing/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
+import { checkedChunks } from './capture.ts';
 import type { RaftNode } from './raft-node.ts';
 import { startNode } from './start-node.ts';
 import type { NodeEvent, NodeOptions } from './types.ts';
@@ -112,5 +115,31 @@ describe('a node', () => {
     await added;
     expect(told.at(-1)).toBe('10.0.0.1:7000');
     await Promise.all([node.stop(), newcomer.stop()]);
+  });
+});
+
+describe('a node that starts from a large snapshot', () => {
+  it('takes the next one no sooner than if it had written it', async () => {
+    const { start, until, logStore } = setUp();
+    const snapshotStore = new MemorySnapshotStore();
+    const mib = new Uint8Array(1_048_576);
+    const meta = { index: logIndex(1), term: term(1), id: 's1', configuration: configuration([a]) };
+    await snapshotStore.write(meta, checkedChunks(mib));
+    // 16 MiB allow 96 MiB of log at least; a snapshot of unknown size, 80 at most.
+    snapshotStore.read = async function* () {
+      for (let count = 0; count < 16; count++) yield await Promise.resolve(mib);
+    };
+    const entries = Array.from({ length: 90 }, (_, at) => ({ ...commandAt(at + 2, 1), data: mib }));
+    const hardState = { term: term(1), votedFor: null };
+    logStore.load = () => Promise.resolve({ hardState, base: meta, entries });
+    logStore.append = () => Promise.resolve();
+    const stateMachine: StateMachine<unknown> = new Counter();
+    stateMachine.restore = async (chunks) => {
+      for await (const chunk of chunks) void chunk;
+    };
+    const node = await start(a, { stateMachine, snapshotStore });
+    await until(() => node.status().applied > 91);
+    expect(node.status().snapshot).toBe(1);
+    await node.stop();
   });
 });

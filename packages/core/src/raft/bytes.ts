@@ -8,3 +8,15 @@ export function byteLengthOf(parts: readonly Uint8Array[]): number {
 export function commandBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, { kind, data }) => sum + (kind === 'command' ? data.length : 0), 0);
 }
+
+/** Where a run of entries from `start` on ends: at `limit`, or before their data exceed `maxBytes`, but after one at least. */
+export function endOfRun(entries: readonly Entry[], start: number, limit: number, maxBytes: number): number {
+  let end = start;
+  let bytes = 0;
+  while (end < limit) {
+    bytes += (entries[end] as Entry).data.length;
+    if (bytes > maxBytes && end > start) break;
+    end++;
+  }
+  return end;
+}

@@ -149,10 +149,10 @@ describe('entries that are committed and durable', () => {
 describe('a leader whose memory holds only the tail', () => {
   const limits = { maxLogMemoryBytes: 0, maxAppendBytes: 2 };
 
-  function late(): ReturnType<typeof ledByN1> {
-    const cluster = ledByN1({ limits });
+  function late(texts = 'abcdef', more = {}): ReturnType<typeof ledByN1> {
+    const cluster = ledByN1({ limits: { ...limits, ...more } });
     cluster.crash('n3');
-    for (const text of 'abcdef') {
+    for (const text of texts) {
       cluster.propose('n1', text);
       stabilizeWithout(cluster, 'n3');
     }
@@ -160,23 +160,37 @@ describe('a leader whose memory holds only the tail', () => {
     return cluster;
   }
 
-  it('brings a follower that was away up to date from its store', () => {
-    const cluster = late();
-    const loads: number[] = [];
-    const perform = cluster.node('n1').step.bind(cluster.node('n1'));
-    cluster.node('n1').step = (input) => {
-      if (input.type === 'entries-loaded') loads.push(input.entries?.length ?? 0);
-      return perform(input);
-    };
-    beat(cluster, 'n1');
-    expect(textsOf(cluster.node('n3'))).toEqual([...'abcdef']);
-    expect(loads.length).toBeGreaterThan(2);
-    expect(Math.max(...loads), 'no more than one append takes').toBeLessThanOrEqual(2);
-    expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({
-      state: 'replicate',
-      match: cluster.node('n1').view.last,
-    });
-  });
+  it.each([
+    ['eight appends', 1_000, 16],
+    ['what may be in flight', 6, 6],
+  ])(
+    'brings a follower that was away up to date from its store, by %s at a time',
+    (_, maxInflightBytes, most) => {
+      const texts = 'abcdefghijklmnopqrstuvwxyz';
+      const cluster = late(texts, { maxInflightBytes });
+      const loads: number[] = [];
+      const appends: number[] = [];
+      const perform = cluster.node('n1').step.bind(cluster.node('n1'));
+      cluster.node('n1').step = (input) => {
+        if (input.type === 'entries-loaded') loads.push(input.entries?.length ?? 0);
+        const effects = perform(input);
+        for (const effect of effects)
+          if (effect.type === 'send' && effect.message.type === 'append-request')
+            appends.push(effect.message.entries.length);
+        return effects;
+      };
+      beat(cluster, 'n1');
+      expect(textsOf(cluster.node('n3'))).toEqual([...texts]);
+      expect(loads.length).toBeGreaterThan(2);
+      expect(loads[0], 'a probe is one append').toBeLessThanOrEqual(2);
+      expect(Math.max(...loads)).toBe(most);
+      expect(Math.max(...appends), 'no more than one append takes').toBeLessThanOrEqual(2);
+      expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({
+        state: 'replicate',
+        match: cluster.node('n1').view.last,
+      });
+    },
+  );
 
   it('keeps what is not committed, or not durable here', () => {
     const cluster = ledByN1({ limits });

@@ -1,3 +1,4 @@
+import { endOfRun } from './bytes.ts';
 import { invariant } from './invariant.ts';
 import { TermRuns } from './term-runs.ts';
 import {
@@ -112,14 +113,7 @@ export class RaftLog {
     const start = from - this.#before.index - 1;
     const most = maxBytes === Number.POSITIVE_INFINITY ? maxBytes : start + MAX_ENTRIES;
     const limit = Math.min(through - this.#before.index, this.#entries.length, most);
-    let end = start;
-    let bytes = 0;
-    while (end < limit) {
-      bytes += (this.#entries[end] as Entry).data.length;
-      if (bytes > maxBytes && end > start) break;
-      end++;
-    }
-    return this.#entries.slice(start, end);
+    return this.#entries.slice(start, endOfRun(this.#entries, start, limit, maxBytes));
   }
 
   /** Adds entries at the end. */

@@ -76,6 +76,10 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
+  get inflightBytes(): number {
+    return this.#inflightBytes;
+  }
+
   get hasInflight(): boolean {
     return this.#inflight.length > 0;
   }

@@ -54,6 +54,11 @@ export class Raft {
     return this.#state.log.termAt(index);
   }
 
+  /** The newest snapshot, null without one. */
+  get snapshot(): SnapshotMeta | null {
+    return this.#state.snapshot;
+  }
+
   /** The index of the newest snapshot, 0 without one. */
   get snapshotIndex(): LogIndex {
     return this.#state.snapshot?.index ?? logIndex(0);

@@ -1,3 +1,5 @@
+import { endOfRun } from './bytes.ts';
+import type { RaftConfig } from './config.ts';
 import { invariant } from './invariant.ts';
 import type { Leadership } from './leadership.ts';
 import type { Progress } from './progress.ts';
@@ -10,6 +12,9 @@ import {
   type NodeId,
   type SnapshotMeta,
 } from './types.ts';
+
+/** So many appends are read from the store at once, at most. With one, a follower hardly gains on a busy leader. */
+const APPENDS_PER_LOAD = 8;
 
 /** Puts entries of the current term at the end of the log and on their way to all peers. Returns the first one's index. */
 export function append(
@@ -56,7 +61,14 @@ function load({ log, config, out }: RaftState, to: NodeId, progress: Progress): 
   const from = logIndex(progress.next);
   if (progress.loading === from) return;
   progress.loading = from;
-  out.push({ type: 'load-entries', to, from, through: log.lastOutOfMemory, maxBytes: config.maxAppendBytes });
+  const maxBytes = bytesToLoad(config, progress);
+  out.push({ type: 'load-entries', to, from, through: log.lastOutOfMemory, maxBytes });
+}
+
+/** What flow control lets through now: more would be read in vain. */
+function bytesToLoad({ maxAppendBytes, maxInflightBytes }: RaftConfig, progress: Progress): number {
+  const allowed = progress.state === 'replicate' ? maxInflightBytes - progress.inflightBytes : 0;
+  return Math.min(Math.max(allowed, maxAppendBytes), APPENDS_PER_LOAD * maxAppendBytes);
 }
 
 /** Sends what was read for `peer`, if it is still what the peer lacks. */
@@ -73,14 +85,19 @@ export function handleEntriesLoaded(
   const { config, log } = state;
   // Where nothing is sent now, the follower's next answer leads back here.
   if (entries === null || progress.next !== from || from <= log.base.index) return;
-  if (progress.isPaused(config.maxInflightAppends, config.maxInflightBytes)) return;
+  const isPaused = (): boolean => progress.isPaused(config.maxInflightAppends, config.maxInflightBytes);
+  if (isPaused()) return;
   invariant(entries.length > 0, `no entry was read from ${from} on`);
   for (const [offset, { index, term }] of entries.entries())
     invariant(
       index === from + offset && log.termAt(index) === term,
       `entry ${index} of term ${term} was read for ${from + offset} of term ${log.termAt(from + offset)}`,
     );
-  sendEntries(state, leadership, peer, progress, entries);
+  for (let start = 0; start < entries.length && !isPaused();) {
+    const end = endOfRun(entries, start, entries.length, config.maxAppendBytes);
+    sendEntries(state, leadership, peer, progress, entries.slice(start, end));
+    start = end;
+  }
   replicate(state, leadership, peer, progress);
 }
 

@@ -1,10 +1,10 @@
 import type { NodeId, SnapshotMeta } from '@seaworthy/core';
 import { configuration, nodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import { position, randomBytes } from '../testing/log-model.test.support.ts';
-import { chunksOf, DIRECTORY, failureOf, joined, load } from '../testing/opened.test.support.ts';
+import { chunksOf, DIRECTORY, failureOf, joined, load, openOn } from '../testing/opened.test.support.ts';
 import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 import { CHUNK_BYTES } from './snapshot-format.ts';
 
@@ -60,6 +60,32 @@ describe('FileSnapshotStore', () => {
       expect((await joined(again.snapshotStore.read(meta(5)))).equals(bytes)).toBe(true);
     },
   );
+
+  it('reads several chunks at once, and leaves those alone that it handed out', async () => {
+    const bytes = Buffer.concat(Array.from({ length: 9 }, (_, at) => Buffer.alloc(CHUNK_BYTES, at)));
+    let reads = 0;
+    const fileSystem = new SimulatedFileSystem({
+      before: async (operation) => void (operation === 'read' && reads++),
+    });
+    const { snapshotStore } = await load(fileSystem);
+    await snapshotStore.write(meta(5), chunksOf(bytes));
+    reads = 0;
+    expect((await joined(snapshotStore.read(meta(5)))).equals(bytes)).toBe(true);
+    expect(reads).toBeLessThan(9);
+  });
+
+  it('verifies the newest snapshot once for a start, and anew when it is asked later', async () => {
+    const fileSystem = await withSnapshot();
+    const { snapshotStore, logStore } = await openOn(fileSystem, { repair: true });
+    const open = vi.spyOn(fileSystem, 'open');
+    const verifications = (): number => open.mock.calls.filter(([path]) => path === fileOf(7)).length;
+    await snapshotStore.latest();
+    await logStore.load();
+    expect(await snapshotStore.latest()).toEqual(meta(7));
+    expect(verifications()).toBe(1);
+    await snapshotStore.latest();
+    expect(verifications()).toBe(2);
+  });
 
   it('takes pieces whose memory is used again', async () => {
     const { snapshotStore } = await load(new SimulatedFileSystem());

@@ -29,8 +29,10 @@ export class FileSnapshotStore implements SnapshotStore {
   readonly #context: SnapshotContext;
   readonly #partial: PartialSnapshot;
   #written = 0;
-  /** What was verified at the start, and is asked for once more. */
-  #verified: { readonly name: string; readonly meta: SnapshotMeta } | null = null;
+  /** What was verified last. A start asks for it before it loads the log, meanwhile and afterwards. */
+  #verified: SnapshotMeta | null = null;
+  /** Whether the next {@link latest} may rely on {@link #verified}. */
+  #isVerifiedFresh = false;
 
   constructor(context: SnapshotContext) {
     this.#context = context;
@@ -58,24 +60,36 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async latest(): Promise<SnapshotMeta | null> {
+    const known = this.#isVerifiedFresh ? this.#verified : null;
+    this.#isVerifiedFresh = false;
+    return await this.#newest(known);
+  }
+
+  /**
+   * The index of the newest snapshot, 0 without any, for loading the log. It shares one verification with the {@link latest}
+   * before it and the one after it.
+   */
+  async newestIndex(): Promise<number> {
+    const meta = await this.#newest(this.#verified);
+    this.#isVerifiedFresh = true;
+    return meta?.index ?? 0;
+  }
+
+  /** The newest snapshot, which is verified unless it is `known`. */
+  async #newest(known: SnapshotMeta | null): Promise<SnapshotMeta | null> {
+    this.#verified = null;
     for (;;) {
       const newest = (await this.#names()).at(-1);
       if (newest === undefined) return null;
-      if (this.#verified?.name === newest) return this.#takeVerified();
       try {
-        return await this.#verify(newest);
+        this.#verified =
+          known !== null && snapshotName(known) === newest ? known : await this.#verify(newest);
+        return this.#verified;
       } catch (error) {
         if (!this.#context.repair || !isDamage(error)) throw error;
         await this.#setAside(newest, error);
       }
     }
-  }
-
-  /** The index of the newest snapshot, 0 without any; a {@link latest} that follows need not verify it again. */
-  async newestIndex(): Promise<number> {
-    const meta = await this.latest();
-    this.#verified = meta === null ? null : { name: snapshotName(meta), meta };
-    return meta?.index ?? 0;
   }
 
   /**
@@ -94,12 +108,6 @@ export class FileSnapshotStore implements SnapshotStore {
         yield error;
       }
     }
-  }
-
-  #takeVerified(): SnapshotMeta | null {
-    const meta = this.#verified?.meta ?? null;
-    this.#verified = null;
-    return meta;
   }
 
   async #setAside(name: string, { message }: StorageError): Promise<void> {

@@ -35,9 +35,9 @@ async function goOn(store: SnapshotStore): Promise<void> {
   await store.receive(META, there, chunksOf(BYTES.subarray(there)));
 }
 
-async function expectWhole(store: SnapshotStore): Promise<void> {
+async function expectWhole(store: SnapshotStore, bytes = BYTES): Promise<void> {
   expect(await store.latest()).toEqual(META);
-  expect((await joined(store.read(META))).equals(BYTES)).toBe(true);
+  expect((await joined(store.read(META))).equals(bytes)).toBe(true);
 }
 
 /** What stands there is the whole snapshot, or a beginning that can be gone on with. */
@@ -153,13 +153,15 @@ describe('a reception', () => {
   it('begins anew where what is there cannot be read', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
-    await expectCut(snapshotStore.receive(META, 0, cut(BYTES.subarray(0, 2 * CHUNK_BYTES))));
+    const long = Buffer.concat([BYTES, BYTES]);
+    await expectCut(snapshotStore.receive(META, 0, cut(long.subarray(0, 5 * CHUNK_BYTES))));
     fileSystem.fail({ operation: 'read', code: 'EIO', path: 'receiving.part' });
     expect(await snapshotStore.received(META)).toBe(0);
-    fileSystem.fail({ operation: 'read', code: 'EIO', path: 'receiving.part', skip: 4 });
-    expect(await snapshotStore.received(META)).toBe(CHUNK_BYTES);
-    await snapshotStore.receive(META, CHUNK_BYTES, chunksOf(BYTES.subarray(CHUNK_BYTES)));
-    await expectWhole(snapshotStore);
+    // Two headers and then four chunks are read before the failure.
+    fileSystem.fail({ operation: 'read', code: 'EIO', path: 'receiving.part', skip: 3 });
+    expect(await snapshotStore.received(META)).toBe(4 * CHUNK_BYTES);
+    await snapshotStore.receive(META, 4 * CHUNK_BYTES, chunksOf(long.subarray(4 * CHUNK_BYTES)));
+    await expectWhole(snapshotStore, long);
   });
 
   it('gives way to a later one, though its source is stuck, and never touches its file again', async () => {

@@ -15,6 +15,12 @@ import {
   snapshotHeaderBytes,
 } from './snapshot-format.ts';
 
+/**
+ * Read-ahead behind a full chunk: three more, and the header of the next. Each read waits for a turn of the event loop, which
+ * is long on a busy node. With more, a restore would keep the loop from other work for too long.
+ */
+const AHEAD_BYTES = 3 * (CHUNK_HEADER_BYTES + CHUNK_BYTES) + CHUNK_HEADER_BYTES;
+
 /** Reads one snapshot from an open file, front to back, and vouches for all it hands out. */
 export class SnapshotReader {
   readonly #file: FileHandle;
@@ -23,6 +29,9 @@ export class SnapshotReader {
   #checksum = 0;
   #chunks = 0;
   #bytes = 0;
+  /** The result of the last read, and its position in the file. Never reused: chunks are views of it. */
+  #block: Buffer = Buffer.alloc(0);
+  #blockAt = 0;
 
   constructor(file: FileHandle, path: string) {
     this.#file = file;
@@ -109,7 +118,8 @@ export class SnapshotReader {
     if (length === 0) return null;
     if (length > CHUNK_BYTES)
       throw corruptSnapshot(this.#path, `the chunk at byte ${this.#at} claims ${length} bytes`);
-    const data = await this.#readAt(this.#at + CHUNK_HEADER_BYTES, length);
+    const ahead = length === CHUNK_BYTES ? AHEAD_BYTES : 0;
+    const data = await this.#readAt(this.#at + CHUNK_HEADER_BYTES, length, ahead);
     const checksum = chunkChecksum(header, data, this.#checksum);
     if (data.byteLength < length || checksum !== header.readUInt32LE(4))
       throw corruptSnapshot(this.#path, `the chunk at byte ${this.#at} does not match its checksum`);
@@ -118,9 +128,14 @@ export class SnapshotReader {
     return data;
   }
 
-  async #readAt(position: number, length: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafeSlow(length);
+  async #readAt(position: number, length: number, ahead = 0): Promise<Buffer> {
+    const from = position - this.#blockAt;
+    if (from >= 0 && from + length <= this.#block.byteLength)
+      return this.#block.subarray(from, from + length);
+    const bytes = Buffer.allocUnsafeSlow(length + ahead);
     const count = await attempt('read', this.#path, () => this.#file.read(bytes, position));
-    return bytes.subarray(0, count);
+    this.#block = bytes.subarray(0, count);
+    this.#blockAt = position;
+    return this.#block.subarray(0, length);
   }
 }

@@ -12,12 +12,15 @@ import { readSegment, type SegmentReader } from './segment-reader.ts';
 interface Wanted {
   /** The index of the first entry. */
   readonly from: number;
+  /** The index of the last entry. */
+  readonly through: number;
   /** So many bytes of data, at most, but one entry at least. */
   readonly maxBytes: number;
 }
 
-/** So much is read at once: what is wanted is found within half of it. */
-const WINDOW_BYTES = 128 * 1024;
+/** So much is read at once, at least: what is wanted is found within half of it. */
+const MIN_WINDOW_BYTES = 128 * 1024;
+const MAX_WINDOW_BYTES = 1024 * 1024;
 /** Entries without data weigh nothing by their bytes; no more of them are taken all the same. */
 const MAX_ENTRIES = 65_536;
 
@@ -45,7 +48,7 @@ export async function readEntries(
             next = stretches.next();
           }
         },
-        { windowBytes: WINDOW_BYTES, readsAhead: false },
+        { windowBytes: windowBytesFor(wanted), readsAhead: false },
       );
     } catch (error) {
       if (!files().includes(file)) return null;
@@ -53,6 +56,12 @@ export async function readEntries(
     }
   }
   return reading.entries;
+}
+
+/** Each read waits for a turn of the event loop, which is long on a busy leader: many entries are taken in few reads. */
+function windowBytesFor({ from, through, maxBytes }: Wanted): number {
+  if (from === through) return MIN_WINDOW_BYTES;
+  return Math.min(Math.max(Math.ceil(maxBytes), MIN_WINDOW_BYTES), MAX_WINDOW_BYTES);
 }
 
 class Reading {

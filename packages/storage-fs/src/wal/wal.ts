@@ -181,7 +181,7 @@ export class Wal {
   read(from: number, through: number, maxBytes: number): Promise<readonly Entry[] | null> {
     const files = (): readonly SegmentFile[] => this.#segments.files;
     const stretches = this.#segments.find(from, through);
-    return readEntries(this.#context.fileSystem, files, stretches, { from, maxBytes });
+    return readEntries(this.#context.fileSystem, files, stretches, { from, through, maxBytes });
   }
 
   /** Reads the whole log again and tells what is wrong with it; see {@link scrubLog}. */

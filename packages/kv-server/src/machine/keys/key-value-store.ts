@@ -12,7 +12,6 @@ import { changesToForget, compactSome, releaseOldest } from './reclaim.ts';
 import {
   bornAt,
   deletedAt,
-  keyOf,
   MAX_VERSION,
   recordBytes,
   type KeyHistory,
@@ -190,24 +189,24 @@ export class KeyValueStore {
 
   /** Adds a key as it was captured, and says whether it was not there yet. */
   restore(record: KeyRecord): boolean {
-    const key = keyOf(record);
-    const hash = this.keys.hashOf(key);
-    if (this.keys.find(hash, key) !== undefined) return false;
-    this.#add(hash, record.keyLength, [record.keyAndValue], record);
+    const { keyAndValue, keyLength } = record;
+    const hash = this.keys.hashOf(keyAndValue, keyLength);
+    if (this.keys.find(hash, keyAndValue, keyLength) !== undefined) return false;
+    this.#add(hash, keyLength, [keyAndValue], record);
     return true;
   }
 
   /** Replays a captured change, in order. Returns false if it cannot follow from the previous state. */
   replay(record: KeyRecord): boolean {
-    const key = keyOf(record);
-    const hash = this.keys.hashOf(key);
-    const number = this.keys.find(hash, key);
+    const { keyAndValue, keyLength } = record;
+    const hash = this.keys.hashOf(keyAndValue, keyLength);
+    const number = this.keys.find(hash, keyAndValue, keyLength);
     const before = number === undefined ? null : this.#records.historyAt(this.keys.locationOf(number));
     const versionBefore = before?.version ?? 0;
     const fits = record.version === 0 ? versionBefore > 0 : record.version === versionBefore + 1;
     if (!fits || record.modRevision <= Math.max(this.#since, before?.modRevision ?? 0)) return false;
-    if (number === undefined) this.#add(hash, record.keyLength, [record.keyAndValue], record);
-    else this.#replace(hash, number, record.keyLength, [record.keyAndValue], record);
+    if (number === undefined) this.#add(hash, keyLength, [keyAndValue], record);
+    else this.#replace(hash, number, keyLength, [keyAndValue], record);
     return true;
   }
 

@@ -62,13 +62,14 @@ export async function readSnapshot(
   const reader = new RecordReader();
   let state: Restoring | null = null;
   for await (const chunk of chunks) {
-    for (const { type, body, checksumBefore } of reader.push(chunk)) {
+    for (const { type, body } of reader.push(chunk)) {
       if (state === null) {
         state = readHeader(type, body, new RecordPages(spareBytes), secret);
         continue;
       }
       if (state.complete) throw new SnapshotError('the snapshot goes on after its end');
-      readRecord(state, type, body, checksumBefore);
+      if (type === RECORD.end) readEnd(state, body, reader.checksum);
+      else readRecord(state, type, body);
     }
   }
   reader.end();
@@ -171,7 +172,7 @@ function marksIn(value: unknown): readonly HistoryCheckpoint[] {
   });
 }
 
-function readRecord(state: Restoring, type: number, body: Buffer, checksumBefore: number): void {
+function readRecord(state: Restoring, type: number, body: Buffer): void {
   switch (type) {
     case RECORD.key:
       readKey(state, body, false);
@@ -192,18 +193,16 @@ function readRecord(state: Restoring, type: number, body: Buffer, checksumBefore
     case RECORD.answer:
       readAnswer(state, body);
       return;
-    case RECORD.end:
-      readEnd(state, body, checksumBefore);
-      return;
     default:
       throw new SnapshotError(`record type ${type} is unknown`);
   }
 }
 
 function recordIn(body: Buffer, hasLease: boolean): KeyRecord {
-  const [createRevision, modRevision, version, keyLength] = [0, 1, 2, 3].map((position) =>
-    wholeAt(body, position),
-  ) as [number, number, number, number];
+  const createRevision = wholeAt(body, 0);
+  const modRevision = wholeAt(body, 1);
+  const version = wholeAt(body, 2);
+  const keyLength = wholeAt(body, 3);
   const lease = hasLease ? leaseAt(body, 4) : 0;
   const keyAndValue = body.subarray((hasLease ? 5 : 4) * NUMBER_BYTES);
   if (keyLength > keyAndValue.length) throw new SnapshotError('a key reaches beyond its record');

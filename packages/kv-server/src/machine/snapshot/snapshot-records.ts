@@ -131,8 +131,6 @@ export class RecordWriter {
 export interface SnapshotRecord {
   readonly type: number;
   readonly body: Buffer;
-  /** CRC-32 of all records before this one. */
-  readonly checksumBefore: number;
 }
 
 /** Cuts chunks of any size into records. */
@@ -141,15 +139,24 @@ export class RecordReader {
   #bytes = 0;
   /** The bytes needed before parsing can advance; keeps reading a large record from small chunks linear. */
   #needed = RECORD_HEADER_BYTES;
+  /** The bytes being cut, where the current record begins in them, and the CRC-32 of all records before them. */
+  #buffer: Buffer = Buffer.alloc(0);
+  #at = 0;
   #checksum = 0;
+
+  /** CRC-32 of all records before the one that {@link push} is yielding. Computed on demand: a call per record is slow. */
+  get checksum(): number {
+    return this.#at === 0 ? this.#checksum : crc32(this.#buffer.subarray(0, this.#at), this.#checksum);
+  }
 
   *push(chunk: Uint8Array): Generator<SnapshotRecord, void, undefined> {
     this.#parts.push(chunk);
     this.#bytes += chunk.length;
     if (this.#bytes < this.#needed) return;
     const buffer = Buffer.concat(this.#parts);
-    let at = 0;
+    this.#buffer = buffer;
     for (;;) {
+      const at = this.#at;
       this.#needed = RECORD_HEADER_BYTES;
       if (at + RECORD_HEADER_BYTES > buffer.length) break;
       const bodyBytes = buffer.readUInt32LE(at);
@@ -158,13 +165,13 @@ export class RecordReader {
       const end = bodyStart + bodyBytes;
       this.#needed = RECORD_HEADER_BYTES + bodyBytes;
       if (end > buffer.length) break;
-      const checksumBefore = this.#checksum;
-      this.#checksum = crc32(buffer.subarray(at, end), checksumBefore);
-      yield { type: buffer[at + 4] as number, body: buffer.subarray(bodyStart, end), checksumBefore };
-      at = end;
+      yield { type: buffer[at + 4] as number, body: buffer.subarray(bodyStart, end) };
+      this.#at = end;
     }
-    this.#parts = at < buffer.length ? [buffer.subarray(at)] : [];
-    this.#bytes = buffer.length - at;
+    this.#checksum = this.checksum;
+    this.#bytes = buffer.length - this.#at;
+    this.#parts = this.#bytes > 0 ? [buffer.subarray(this.#at)] : [];
+    this.#at = 0;
   }
 
   /** Asserts that nothing is left over. */
