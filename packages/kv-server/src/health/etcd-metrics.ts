@@ -4,7 +4,7 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { ETCD_VERSION } from '../version.ts';
 import type { MethodMeter } from './grpc-meter.ts';
-import { add, addCounter, addGauge, addHistograms, type AnyRegistry } from './metric-registry.ts';
+import { add, addCounter, addGauge, addHistograms, type MetricRegistry } from './metric-registry.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { PeerTraffic } from './peer-meter.ts';
 
@@ -20,7 +20,7 @@ export interface EtcdMetricSources {
 }
 
 /** Registers the metrics that etcd's alerts and dashboard use, with etcd's names, labels and buckets. */
-export function observeAsEtcd(registry: AnyRegistry, sources: EtcdMetricSources): void {
+export function observeAsEtcd(registry: MetricRegistry, sources: EtcdMetricSources): void {
   observeServer(registry, sources);
   observeStorage(registry, sources);
   observePeers(registry, sources);
@@ -37,7 +37,7 @@ export function observeAsEtcd(registry: AnyRegistry, sources: EtcdMetricSources)
   });
 }
 
-function observeServer(registry: AnyRegistry, { status, monitor, service }: EtcdMetricSources): void {
+function observeServer(registry: MetricRegistry, { status, monitor, service }: EtcdMetricSources): void {
   add(registry, 'gauge', 'etcd_server_version', 'The release of etcd that clients are told', (observe) =>
     observe(1, { server_version: ETCD_VERSION }),
   );
@@ -56,7 +56,7 @@ function observeServer(registry: AnyRegistry, { status, monitor, service }: Etcd
   count('proposals_failed', 'Writes that Raft refused or lost track of', () => service.proposals.failed);
 }
 
-function observeStorage(registry: AnyRegistry, { monitor, stateMachine }: EtcdMetricSources): void {
+function observeStorage(registry: MetricRegistry, { monitor, stateMachine }: EtcdMetricSources): void {
   // One figure for both: the quota counts no free space that a defragmentation could give back.
   for (const name of ['etcd_mvcc_db_total_size_in_bytes', 'etcd_mvcc_db_total_size_in_use_in_bytes'])
     addGauge(registry, name, 'As seaworthy_quota_used_bytes', () => stateMachine.store.quotaUsedBytes);
@@ -76,7 +76,7 @@ function observeStorage(registry: AnyRegistry, { monitor, stateMachine }: EtcdMe
   ]);
 }
 
-function observePeers(registry: AnyRegistry, { monitor, memberIdOf }: EtcdMetricSources): void {
+function observePeers(registry: MetricRegistry, { monitor, memberIdOf }: EtcdMetricSources): void {
   const meter = monitor.meters.peers;
   const idOf = ({ peer }: PeerTraffic): string => memberIdOf(peer).toString(16);
   const count = (name: string, help: string, label: string, read: (peer: PeerTraffic) => number): void =>
@@ -91,7 +91,7 @@ function observePeers(registry: AnyRegistry, { monitor, memberIdOf }: EtcdMetric
   );
 }
 
-function observeGrpc(registry: AnyRegistry, { monitor }: EtcdMetricSources): void {
+function observeGrpc(registry: MetricRegistry, { monitor }: EtcdMetricSources): void {
   const { grpc } = monitor.meters;
   add(registry, 'counter', 'grpc_server_started_total', 'Calls of the etcd API that began', (observe) => {
     for (const { started, labels } of grpc.methods) observe(started, labels);

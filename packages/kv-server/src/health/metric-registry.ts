@@ -1,9 +1,5 @@
-import { type Metric, Registry, type RegistryContentType } from 'prom-client';
-
 import type { Histogram } from './histogram.ts';
 
-/** Of either text format. */
-export type AnyRegistry = Registry<RegistryContentType>;
 type Labels = Readonly<Record<string, string>>;
 /** `suffix` is appended to the metric's name for this sample. */
 type Observe = (value: number, labels?: Labels, suffix?: string) => void;
@@ -11,9 +7,60 @@ type Observe = (value: number, labels?: Labels, suffix?: string) => void;
 type Read = (observe: Observe) => void;
 type Kind = 'counter' | 'gauge' | 'summary' | 'histogram';
 
+interface Metric {
+  readonly kind: Kind;
+  readonly name: string;
+  readonly help: string;
+  readonly read: Read;
+}
+
+/** Metrics that are read at scrape time. */
+export class MetricRegistry {
+  readonly #metrics = new Map<string, Metric>();
+
+  register(metric: Metric): void {
+    if (this.#metrics.has(metric.name)) throw new Error(`the metric ${metric.name} is registered twice`);
+    this.#metrics.set(metric.name, metric);
+  }
+
+  /** All metrics in the text format of Prometheus, or in that of OpenMetrics. */
+  toText(isOpenMetrics: boolean): string {
+    const families = [...this.#metrics.values()].map((metric) => formatFamily(metric, isOpenMetrics));
+    return isOpenMetrics ? `${families.join('\n')}\n# EOF\n` : `${families.join('\n\n')}\n`;
+  }
+}
+
+function formatFamily({ kind, name, help, read }: Metric, isOpenMetrics: boolean): string {
+  // In OpenMetrics the samples of a counter end in `_total`, and its family does not.
+  const isRenamed = isOpenMetrics && kind === 'counter';
+  const family = isRenamed ? name.replace(/_total$/, '') : name;
+  const sample = isRenamed ? `${family}_total` : name;
+  const lines = [`# HELP ${family} ${escape(help)}`, `# TYPE ${family} ${kind}`];
+  read((value, labels = {}, suffix = '') =>
+    lines.push(`${sample}${suffix}${formatLabels(labels)} ${formatValue(value)}`),
+  );
+  return lines.join('\n');
+}
+
+function formatLabels(labels: Labels): string {
+  const pairs = Object.entries(labels).map(
+    ([name, value]) => `${name}="${escape(value).replaceAll('"', '\\"')}"`,
+  );
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
+}
+
+function formatValue(value: number): string {
+  if (value === Infinity) return '+Inf';
+  return value === -Infinity ? '-Inf' : String(value);
+}
+
+function escape(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
+}
+
 /** A metric with one value, left out while there is none. */
 export function addGauge(
-  registry: AnyRegistry,
+  registry: MetricRegistry,
   name: string,
   help: string,
   read: () => number | undefined,
@@ -22,7 +69,7 @@ export function addGauge(
 }
 
 export function addCounter(
-  registry: AnyRegistry,
+  registry: MetricRegistry,
   name: string,
   help: string,
   read: () => number | undefined,
@@ -32,7 +79,7 @@ export function addCounter(
 
 /** A metric with one histogram for each set of labels. */
 export function addHistograms(
-  registry: AnyRegistry,
+  registry: MetricRegistry,
   name: string,
   help: string,
   read: () => readonly (readonly [Histogram, Labels])[],
@@ -57,20 +104,6 @@ function once(read: () => number | undefined): Read {
   };
 }
 
-/**
- * Registers a metric that is read at scrape time, unlike the library's own. The registry needs only `name`
- * and `get`.
- */
-export function add(registry: AnyRegistry, type: Kind, name: string, help: string, read: Read): void {
-  const get = (): Promise<object> => {
-    const values: { value: number; labels: Labels; metricName?: string }[] = [];
-    read((value, labels = {}, suffix) =>
-      values.push(suffix === undefined ? { value, labels } : { value, labels, metricName: name + suffix }),
-    );
-    // In OpenMetrics a counter's name has no `_total`; the library appends it to each sample.
-    const isOpenMetrics = registry.contentType === Registry.OPENMETRICS_CONTENT_TYPE;
-    const called = isOpenMetrics && type === 'counter' ? name.replace(/_total$/, '') : name;
-    return Promise.resolve({ name: called, help, type, aggregator: 'sum', values });
-  };
-  registry.registerMetric({ name, get } as unknown as Metric);
+export function add(registry: MetricRegistry, kind: Kind, name: string, help: string, read: Read): void {
+  registry.register({ kind, name, help, read });
 }

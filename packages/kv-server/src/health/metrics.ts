@@ -2,11 +2,10 @@ import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
 import type { NodeStatus } from '@seaworthy/core';
 import type { Certificates, DigestMonitor, Scrubber } from '@seaworthy/replica/internal';
-import { Registry, type RegistryContentType } from 'prom-client';
 
 import { usedBytes } from '../util/used-bytes.ts';
 import { observeAsEtcd, type EtcdMetricSources } from './etcd-metrics.ts';
-import { add, addCounter, addGauge, type AnyRegistry } from './metric-registry.ts';
+import { add, addCounter, addGauge, MetricRegistry } from './metric-registry.ts';
 
 /** The sources that the metrics are read from at each scrape. */
 export interface MetricSources extends EtcdMetricSources {
@@ -21,7 +20,7 @@ const NS_PER_MS = 1e6;
 
 /** Metrics that are read when they are scraped; docs/reference/metrics.md lists them. */
 export class Metrics {
-  readonly #registry: AnyRegistry = new Registry<RegistryContentType>();
+  readonly #registry = new MetricRegistry();
   readonly #loop: IntervalHistogram;
 
   constructor(sources: MetricSources) {
@@ -37,10 +36,8 @@ export class Metrics {
   }
 
   /** All metrics in the text format of Prometheus, or in that of OpenMetrics. */
-  async toText(isOpenMetrics = false): Promise<string> {
-    const { PROMETHEUS_CONTENT_TYPE: text, OPENMETRICS_CONTENT_TYPE: open } = Registry;
-    this.#registry.setContentType(isOpenMetrics ? open : text);
-    return await this.#registry.metrics();
+  toText(isOpenMetrics = false): string {
+    return this.#registry.toText(isOpenMetrics);
   }
 
   close(): void {
@@ -70,7 +67,7 @@ export class Metrics {
   }
 }
 
-function observeRaft(registry: AnyRegistry, { status, monitor }: MetricSources): void {
+function observeRaft(registry: MetricRegistry, { status, monitor }: MetricSources): void {
   const raft = (name: string, help: string, read: (status: NodeStatus) => number): void =>
     addGauge(registry, `seaworthy_raft_${name}`, help, () => {
       const now = status();
@@ -105,7 +102,7 @@ function observeRaft(registry: AnyRegistry, { status, monitor }: MetricSources):
   });
 }
 
-function observeScrubber(registry: AnyRegistry, { monitor }: MetricSources): void {
+function observeScrubber(registry: MetricRegistry, { monitor }: MetricSources): void {
   const scrubs = (name: string, help: string, read: (scrubber: Scrubber) => number): void =>
     addCounter(registry, `seaworthy_${name}`, help, () => {
       const scrubber = monitor.scrubber();
@@ -116,7 +113,7 @@ function observeScrubber(registry: AnyRegistry, { monitor }: MetricSources): voi
   scrubs('scrub_damages', 'Damaged files found by these checks', ({ damages }) => damages);
 }
 
-function observeDigests(registry: AnyRegistry, { monitor }: MetricSources): void {
+function observeDigests(registry: MetricRegistry, { monitor }: MetricSources): void {
   const gauge = (name: string, help: string, read: (digests: DigestMonitor) => number): void =>
     addGauge(registry, `seaworthy_${name}`, help, () =>
       monitor.digests === null ? undefined : read(monitor.digests),
@@ -138,7 +135,7 @@ function observeDigests(registry: AnyRegistry, { monitor }: MetricSources): void
   );
 }
 
-function observeConditions(registry: AnyRegistry, { monitor, certificates }: MetricSources): void {
+function observeConditions(registry: MetricRegistry, { monitor, certificates }: MetricSources): void {
   const help = '1 while something needs an operator; /readyz?verbose says what to do';
   add(registry, 'gauge', 'seaworthy_condition', help, (observe) => {
     for (const { name, ok } of monitor.conditions?.all ?? []) observe(ok ? 0 : 1, { name });
@@ -149,7 +146,7 @@ function observeConditions(registry: AnyRegistry, { monitor, certificates }: Met
   });
 }
 
-function observeService(registry: AnyRegistry, sources: MetricSources): void {
+function observeService(registry: MetricRegistry, sources: MetricSources): void {
   const { service, native, apis, stateMachine } = sources;
   add(registry, 'counter', 'seaworthy_requests_total', 'Requests, by operation', (observe) => {
     for (const [operation, count] of service.requests) observe(count, { operation });

@@ -320,7 +320,7 @@ export class KvServer {
       memberIdOf,
       stateMachine: this.#stateMachine,
     });
-    return this.#metrics.toText(isOpenMetrics);
+    return Promise.resolve(this.#metrics.toText(isOpenMetrics));
   }
 
   #onEvent(event: NodeEvent): void {
