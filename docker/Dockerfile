@@ -21,9 +21,26 @@ RUN set -e; \
     mkdir -p /image/opt /image/bin; \
     for name in seaworthy-server seaworthy; do \
       if [ -f $name.mjs ]; then \
-        cp $name.mjs /image/opt/; chmod 755 /image/opt/$name.mjs; ln -s /opt/seaworthy/$name.mjs /image/bin/$name; \
+        program=$name.mjs; cp $program /image/opt/; chmod 755 /image/opt/$program; \
+        if [ -d $name ]; then \
+          program=$name/launch.cjs; cp -r $name /image/opt/; mkdir /image/opt/$name/compile-cache; \
+          chmod -R a+rX /image/opt/$name; chmod 755 /image/opt/$program; \
+        fi; \
+        ln -s /opt/seaworthy/$program /image/bin/$name; \
       fi; \
     done
+# The image's user cannot write V8's compile cache, so the commands run once here. They also work without it.
+RUN cd /image/opt; \
+    if [ -d seaworthy-server ]; then \
+      for command in '' run; do \
+        node -e 'const node = require("node:child_process").fork("seaworthy-server/launch.cjs", process.argv.slice(1), { execArgv: [], timeout: 60000 }); node.on("message", () => setTimeout(() => node.kill(), 200));' \
+          -- $command --data-dir /tmp/warm-up --node-id n1 --listen-clients 127.0.0.1:0 --listen-peers 127.0.0.1:0 --log-level error; \
+      done; \
+    fi; \
+    if [ -d seaworthy ]; then \
+      for command in '' get put status; do node seaworthy/launch.cjs $command --help >/dev/null; done; \
+    fi; \
+    true
 # The health check asks for /readyz at the server's socket, whatever its ports and certificates are. Perl, which Debian and
 # Ubuntu always have, needs a fraction of the memory and time of Node.js.
 RUN set -e; \
@@ -72,7 +89,7 @@ STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 CMD ["/usr/local/bin/seaworthy-health"]
 # An init (docker run --init, compose's `init: true`) reaps and forwards signals; without one the daemon is process 1
 # and handles SIGTERM itself.
-ENTRYPOINT ["node", "/opt/seaworthy/seaworthy-server.mjs"]
+ENTRYPOINT ["node", "/usr/local/bin/seaworthy-server"]
 CMD []
 
 # What a chaos run uses: it cuts links with iptables, delays packets with tc or perl, and sets the clocks of native

@@ -42,7 +42,9 @@ async function loadImage(node, checkout) {
     await cp(join(checkout, BUNDLE), context, { recursive: true });
     await cp(join(checkout, 'docker/Dockerfile'), join(context, 'Dockerfile'));
     const hash = createHash('sha256');
-    for (const file of (await readdir(context)).sort()) hash.update(await readFile(join(context, file)));
+    // The directories hold the same programs as the files.
+    const files = (await readdir(context, { withFileTypes: true })).filter((entry) => entry.isFile());
+    for (const file of files.map(({ name }) => name).sort()) hash.update(await readFile(join(context, file)));
     const tag = hash.digest('hex').slice(0, 12);
     const image = `${REPOSITORY}:${tag}`;
     if ((await node.exec('ctr', 'images', 'ls', '-q')).split('\n').includes(qualified(image))) return tag;
