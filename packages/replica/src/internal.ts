@@ -11,7 +11,7 @@ export { diskOf, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
 export {
   DEFAULT_SCRUB_EVERY_MS,
-  PEER_DETECTION_MS,
+  peerDetectionMsAt,
   type Discovery,
   type OpenStorage,
   type Orchestration,

@@ -98,9 +98,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     watchers,
     clock,
   });
-  // Warm-up: the first request makes Node, the router and the OpenAPI document load for 0.1 s, which no
-  // client should wait for.
-  await app.request('/openapi.json');
+  // Warm-up: the first request makes Hono build its router, which no client should wait for.
+  await app.request('/livez');
   const fetch = (request: Request, bindings: object): Response | Promise<Response> =>
     app.fetch(request, bindings);
   const maxConnections = withinDescriptors(options);

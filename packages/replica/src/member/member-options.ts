@@ -42,7 +42,16 @@ export interface Orchestration {
 }
 
 /** Slightly longer than the interval at which members retry an unreachable peer. */
-export const PEER_DETECTION_MS = 1200;
+const PEER_DETECTION_MS = 1200;
+
+/**
+ * How long a node without data and without peers listens before it forms a cluster of its own. It may be an emptied
+ * member of another cluster, unless its port is chosen by chance.
+ */
+export function peerDetectionMsAt(listenPeers: Address): number {
+  return listenPeers.port === 0 ? 0 : PEER_DETECTION_MS;
+}
+
 /** Six hours. */
 export const DEFAULT_SCRUB_EVERY_MS: number = 6 * 3600 * 1000;
 

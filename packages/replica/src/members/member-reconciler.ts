@@ -64,7 +64,8 @@ export class MemberReconciler {
     this.#options = options;
     this.#catchUp();
     this.#cancel = every(options.clock, PERIOD_MS, () => this.#check());
-    this.#campaignEarly(EARLY_CAMPAIGN_TRIES);
+    if (isSoleVoter(options.node.id, options.node.status().configuration)) options.node.campaign();
+    else this.#campaignEarly(EARLY_CAMPAIGN_TRIES);
   }
 
   /**
@@ -275,4 +276,9 @@ export class MemberReconciler {
 
 export function membersOf({ voters, outgoing, learners }: Configuration): readonly NodeId[] {
   return [...new Set([...voters, ...outgoing, ...learners])];
+}
+
+/** Whether no other node can lead, so that there is no leader to wait an election timeout for. */
+function isSoleVoter(id: NodeId, { voters, outgoing }: Configuration): boolean {
+  return voters.length === 1 && voters[0] === id && outgoing.length === 0;
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
-import { PEER_DETECTION_MS } from '../member/member-options.ts';
+import { peerDetectionMsAt } from '../member/member-options.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import { contextOf, isBlank, readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from '../util/address.ts';
@@ -136,8 +136,7 @@ export function checkOptions<Machine extends AnyStateMachine>(
     members,
     listenPeers,
     peerTls,
-    // No cluster can count on a member at a port that is chosen by chance.
-    peerDetectionMs: listenPeers.port === 0 ? 0 : PEER_DETECTION_MS,
+    peerDetectionMs: peerDetectionMsAt(listenPeers),
   };
 }
 

@@ -290,3 +290,13 @@ describe.concurrent('startReplica', () => {
     expect(await b.propose(1, PATIENT)).toBe(1);
   });
 });
+
+it('elects a sole voter without waiting for its election timeout', async (context) => {
+  const { start } = await setUp(context, 'a');
+  const options = { cluster: { a: '127.0.0.1:0' }, electionTimeoutMs: 600_000 };
+  for (let starts = 0; starts < 2; starts++) {
+    const replica = await start('a', options);
+    expect(await itemsOf(replica)).toEqual([]);
+    await replica.stop();
+  }
+});

@@ -57,6 +57,23 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
   expect(after(499, 300)).toBe(3);
 });
 
+it('looks at its memory the more rarely the further it is from pressure', () => {
+  const checksInTenSeconds = (residentMib: number, limitMib: number): number => {
+    const clock = new VirtualClock();
+    let checks = 0;
+    const resident = (): number => {
+      checks++;
+      return residentMib * MIB;
+    };
+    collectUnderPressure(clock, limitMib * MIB, { resident, used: () => 0, collect: () => undefined });
+    clock.advance(10_000);
+    return checks;
+  };
+  expect(checksInTenSeconds(80, Infinity)).toBe(5);
+  expect(checksInTenSeconds(100, 500)).toBe(100);
+  expect(checksInTenSeconds(300, 500)).toBe(500);
+});
+
 it('frees buffers that are unreachable', async () => {
   const clock = new VirtualClock();
   const stop = giveMemoryBack(clock);

@@ -52,6 +52,8 @@ const PRESSURE_CHECK_MS = 20;
 const PRESSURE_SHARE = 0.6;
 /** With more free memory than this, the process cannot run out before the next infrequent check. */
 const AMPLE_BYTES = 1024 * MIB;
+/** Memory grows no faster than this, so checks are rare while little of it is resident. */
+const MAX_GROWTH_BYTES_PER_MS = 2 * MIB;
 /** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
@@ -74,8 +76,10 @@ export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Hea
   const check = (): void => {
     const resident = heap.resident();
     const left = limitBytes - resident;
-    cancel = clock.schedule(left > AMPLE_BYTES ? CHECK_MS / 4 : PRESSURE_CHECK_MS, check);
-    if (resident < limitBytes * PRESSURE_SHARE) return;
+    const untilPressureMs = (limitBytes * PRESSURE_SHARE - resident) / MAX_GROWTH_BYTES_PER_MS;
+    const leastMs = left > AMPLE_BYTES ? CHECK_MS / 4 : PRESSURE_CHECK_MS;
+    cancel = clock.schedule(Math.min(CHECK_MS, Math.max(leastMs, untilPressureMs)), check);
+    if (untilPressureMs > 0) return;
     const used = heap.used();
     // Buffers are freed some time after a collection.
     kept = Math.min(kept, used);

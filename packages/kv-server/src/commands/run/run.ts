@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
@@ -6,7 +7,8 @@ import {
   every,
   formatAddress,
   MembershipError,
-  PEER_DETECTION_MS,
+  peerDetectionMsAt,
+  within,
   type ObsoleteData,
   type Orchestration,
   type Warning,
@@ -31,6 +33,7 @@ import { StatefulSet } from './stateful-set.ts';
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
 const RECOVERY_CHECK_MS = 500;
+const MAX_UNTUNED_MS = 2000;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
 const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
   EXIT.configuration,
@@ -60,7 +63,6 @@ export async function run(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
-  tuneHeap();
   giveMemoryBack(systemClock);
   collectUnderPressure(systemClock, result.configuration.memoryBytes ?? Infinity);
   return await new Daemon(result.configuration, result.warnings).run();
@@ -95,14 +97,28 @@ class Daemon {
     process.on('SIGHUP', () => this.#onHangUp());
     // The IPC channel closed: the parent that would have stopped this process is gone.
     process.on('disconnect', () => void this.#stop('the parent process has exited'));
+    const started = this.#start();
+    void this.#tuneAfter(started);
     try {
-      await this.#start();
+      await started;
     } catch (error) {
       this.#explain('the server could not start', error);
       return exitCodeOf(error);
     }
     const cancel = every(systemClock, RECOVERY_CHECK_MS, () => this.#dropNeedlessRecovery());
     return await ended.finally(cancel);
+  }
+
+  /**
+   * V8 rejects compile caches, Node's own too, once one of its flags has changed. So the heap is tuned when the code of
+   * the start has run, or during a long recovery.
+   */
+  async #tuneAfter(started: Promise<void>): Promise<void> {
+    const ready = started.then(() => this.#server?.ready()).catch(() => undefined);
+    await within(systemClock, MAX_UNTUNED_MS, ready);
+    // The launcher of the bundle saves its compile cache at this event.
+    (process as EventEmitter).emit('seaworthy:loaded');
+    tuneHeap();
   }
 
   async #start(): Promise<void> {
@@ -135,7 +151,7 @@ class Daemon {
       orchestration: this.#orchestration(),
       settings,
       limits,
-      peerDetectionMs: PEER_DETECTION_MS,
+      peerDetectionMs: peerDetectionMsAt(options.listenPeers),
       clock: systemClock,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);

@@ -16,6 +16,8 @@ import type { Topology } from './topology.ts';
 
 const TERMINAL_MS = 250;
 const LINES_MS = 1000;
+/** The interval until the cluster has its first leader. */
+const STARTING_MS = 100;
 const INTERRUPTED = 130;
 
 export interface LiveClusterOptions {
@@ -38,6 +40,7 @@ export class LiveCluster {
   #missing: number;
   /** Whether any node has reported that it belongs to a cluster. */
   #hasBegun = false;
+  #hasHadLeader = false;
   #failed: ChildNode | null = null;
   #interrupted = false;
   #wake: () => void = () => undefined;
@@ -88,7 +91,10 @@ export class LiveCluster {
         const url = rows[0]?.url ?? '';
         this.#say(this.#failed === null ? `In a browser: ${url}` : whyEnded(this.#failed));
       }
-      if (leaderAmong(rows) !== null) await this.#addMissing();
+      if (leaderAmong(rows) !== null) {
+        this.#hasHadLeader = true;
+        await this.#addMissing();
+      }
       const isIdle = rows.every(({ state }) => state.kind === 'ended' || state.kind === 'waiting');
       if (this.#failed !== null && !this.#hasBegun && isIdle) return this.#giveUp(this.#failed);
       if (this.#screen === null && rows.every(({ state }) => state.kind === 'ended')) return EXIT.internal;
@@ -204,7 +210,8 @@ export class LiveCluster {
   async #pause(): Promise<void> {
     await new Promise<void>((wake) => {
       this.#wake = wake;
-      this.#options.clock.schedule(this.#screen === null ? LINES_MS : TERMINAL_MS, wake);
+      const runningMs = this.#screen === null ? LINES_MS : TERMINAL_MS;
+      this.#options.clock.schedule(this.#hasHadLeader ? runningMs : STARTING_MS, wake);
     });
   }
 }
