@@ -280,7 +280,7 @@ describe('a running node', () => {
     const leader = await cluster.elected();
     const behind = cluster.members.find((member) => member !== leader) as Member;
     cluster.hub.cut.add(behind.id);
-    await cluster.clock.advance(1_000);
+    cluster.clock.advance(1_000);
     for (let count = 0; count < 12; count++) await cluster.propose(leader, `${count},`);
     const latest = vi.spyOn(leader.snapshots, 'latest');
     if (failures > 0)
