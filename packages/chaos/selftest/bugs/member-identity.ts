@@ -31,6 +31,9 @@ const JOINS_AND_REMOVALS: Partial<Plan> = {
   ]),
 };
 
+/** The nodes find each other by a DNS name, as they do in few generated plans. */
+const DISCOVERED: Partial<Plan> = { size: 5, changedBy: 'operators', byName: true, isOld: false };
+
 /** Copies of disks are put back, and used a second time. */
 const COPIED: Partial<Plan> = {
   size: 3,
@@ -115,12 +118,14 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: '    if (silent.length < 0)\n      return (\n',
       },
     ],
+    overrides: DISCOVERED,
   },
   {
     id: 'no-birth-beyond-expected',
     what: 'empty nodes that are more than expected wait for ever',
     precedent: 'this server, with five replicas and --expect 3',
     edits: [{ file: BOOTSTRAP, find: 'if (names.length < count)', replace: 'if (names.length !== count)' }],
+    overrides: DISCOVERED,
   },
   {
     id: 'unborn-while-reading',
