@@ -77,7 +77,7 @@ function say(text: string): number {
 class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
-  readonly #optimizeEarly = optimizeEarly();
+  #optimizeEarly: ReturnType<typeof optimizeEarly> | null = null;
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
   #stopping = false;
@@ -119,6 +119,7 @@ class Daemon {
     // The launcher of the bundle saves its compile cache at this event.
     (process as EventEmitter).emit('seaworthy:loaded');
     tuneHeap();
+    this.#optimizeEarly = optimizeEarly();
   }
 
   async #start(): Promise<void> {
@@ -155,7 +156,7 @@ class Daemon {
       clock: systemClock,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
-        this.#optimizeEarly(event);
+        this.#optimizeEarly?.(event);
       },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {
