@@ -17,7 +17,14 @@ export {
   type ClientApis,
   type ClientListenerOptions,
 } from './api/listener/client-listener.ts';
-export { LiveFeed, type LiveFeedOptions, type LiveLine, type Viewer } from './api/live/live-feed.ts';
+export {
+  LiveFeed,
+  type CutLink,
+  type Faults,
+  type LiveFeedOptions,
+  type LiveLine,
+  type Viewer,
+} from './api/live/live-feed.ts';
 export { LiveSockets } from './api/live/live-sockets.ts';
 export { livePage, type PageParts } from './api/live/live-page.ts';
 export type { NodeProbe, NodeReport } from './health/node-report.ts';

@@ -39,7 +39,7 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
     load,
     clock: systemClock,
     random: systemRandom,
-    onApplied: (text) => feed.note(text),
+    onApplied: (text, { cut, stopped, frozen }) => feed.note(text, { cut, killed: stopped, paused: frozen }),
   });
   const token = randomBytes(24).toString('base64url');
   const server = createLiveServer({ environment, feed, nemesis, load, token });

@@ -1,4 +1,4 @@
-import type { LiveLine, State } from '../api/live/live-feed.ts';
+import type { Faults, LiveLine, State } from '../api/live/live-feed.ts';
 import type { SeenEvent } from '../health/event-ring.ts';
 import { EventFormatter } from './event-formatter.ts';
 import { firstAfter } from './first-after.ts';
@@ -124,6 +124,11 @@ export class Recording {
       nodes.set(node, { ...sample, look: { ...sample.look, status } });
     }
     return { at: frame.at, nodes };
+  }
+
+  /** The injected faults at a moment; null if the feed does not tell them, as a server's does not. */
+  faultsAt(moment: number): Faults | null {
+    return this.#notes.findLast(({ at, faults }) => at <= moment && faults !== undefined)?.faults ?? null;
   }
 
   /** Serializes the recording as feed lines that rebuild it. */

@@ -43,8 +43,8 @@ export interface ManualNemesisOptions {
   readonly load: Pick<CheckedLoad, 'readsCopies' | 'resetVerdict'>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Called with a description of each applied command. */
-  readonly onApplied: (text: string) => void;
+  /** Called with a description of each applied command, and the faults after it. */
+  readonly onApplied: (text: string, state: FaultState) => void;
 }
 
 /** How long a random fault lasts, and the pause after it. */
@@ -97,7 +97,7 @@ export class ManualNemesis {
   async apply(wanted: FaultCommand): Promise<void> {
     const done = this.#last.then(async () => {
       await this.#apply(wanted);
-      this.#options.onApplied(describeCommand(wanted));
+      this.#options.onApplied(describeCommand(wanted), this.state);
     });
     this.#last = done.catch(() => undefined);
     await done;

@@ -27,6 +27,19 @@ const KEPT_VOTES = 500;
 /** A node's report without its events and messages. */
 export type State = Omit<NodeReport, 'events' | 'messages'>;
 
+/** @internal What `from` sends does not reach `to`. */
+export interface CutLink {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** @internal The injected faults that are in effect. Only the chaos runner knows them. */
+export interface Faults {
+  readonly cut: readonly CutLink[];
+  readonly killed: readonly string[];
+  readonly paused: readonly string[];
+}
+
 /** @internal One JSON line of the feed. The field `look` holds a node's report. */
 export type LiveLine =
   | { readonly kind: 'node'; readonly node: string; readonly at: number; readonly look: State }
@@ -35,8 +48,8 @@ export type LiveLine =
   | { readonly kind: 'events'; readonly node: string; readonly events: readonly SeenEvent[] }
   /** Raft messages that the node sent to its peers. */
   | { readonly kind: 'messages'; readonly node: string; readonly messages: readonly SeenMessage[] }
-  /** A note about an action on the cluster, such as an injected fault. */
-  | { readonly kind: 'deed'; readonly at: number; readonly text: string }
+  /** A note about an action on the cluster, such as an injected fault, and the faults in effect after it. */
+  | { readonly kind: 'deed'; readonly at: number; readonly text: string; readonly faults?: Faults }
   /** The end of a polling round. */
   | { readonly kind: 'tick'; readonly at: number; readonly nodes: readonly string[] };
 
@@ -102,8 +115,9 @@ export class LiveFeed {
   }
 
   /** Publishes a note about an action on the cluster. */
-  note(text: string): void {
-    const note: LiveLine = { kind: 'deed', at: this.#options.clock.wallNow(), text };
+  note(text: string, faults?: Faults): void {
+    const at = this.#options.clock.wallNow();
+    const note: LiveLine = { kind: 'deed', at, text, ...(faults === undefined ? {} : { faults }) };
     this.#notes = [...this.#notes, note].slice(-KEPT_NOTES);
     // Viewers that join later get the note from the history.
     if (this.#viewers.size > 0) this.#unsent.push(note);
