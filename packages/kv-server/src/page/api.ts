@@ -23,10 +23,14 @@ let authorization: string | null = null;
 /** Whether the server requires authentication. */
 export const needsLogin = signal(false);
 
+/** The name of the user who is logged in. */
+export const loggedInAs = signal<string | null>(null);
+
 export function logIn(user: string, password: string): void {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   authorization = `Basic ${btoa(String.fromCharCode(...bytes))}`;
   needsLogin.value = false;
+  loggedInAs.value = user;
 }
 
 /** Paths are relative, so that the page works behind a prefix. */

@@ -1,7 +1,7 @@
 import { h as create, type VNode } from 'preact';
 
 /** A child of an element. Strings are rendered as text, never as markup. */
-type Child = VNode | string | number | null | undefined;
+export type Child = VNode | string | number | null | undefined;
 
 /** An element with its properties and children. */
 export function h(

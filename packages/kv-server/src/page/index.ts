@@ -5,14 +5,17 @@
  * @packageDocumentation
  */
 export { requestJson, messageOf } from './api.ts';
-export type { Command } from './commands.ts';
+export type { Command } from './frame/commands.ts';
 export { h } from './element.ts';
 export { fieldsOf } from './fields.ts';
 export { timeOfDay } from './format.ts';
 export { isSilent, summaryOf, type ClusterSummary } from './headline.ts';
-export { nowView } from './now-view.ts';
+export { nowView } from './cluster/now-view.ts';
 export type { Frame, NodeSample } from './recording.ts';
-export { startPage, type Panes } from './start-page.ts';
-export { shown, view } from './state.ts';
+export { startPage, type Panes } from './frame/start-page.ts';
+export { hrefOf, navigate, route, view, type Route } from './router.ts';
+export { shown } from './state.ts';
+export * from './ui/index.ts';
+export type { View } from './view.ts';
 
 export * from './deprecated.ts';

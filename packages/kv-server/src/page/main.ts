@@ -1,3 +1,3 @@
-import { startPage } from './start-page.ts';
+import { startPage } from './frame/start-page.ts';
 
 startPage();

@@ -75,6 +75,9 @@ describe.skipIf(!isThere)(
     const press = (name: string | RegExp): Promise<void> =>
       page.getByRole('button', { name, exact: true }).click();
 
+    const show = (name: string): Promise<void> =>
+      page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name }).click();
+
     it('shows who leads, and goes back in time', async () => {
       expect(sockets).toEqual([`${url.replace('http', 'ws')}/v1/live`]);
       expect(await page.getByRole('img', { name: /3 nodes: .*leader/ }).count()).toBe(1);
@@ -100,7 +103,7 @@ describe.skipIf(!isThere)(
         'Replay, 100 × slower',
         'Replay, 1000 × slower',
       ]);
-      await page.getByLabel('Command by name').fill('admin');
+      await page.getByLabel('Command by name').fill('members');
       await page.keyboard.press('Enter');
       await page.getByRole('heading', { name: 'Warnings' }).waitFor();
       await page.keyboard.press('?');
@@ -112,7 +115,7 @@ describe.skipIf(!isThere)(
     });
 
     it('writes, reads, changes, compares and deletes keys, whatever they hold', async () => {
-      await press('Data');
+      await show('Keys');
       await page.getByText('Nothing stored yet.').waitFor();
       await page.getByLabel('Key', { exact: true }).fill(`app/${HOSTILE}`);
       await page.getByLabel('Value', { exact: true }).fill(HOSTILE);
@@ -155,12 +158,12 @@ describe.skipIf(!isThere)(
     });
 
     it('transfers leadership, and shows when a node dies and comes back', async () => {
-      await press('Admin');
+      await show('Members');
       await page.getByText('None: all nodes respond').waitFor();
       await page.getByRole('button', { name: 'Make leader' }).first().click();
       await page.getByText(/Transferring leadership to n\d: done/).waitFor();
       // It took a few milliseconds, and can be followed all the same.
-      await press('Now');
+      await show('Overview');
       await page.getByRole('button', { name: 'replay slowly' }).first().click();
       await page
         .getByLabel('Messages at this moment')
@@ -168,14 +171,14 @@ describe.skipIf(!isThere)(
         .first()
         .waitFor();
       await page.keyboard.press('End');
-      await press('Admin');
+      await show('Members');
       await cluster.servers.get('n3')?.stop();
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
       await page
         .locator('.troubles')
         .getByText(/no response for/)
         .waitFor();
-      await press('Now');
+      await show('Overview');
       await page.getByRole('img', { name: /n3 unresponsive/ }).waitFor();
       await boot('n3');
       await page.getByText(/All 3 nodes up/).waitFor();
@@ -221,7 +224,7 @@ describe.skipIf(!isThere)(
         ...TIMING,
       });
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
-      await press('Admin');
+      await show('Members');
       await page.getByText('Add or replace a node').click();
       await page.getByPlaceholder('HOST:7500').fill(`127.0.0.1:${port}`);
       await page.getByLabel('in place of').selectOption('n3');
@@ -249,7 +252,7 @@ describe.skipIf(!isThere)(
         });
       await post('/v1/users', { name: 'root', password: 'correct horse', roles: ['root'] });
       await post('/v1/access', { enabled: true });
-      await press('Data');
+      await show('Keys');
       await page.getByLabel('User').fill('root');
       await page.getByLabel('Password').fill('correct horse');
       await press('Log in');

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import type { LiveLine, State } from '../api/live/live-feed.ts';
-import { compareLines } from './compare.ts';
+import { compareLines } from './keys/compare.ts';
 import { headlineOf } from './headline.ts';
-import { readLine, typed } from './prompt-line.ts';
+import { readLine, typed } from './keys/prompt-line.ts';
 import { Recording } from './recording.ts';
 
 const VOTERS = ['n1', 'n2', 'n3'];

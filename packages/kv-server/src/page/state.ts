@@ -4,8 +4,6 @@ import type { LiveLine } from '../api/live/live-feed.ts';
 import { linesOf } from './api.ts';
 import { Recording, type Frame } from './recording.ts';
 
-/** The name of the current view. */
-export const view = signal('Now');
 /** The moment that is shown; null: now. */
 export const moment = signal<number | null>(null);
 /** Incremented to trigger a render, as the recording itself is not a signal. */

@@ -29,6 +29,7 @@ export type { Interval, IntervalBand, IntervalMoment } from './interval-picture.
 export { attachKeys, keyTable, viewKeys } from './keyboard.ts';
 export type { KeyHelp } from './keyboard.ts';
 export { drawLevels, levelFacts } from './level-table.ts';
+export { LOGO_PATH, masthead } from './masthead.ts';
 export { Minimap } from './minimap.ts';
 export type { MinimapContent } from './minimap.ts';
 export { Pane } from './pane.ts';

@@ -21,7 +21,7 @@ export function faultsView(): VNode {
   const minority = names.filter((name) => name !== leader).slice(0, Math.floor((names.length - 1) / 2));
   return h(
     'div',
-    { class: 'care' },
+    { class: 'stack' },
     h(
       'section',
       { class: 'card' },
@@ -64,7 +64,11 @@ export function faultsView(): VNode {
         ),
         h('span', { role: 'status' }, visible(statusMessage.value)),
       ),
-      h('table', { class: 'members' }, h('tbody', null, ...names.map((name) => controls(name, names, now)))),
+      h(
+        'table',
+        { class: 'data-table' },
+        h('tbody', null, ...names.map((name) => controls(name, names, now))),
+      ),
       now.cut.length === 0
         ? null
         : h('p', null, `Cut: ${now.cut.map((link) => `${link.from} → ${link.to}`).join(', ')}`),

@@ -217,7 +217,7 @@ export function learnView(): VNode {
   const clashing = current.isSpoilt === true ? violation() : undefined;
   return h(
     'div',
-    { class: 'care' },
+    { class: 'stack' },
     h(
       'section',
       { class: 'card lesson', 'aria-live': 'polite' },

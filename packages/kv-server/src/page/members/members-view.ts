@@ -2,13 +2,14 @@ import { count, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { h } from './element.ts';
-import { requestJson, messageOf } from './api.ts';
-import { fieldsOf } from './fields.ts';
-import { ago, size } from './format.ts';
-import { isSilent, summaryOf } from './headline.ts';
-import type { Frame } from './recording.ts';
-import { moment, shown } from './state.ts';
+import { h } from '../element.ts';
+import { requestJson, messageOf } from '../api.ts';
+import { fieldsOf } from '../fields.ts';
+import { ago, size } from '../format.ts';
+import { isSilent, summaryOf } from '../headline.ts';
+import type { Frame } from '../recording.ts';
+import { moment, shown } from '../state.ts';
+import type { View } from '../view.ts';
 
 interface Member {
   readonly id: string;
@@ -29,12 +30,12 @@ async function refresh(): Promise<void> {
   ({ members: members.value } = await requestJson<{ members: readonly Member[] }>('v1/members'));
 }
 
-/** Polls the member list until the returned function is called. */
-export function watchMembers(): () => void {
+/** Polls the member list until `end`. */
+function watch(end: AbortSignal): void {
   const poll = (): void => void refresh().catch(() => undefined);
   poll();
   const timer = window.setInterval(poll, CHECK_MS);
-  return () => window.clearInterval(timer);
+  end.addEventListener('abort', () => window.clearInterval(timer));
 }
 
 async function change(what: string, path: string, options: RequestInit): Promise<void> {
@@ -49,12 +50,14 @@ async function change(what: string, path: string, options: RequestInit): Promise
   await refresh().catch(() => undefined);
 }
 
-export function adminView(): VNode {
+export const membersView: View = { name: 'Members', path: 'members', render, watch };
+
+function render(): VNode {
   const { frame } = shown.value;
   if (frame === null) return h('p', { class: 'hint' }, 'Connecting to the cluster…');
   return h(
     'div',
-    { class: 'care' },
+    { class: 'stack' },
     h('section', { class: 'card' }, h('h2', null, 'Warnings'), warnings(frame)),
     h(
       'section',
@@ -117,7 +120,7 @@ function memberTable(frame: Frame): VNode {
     );
   return h(
     'table',
-    { class: 'members' },
+    { class: 'data-table' },
     h(
       'thead',
       null,

@@ -1,6 +1,6 @@
 import { plural } from '@seaworthy/porcupine/page';
 
-import type { Sent } from './message-log.ts';
+import type { Sent } from '../message-log.ts';
 
 /** The label on a message's arrow. */
 export function labelOf({ type, granted, entries = 0 }: Sent): string {

@@ -1,6 +1,8 @@
 import { signal } from '@preact/signals';
 
-import { moment, save, shift, shown, STEP_MS, view, walk } from './state.ts';
+import { navigate } from '../router.ts';
+import { moment, save, shift, shown, STEP_MS, walk } from '../state.ts';
+import type { View } from '../view.ts';
 import { replay, SPEEDS } from './timeline.ts';
 
 /** An entry of the command palette, with an optional shortcut. */
@@ -15,12 +17,12 @@ export interface Command {
 const areKeysOn = signal(true);
 
 /** The commands available in every view. */
-export function commandsFor(views: readonly string[]): readonly Command[] {
+export function commandsFor(views: readonly View[]): readonly Command[] {
   return [
-    ...views.map((name, position) => ({
+    ...views.map(({ name, path }, position) => ({
       name: `Show ${name}`,
       key: String(position + 1),
-      act: () => void (view.value = name),
+      act: () => navigate(path),
     })),
     {
       name: moment.value === null ? 'Pause' : 'Resume',

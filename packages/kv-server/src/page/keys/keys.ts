@@ -1,4 +1,4 @@
-import { requestJson } from './api.ts';
+import { requestJson } from '../api.ts';
 
 /** A key as the HTTP API returns it. */
 export interface Item {

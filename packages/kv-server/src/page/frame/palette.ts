@@ -1,11 +1,12 @@
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { h } from '../element.ts';
+import { button, dialog } from '../ui/index.ts';
 import { nameOfKey, type Command } from './commands.ts';
-import { h } from './element.ts';
 
 /** The open dialog: the command palette or the table of shortcuts. */
-export const opened = signal<'commands' | 'keys' | null>(null);
+const opened = signal<'commands' | 'keys' | null>(null);
 const wanted = signal('');
 const position = signal(0);
 
@@ -15,39 +16,16 @@ export function open(what: 'commands' | 'keys'): void {
   opened.value = what;
 }
 
-/** A modal dialog traps the focus, and restores it when it closes. */
-function show(dialog: HTMLDialogElement | null): void {
-  if (dialog?.open === false) dialog.showModal();
-}
-
-/** Closes at once: the `close` event comes a frame later, and a key pressed until then would be lost. */
-function close({ currentTarget }: Event): void {
-  const dialog = (currentTarget as Element).closest('dialog');
-  // Another dialog may be open by now.
-  if (dialog?.isConnected !== true) return;
-  dialog.close();
+function close(): void {
   opened.value = null;
 }
 
 /** The dialog that is open, if any. */
 export function palette(commands: () => readonly Command[]): VNode | null {
   if (opened.value === null) return null;
-  const isKeys = opened.value === 'keys';
-  return h(
-    'dialog',
-    {
-      ref: show,
-      class: 'palette',
-      'aria-label': isKeys ? 'Keyboard shortcuts' : 'Commands',
-      onCancel: close,
-      onClose: close,
-      // Only a click outside the content targets the dialog itself.
-      onClick: (event: MouseEvent) => {
-        if (event.target === event.currentTarget) close(event);
-      },
-    },
-    isKeys ? keys(commands()) : choice(commands()),
-  );
+  return opened.value === 'keys'
+    ? dialog({ title: 'Keyboard shortcuts', onClose: close }, keys(commands()))
+    : dialog({ title: 'Commands', onClose: close, class: 'palette' }, choice(commands()));
 }
 
 function keys(commands: readonly Command[]): VNode {
@@ -57,11 +35,10 @@ function keys(commands: readonly Command[]): VNode {
   ];
   return h(
     'div',
-    null,
-    h('h2', null, 'Keyboard shortcuts'),
+    { class: 'stack' },
     h(
       'table',
-      { class: 'members' },
+      { class: 'data-table' },
       h(
         'tbody',
         null,
@@ -70,7 +47,7 @@ function keys(commands: readonly Command[]): VNode {
         ),
       ),
     ),
-    h('form', { method: 'dialog' }, h('button', null, 'Close')),
+    h('div', { class: 'actions' }, button('Close', close)),
   );
 }
 
@@ -83,21 +60,21 @@ function matching(commands: readonly Command[]): readonly Command[] {
 function choice(all: readonly Command[]): VNode {
   const commands = matching(all);
   const at = Math.min(position.value, commands.length - 1);
-  const run = (command: Command | undefined, event: Event): void => {
+  const run = (command: Command | undefined): void => {
     if (command === undefined) return;
-    close(event);
+    close();
     command.act();
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (event.key === 'Enter') run(commands[at], event);
+    if (event.key === 'Enter') run(commands[at]);
     else if (step === undefined) return;
     else position.value = Math.max(0, Math.min(commands.length - 1, at + step));
     event.preventDefault();
   };
   return h(
     'div',
-    null,
+    { class: 'stack' },
     h('input', {
       class: 'search',
       role: 'combobox',
@@ -126,7 +103,7 @@ function choice(all: readonly Command[]): VNode {
             role: 'option',
             'aria-selected': each === at,
             ref: each === at ? scrollIntoView : null,
-            onClick: (event: MouseEvent) => run(command, event),
+            onClick: () => run(command),
           },
           command.name,
           command.key === undefined ? null : h('kbd', null, nameOfKey(command.key)),

@@ -2,10 +2,10 @@ import { plural, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { h } from './element.ts';
-import { ApiError, requestJson, messageOf } from './api.ts';
+import { h } from '../element.ts';
+import { ApiError, requestJson, messageOf } from '../api.ts';
 import { compareLines } from './compare.ts';
-import { ago } from './format.ts';
+import { ago } from '../format.ts';
 import { pathOf, readBefore, type Item } from './keys.ts';
 
 const FORMS = ['Text', 'JSON', 'Bytes'] as const;

@@ -2,9 +2,9 @@ import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { requestJson, messageOf } from './api.ts';
-import { h } from './element.ts';
-import { fieldsOf } from './fields.ts';
+import { requestJson, messageOf } from '../api.ts';
+import { h } from '../element.ts';
+import { fieldsOf } from '../fields.ts';
 import { pathOf, rangeOf, type Item } from './keys.ts';
 import { COMMANDS, isCommand, readLine, typed } from './prompt-line.ts';
 

@@ -1,12 +1,12 @@
 import { count } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { h } from './element.ts';
-import { ago, timeOfDay } from './format.ts';
-import { summaryOf } from './headline.ts';
-import { diskMsAt, rateAt, writeMsAt } from './numbers.ts';
-import type { Frame, Recording } from './recording.ts';
-import { close, isFile, moment, open, play, save, shift, shown, speed, STEP_MS, walk } from './state.ts';
+import { h } from '../element.ts';
+import { ago, timeOfDay } from '../format.ts';
+import { summaryOf } from '../headline.ts';
+import { diskMsAt, rateAt, writeMsAt } from '../overview/numbers.ts';
+import type { Frame, Recording } from '../recording.ts';
+import { close, isFile, moment, open, play, save, shift, shown, speed, STEP_MS, walk } from '../state.ts';
 
 const WIDTH = 1_000;
 /** The height of the bar of leaders; events are marked below it. */

@@ -1,11 +1,11 @@
 import type { VNode } from 'preact';
 
-import { isOfElection } from '../health/message-ring.ts';
-import { h } from './element.ts';
-import { inWords, isSilent, summaryOf } from './headline.ts';
+import { isOfElection } from '../../health/message-ring.ts';
+import { h } from '../element.ts';
+import { inWords, isSilent, summaryOf } from '../headline.ts';
 import { labelOf } from './message-labels.ts';
-import type { Sent } from './message-log.ts';
-import type { Frame, NodeSample } from './recording.ts';
+import type { Sent } from '../message-log.ts';
+import type { Frame, NodeSample } from '../recording.ts';
 
 const SIZE = 340;
 const RADIUS = 112;

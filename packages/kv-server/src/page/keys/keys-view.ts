@@ -2,9 +2,10 @@ import { clip, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { h } from './element.ts';
-import { messageOf, piecesOf, textsOf } from './api.ts';
-import { fieldsOf } from './fields.ts';
+import { h } from '../element.ts';
+import { messageOf, piecesOf, textsOf } from '../api.ts';
+import { fieldsOf } from '../fields.ts';
+import type { View } from '../view.ts';
 import { promptView } from './prompt-view.ts';
 import { rangeOf, readFolder, type Folder, type Item } from './keys.ts';
 import { choose, chosen, create, isOutdated, valueView } from './value-view.ts';
@@ -59,13 +60,15 @@ function handleEvent(event: string): number {
   return id;
 }
 
-/** Loads and watches the current folder until the returned function is called. */
-export function watchData(): () => void {
+/** Loads and watches the current folder until `end`. */
+function watchFolder(end: AbortSignal): void {
   void enter(prefix.value);
-  return () => watching.abort();
+  end.addEventListener('abort', () => watching.abort());
 }
 
-export function dataView(): VNode {
+export const keysView: View = { name: 'Keys', path: 'keys', render, watch: watchFolder };
+
+function render(): VNode {
   return h(
     'div',
     { class: 'data' },

@@ -1,10 +1,10 @@
 import { count } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { h } from './element.ts';
-import { ago } from './format.ts';
-import { isSilent } from './headline.ts';
-import type { Frame, Recording, NodeSample } from './recording.ts';
+import { h } from '../element.ts';
+import { ago } from '../format.ts';
+import { isSilent } from '../headline.ts';
+import type { Frame, Recording, NodeSample } from '../recording.ts';
 
 /** The window over which rates are computed. */
 const WINDOW_MS = 2_000;
@@ -83,7 +83,7 @@ export function numbers(frame: Frame, recording: Recording): VNode {
   };
   return h(
     'table',
-    { class: 'members numbers' },
+    { class: 'data-table numbers' },
     h(
       'thead',
       null,

@@ -1,16 +1,16 @@
 import { count, visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { isOfElection } from '../health/message-ring.ts';
-import { h } from './element.ts';
-import { ago, timeOfDay } from './format.ts';
-import { isSilent, summaryOf } from './headline.ts';
+import { isOfElection } from '../../health/message-ring.ts';
+import { h } from '../element.ts';
+import { ago, timeOfDay } from '../format.ts';
+import { isSilent, summaryOf } from '../headline.ts';
 import { sentenceOf } from './message-labels.ts';
-import type { Sent } from './message-log.ts';
-import { numbers } from './numbers.ts';
-import type { Frame, NodeSample, FormattedEvent } from './recording.ts';
+import type { Sent } from '../message-log.ts';
+import { numbers } from '../overview/numbers.ts';
+import type { Frame, NodeSample, FormattedEvent } from '../recording.ts';
 import { ring } from './ring.ts';
-import { moment, play, shown, speed } from './state.ts';
+import { moment, play, shown, speed } from '../state.ts';
 
 /** Explanations of event types, for users new to Raft. */
 const MEANINGS: Readonly<Record<string, string>> = {

@@ -1,0 +1,14 @@
+import type { VNode } from 'preact';
+
+import { h, type Child } from '../element.ts';
+
+/** Stands in for content that is absent: what is missing, why, and what the user can do. */
+export function emptyState(title: string, text?: Child, ...actions: readonly Child[]): VNode {
+  return h(
+    'div',
+    { class: 'empty-state' },
+    h('p', { class: 'empty-title' }, title),
+    text === undefined ? null : h('p', null, text),
+    ...actions,
+  );
+}
