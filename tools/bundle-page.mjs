@@ -13,18 +13,24 @@ import { build } from 'esbuild';
  * hashes for a Content-Security-Policy, too.
  */
 export async function bundlePage({ root, page, target, command, hashes = false }) {
-  const script = await bundle(join(root, page, 'main.ts'), 'script');
-  const style = await bundle(join(root, page, 'page.css'), 'style');
+  const parts = await bundleParts(join(root, page));
   const fresh = `// Made by ${command} from ${page}; not to be edited.
-export const pageScript: string = ${literal(script)};
-export const pageStyle: string = ${literal(style)};
-${hashes ? hashesOf(script, style) : ''}`;
+export const pageScript: string = ${literal(parts.pageScript)};
+export const pageStyle: string = ${literal(parts.pageStyle)};
+${hashes ? hashesOf(parts) : ''}`;
   const file = join(root, target);
   if (!process.argv.includes('--check')) return await writeFile(file, fresh);
   const stored = await readFile(file, 'utf8').catch(() => '');
   if (stored === fresh) return;
   console.error(`${target} is stale: run \`node ${command}\` in ${relative(process.cwd(), root) || '.'}`);
   process.exitCode = 1;
+}
+
+/** The script and the style of the page in a folder, with their hashes for a Content-Security-Policy. */
+export async function bundleParts(folder) {
+  const pageScript = await bundle(join(folder, 'main.ts'), 'script');
+  const pageStyle = await bundle(join(folder, 'page.css'), 'style');
+  return { pageScript, pageStyle, pageScriptHash: hash(pageScript), pageStyleHash: hash(pageStyle) };
 }
 
 async function bundle(entry, element) {
@@ -52,8 +58,8 @@ async function bundle(entry, element) {
 }
 
 const literal = (text) => `\`${text.replace(/[\\`]|\$\{/g, (found) => `\\${found}`)}\``;
-const hashesOf = (script, style) =>
-  `export const pageScriptHash: string = ${hash(script)};
-export const pageStyleHash: string = ${hash(style)};
+const hashesOf = ({ pageScriptHash, pageStyleHash }) =>
+  `export const pageScriptHash: string = '${pageScriptHash}';
+export const pageStyleHash: string = '${pageStyleHash}';
 `;
-const hash = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+const hash = (text) => `sha256-${createHash('sha256').update(text).digest('base64')}`;

@@ -33,10 +33,15 @@ export function logIn(user: string, password: string): void {
   loggedInAs.value = user;
 }
 
+/** Reloads the page, so that nothing that the user was allowed to read stays in it. */
+export function logOut(): void {
+  location.reload();
+}
+
 /** Paths are relative, so that the page works behind a prefix. */
 export async function send(path: string, options: RequestInit = {}): Promise<Response> {
   const headers = new Headers(options.headers);
-  if (authorization !== null) headers.set('authorization', authorization);
+  if (authorization !== null && !headers.has('authorization')) headers.set('authorization', authorization);
   if (typeof options.body === 'string') headers.set('content-type', 'application/json');
   // Have the server forward the request: the page may not follow a redirect to another origin.
   if (options.method !== undefined) headers.set('seaworthy-pass-on', 'true');
