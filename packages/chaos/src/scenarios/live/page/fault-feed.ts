@@ -8,8 +8,10 @@ export type FaultStatus = FaultState & { readonly verdict: LiveVerdict };
 
 /** The active faults and the checker's verdict; null before the first response. */
 export const faultStatus = signal<FaultStatus | null>(null);
-/** Shows that a command is pending, or why it failed. */
-export const statusMessage = signal('');
+/** Why the last command failed; empty if it did not. */
+export const failure = signal('');
+/** The number of commands that wait for their response. */
+export const pendingCommands = signal(0);
 
 const token = document.querySelector('meta[name=storm]')?.getAttribute('content') ?? '';
 const POLL_MS = 500;
@@ -23,19 +25,19 @@ export function pollFaultStatus(): void {
   window.setInterval(() => void refresh().catch(() => undefined), POLL_MS);
 }
 
-/** Sends a fault command. Resolves with whether it succeeded. */
-export async function injectFault(command: FaultCommand): Promise<boolean> {
-  statusMessage.value = '…';
+/** Sends a fault command. A failure is shown in {@link failure}. */
+export async function injectFault(command: FaultCommand): Promise<void> {
+  failure.value = '';
+  pendingCommands.value++;
   try {
     await requestJson('storm', {
       method: 'POST',
       headers: { 'x-storm-token': token },
       body: JSON.stringify(command),
     });
-    statusMessage.value = '';
   } catch (error) {
-    statusMessage.value = messageOf(error);
+    failure.value = messageOf(error);
   }
   await refresh().catch(() => undefined);
-  return statusMessage.value === '';
+  pendingCommands.value--;
 }

@@ -1,86 +1,134 @@
-import { h, nowView, shown, summaryOf, timeOfDay, type Command } from '@seaworthy/kv-server/live/page';
-import { count, plural, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
+import {
+  button,
+  card,
+  clusterCard,
+  emptyState,
+  eventsCard,
+  h,
+  logsCard,
+  notice,
+  shown,
+  summaryOf,
+  type Command,
+  type Frame,
+  type View,
+} from '@seaworthy/kv-server/live/page';
+import { visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import type { LiveVerdict } from '../checked-load.ts';
 import type { FaultCommand } from '../manual-nemesis.ts';
 import { drawing } from './drawing.ts';
-import { injectFault, statusMessage, faultStatus, type FaultStatus } from './fault-feed.ts';
+import { failure, faultStatus, injectFault, pendingCommands, type FaultStatus } from './fault-feed.ts';
+import { verdictCard } from './verdict-card.ts';
 
 /** The source node of a link that the user is about to cut. */
-const from = signal('');
+const source = signal('');
 const HOUR_MS = 3_600_000;
 
-export function faultsView(): VNode {
-  const { frame } = shown.value;
-  const now = faultStatus.value;
-  if (frame === null || now === null) return h('p', { class: 'hint' }, 'Waiting for the cluster…');
+export const faultsView: View = { name: 'Faults', path: 'faults', render, hasTimeline: true };
+
+const inject = (command: FaultCommand) => (): void => void injectFault(command);
+
+function render(): VNode {
+  const { recording } = shown.value;
+  // The controls act on the cluster as it is, also while the picture replays the past.
+  const frame = recording.frameAt(recording.to);
+  const status = faultStatus.value;
+  if (frame === null || status === null) return emptyState('Waiting for the cluster…');
+  return h(
+    'div',
+    { class: 'workbench' },
+    h(
+      'div',
+      { class: 'workbench-side' },
+      verdictCard(status.verdict),
+      controlsCard(frame, status),
+      eventsCard(),
+    ),
+    h(
+      'div',
+      { class: 'workbench-cluster' },
+      drawing(clusterCard('Drag from one node to another to cut their link; with Shift, in one direction.')),
+      logsCard(),
+    ),
+  );
+}
+
+function controlsCard(frame: Frame, status: FaultStatus): VNode {
   const names = [...frame.nodes.keys()].sort();
   const { leader } = summaryOf(frame);
   const minority = names.filter((name) => name !== leader).slice(0, Math.floor((names.length - 1) / 2));
-  return h(
-    'div',
-    { class: 'stack' },
+  const { blows, readsCopies } = status;
+  return card(
+    {
+      title: 'Inject faults',
+      class: 'fault-controls',
+      hint: h('span', { role: 'status' }, pendingCommands.value > 0 ? 'Applying…' : ''),
+      actions: [button('Heal all', inject({ do: 'heal' }), { kind: 'primary' })],
+    },
+    failure.value === '' ? null : notice('bad', visible(failure.value)),
     h(
-      'section',
-      { class: 'card' },
-      h('h2', null, 'Inject faults'),
+      'div',
+      { class: 'bar' },
+      button('Isolate the leader', inject({ do: 'cut-off', nodes: [leader ?? ''] }), {
+        disabledBecause: leader === null ? 'There is no leader' : null,
+      }),
+      minority.length === 0
+        ? null
+        : button(`Isolate ${minority.join(', ')}`, inject({ do: 'cut-off', nodes: minority })),
+      button('Random faults', inject({ do: 'blow', on: !blows }), { isPressed: blows }),
+      h(
+        'span',
+        { title: 'Clients read the local state of one node, which may be stale' },
+        button('Stale reads', inject({ do: 'read-copies', on: !readsCopies }), { isPressed: readsCopies }),
+      ),
+    ),
+    ...names.map((name) =>
       h(
         'div',
-        { class: 'bar' },
-        h(
-          'button',
-          {
-            disabled: leader === null,
-            onClick: () => void injectFault({ do: 'cut-off', nodes: [leader ?? ''] }),
-          },
-          'Isolate the leader',
-        ),
-        h(
-          'button',
-          { onClick: () => void injectFault({ do: 'cut-off', nodes: minority }) },
-          `Isolate ${minority.join(' and ')}`,
-        ),
-        h('button', { class: 'heal', onClick: () => void injectFault({ do: 'heal' }) }, 'Heal all'),
-        h(
-          'button',
-          {
-            class: 'chip',
-            'aria-pressed': now.blows,
-            onClick: () => void injectFault({ do: 'blow', on: !now.blows }),
-          },
-          'Random faults',
-        ),
-        h(
-          'button',
-          {
-            class: 'chip',
-            'aria-pressed': now.readsCopies,
-            title: 'Clients read the local state of one node, which may be stale',
-            onClick: () => void injectFault({ do: 'read-copies', on: !now.readsCopies }),
-          },
-          'Stale reads',
-        ),
-        h('span', { role: 'status' }, visible(statusMessage.value)),
+        { key: name, class: 'node-controls', role: 'group', 'aria-label': name },
+        h('b', null, name),
+        ...nodeButtons(name, status),
+        names.length < 2 ? null : linkButton(name),
       ),
-      h(
-        'table',
-        { class: 'data-table' },
-        h('tbody', null, ...names.map((name) => controls(name, names, now))),
-      ),
-      now.cut.length === 0
-        ? null
-        : h('p', null, `Cut: ${now.cut.map((link) => `${link.from} → ${link.to}`).join(', ')}`),
     ),
-    verdict(now),
-    h(
-      'p',
-      { class: 'hint' },
-      'Draw a line from one node to another to cut their link; with Shift, only in that direction.',
-    ),
-    drawing(nowView()),
   );
+}
+
+function nodeButtons(node: string, { stopped, frozen, clocks, disks }: FaultStatus): readonly VNode[] {
+  const [isStopped, isFrozen] = [stopped.includes(node), frozen.includes(node)];
+  const whenStopped = isStopped ? `${node} is not running` : null;
+  return [
+    button(isStopped ? 'Start' : 'Kill', inject({ do: isStopped ? 'start' : 'stop', node })),
+    button(isFrozen ? 'Resume' : 'Pause', inject({ do: isFrozen ? 'thaw' : 'freeze', node }), {
+      disabledBecause: whenStopped,
+      label: isFrozen ? 'Resume process' : 'Pause process',
+    }),
+    button('Clock +1 h', inject({ do: 'clock', node, offsetMs: HOUR_MS }), {
+      disabledBecause: clocks.includes(node)
+        ? `The clock of ${node} is skewed until you heal all`
+        : whenStopped,
+    }),
+    ...(disks === null ? [] : (['slow', 'full'] as const)).map((fault) =>
+      button(fault === 'slow' ? 'Slow disk' : 'Full disk', inject({ do: 'disk', node, fault }), {
+        disabledBecause:
+          disks?.includes(node) === true ? `The disk of ${node} is faulty until you heal all` : null,
+      }),
+    ),
+  ];
+}
+
+/** Cuts a link in one direction without a pointer: the first press chooses the sender, the second the receiver. */
+function linkButton(node: string): VNode {
+  const from = source.value;
+  if (from === '') return button('Cut to…', () => (source.value = node));
+  if (from === node) return button('Cancel', () => (source.value = ''));
+  const cut = (): void => {
+    source.value = '';
+    void injectFault({ do: 'cut', from, to: node });
+  };
+  return button(`${from} → ${node}`, cut, { kind: 'danger', label: `Cut ${from} → ${node}` });
 }
 
 /** The fault commands for the command palette. */
@@ -90,7 +138,7 @@ export function faultCommands(): readonly Command[] {
   const { leader } = summaryOf(frame);
   const act = (name: string, command: FaultCommand): Command => ({
     name,
-    act: () => void injectFault(command),
+    act: inject(command),
   });
   return [
     act('Heal all', { do: 'heal' }),
@@ -104,126 +152,4 @@ export function faultCommands(): readonly Command[] {
       ];
     }),
   ];
-}
-
-function controls(
-  name: string,
-  names: readonly string[],
-  { stopped, frozen, clocks, disks }: FaultStatus,
-): VNode {
-  const isStopped = stopped.includes(name);
-  const isFrozen = frozen.includes(name);
-  const begins = from.value === name;
-  const link = (): void => {
-    if (from.value === '' || begins) from.value = begins ? '' : name;
-    else {
-      void injectFault({ do: 'cut', from: from.value, to: name });
-      from.value = '';
-    }
-  };
-  return h(
-    'tr',
-    { key: name },
-    h('th', { scope: 'row' }, name),
-    h(
-      'td',
-      { class: 'actions' },
-      h(
-        'button',
-        { onClick: () => void injectFault({ do: isStopped ? 'start' : 'stop', node: name }) },
-        isStopped ? 'Start' : 'Kill',
-      ),
-      h(
-        'button',
-        {
-          disabled: isStopped,
-          onClick: () => void injectFault({ do: isFrozen ? 'thaw' : 'freeze', node: name }),
-        },
-        isFrozen ? 'Resume process' : 'Pause process',
-      ),
-      h(
-        'button',
-        {
-          disabled: isStopped || clocks.includes(name),
-          onClick: () => void injectFault({ do: 'clock', node: name, offsetMs: HOUR_MS }),
-        },
-        'Clock 1 h ahead',
-      ),
-      ...(disks === null
-        ? []
-        : (['slow', 'full'] as const).map((fault) =>
-            h(
-              'button',
-              {
-                disabled: disks.includes(name),
-                onClick: () => void injectFault({ do: 'disk', node: name, fault }),
-              },
-              fault === 'slow' ? 'Slow disk' : 'Full disk',
-            ),
-          )),
-      names.length < 2
-        ? null
-        : h(
-            'button',
-            { 'aria-pressed': begins, onClick: link },
-            from.value === ''
-              ? 'Cut the link to…'
-              : begins
-                ? '…choose another'
-                : `…cut ${from.value} → ${name}`,
-          ),
-    ),
-  );
-}
-
-/** How many operations were checked, and since which reset, if any. */
-function judged({ operations, since }: LiveVerdict): string {
-  const when = since === null ? '' : ` since the reset at ${timeOfDay(since)}`;
-  return `${count(operations)} operations${when}`;
-}
-
-function verdict({ verdict: now }: FaultStatus): VNode {
-  const { invalid, open, perSecond, p99Ms } = now;
-  return h(
-    'section',
-    { class: 'card', 'aria-label': 'Verdict' },
-    h('h2', null, 'Is the history linearizable?'),
-    invalid.length === 0
-      ? h(
-          'p',
-          { class: 'verdict-line' },
-          `${judged(now)}, linearizable${open === 0 ? '' : `; ${count(open)} are not checked yet`}.`,
-        )
-      : h(
-          'div',
-          { role: 'alert' },
-          ...invalid
-            .slice(0, 5)
-            .map(({ key, why }) => h('p', { class: 'notice alarm' }, `${visible(key)}: ${visible(why)}`)),
-          h(
-            'button',
-            { onClick: () => void injectFault({ do: 'begin-anew' }) },
-            'Heal all and reset the verdict',
-          ),
-        ),
-    h(
-      'p',
-      { class: 'hint' },
-      `${count(perSecond)} successful operations per second, p99 ${p99Ms === null ? '?' : Math.ceil(p99Ms)} ms.`,
-    ),
-  );
-}
-
-/** The verdict in a few words, for the page header. */
-export function inShort(): VNode | null {
-  const now = faultStatus.value?.verdict;
-  if (now === undefined) return null;
-  const { invalid } = now;
-  return h(
-    'p',
-    { class: invalid.length === 0 ? 'hint' : 'notice alarm' },
-    invalid.length === 0
-      ? `${judged(now)}, linearizable.`
-      : `Not linearizable for ${plural(invalid.length, 'key')}: see Faults.`,
-  );
 }

@@ -1,0 +1,238 @@
+import { requestJson, summaryOf, type Frame } from '@seaworthy/kv-server/live/page';
+import { signal } from '@preact/signals';
+
+import { injectFault, faultStatus } from './fault-feed.ts';
+
+/** One step of the lesson: an action, and what it teaches. */
+export interface Step {
+  readonly title: string;
+  readonly text: string;
+  readonly action?: string;
+  readonly act?: (frame: Frame) => Promise<unknown>;
+  /** Whether the action targets the leader, and so needs one. */
+  readonly concernsLeader?: boolean;
+  /** Whether the step's goal is reached. */
+  readonly isDone: (frame: Frame) => boolean;
+  readonly lesson: string;
+  /** Whether the step needs the faults of the one before, so that healing leads back to that. */
+  readonly follows?: boolean;
+  /** Whether the step makes the history non-linearizable, so that the verdict must be reset. */
+  readonly isSpoilt?: boolean;
+}
+
+/** A request of the lesson, and what came of it. */
+export interface Exchange {
+  readonly request: string;
+  /** Null while the request is open. */
+  readonly response: string | null;
+  readonly isGood: boolean;
+}
+
+/** The learner's answer to the current step's question. */
+export const answer = signal('');
+/** The requests of the current step, in order. */
+export const exchanges = signal<readonly Exchange[]>([]);
+/** The leader when the step began. */
+let leaderBefore = '';
+/** Aborted when the learner leaves the step, so that its requests do not spill into another one. */
+let current = new AbortController();
+/** The timeout of a write to the minority, which cannot commit it. */
+const GIVE_UP_MS = 2_500;
+const RETRY_MS = 250;
+const ACCEPTED = 'accepted';
+const NOT_ACCEPTED = 'not accepted';
+
+export const leaderOf = (frame: Frame): string => summaryOf(frame).leader ?? '';
+
+/** Forgets the answers and requests of the step before. */
+export function beginStep(): void {
+  current.abort();
+  current = new AbortController();
+  answer.value = '';
+  exchanges.value = [];
+}
+
+/** Lists a request, and repeats `attempt` until it has a response. Throws when the learner leaves the step. */
+async function exchange(
+  request: string,
+  attempt: (signal: AbortSignal) => Promise<string>,
+  isGood: (response: string) => boolean = () => true,
+): Promise<void> {
+  const { signal: left } = current;
+  const before = exchanges.value;
+  exchanges.value = [...before, { request, response: null, isGood: true }];
+  for (;;) {
+    const response = await attempt(left).catch(() => null);
+    left.throwIfAborted();
+    if (response !== null) {
+      exchanges.value = [...before, { request, response, isGood: isGood(response) }];
+      return;
+    }
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  }
+}
+
+async function put(prefix: string, value: string, signal: AbortSignal): Promise<string> {
+  await requestJson(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
+  return ACCEPTED;
+}
+
+async function get(path: string, signal: AbortSignal): Promise<string> {
+  return (await requestJson<{ readonly value: string }>(path, { method: 'GET', signal })).value;
+}
+
+/** Writes to the majority until it accepts; a put of the same value is idempotent. */
+function write(value: string, where = ''): Promise<void> {
+  return exchange(`Write colour = ${value}${where}`, (signal) => put('', value, signal));
+}
+
+/** Cuts the leader off, with one other node. Returns its name. */
+async function cutOffWithLeader(frame: Frame): Promise<string> {
+  const leader = leaderOf(frame);
+  const other = [...frame.nodes.keys()].find((name) => name !== leader) ?? '';
+  await injectFault({ do: 'cut-off', nodes: [leader, other] });
+  return leader;
+}
+
+const lastResponse = (): string | null => exchanges.value.at(-1)?.response ?? null;
+const upToDate = (frame: Frame): boolean => {
+  const ends = [...frame.nodes.values()].map(({ look, silentSince }) =>
+    silentSince === null ? (look?.status.commit ?? 0) : 0,
+  );
+  return Math.max(...ends) - Math.min(...ends) < 50 && Math.min(...ends) > 0;
+};
+
+export const STEPS: readonly Step[] = [
+  {
+    title: 'Find the leader',
+    text: 'Five nodes keep the same data. One of them leads: all writes go through it. Which one is it?',
+    isDone: (frame) => answer.value === leaderOf(frame),
+    lesson:
+      'The leader sends a heartbeat ten times a second. As long as the followers receive it, none of them starts an election.',
+  },
+  {
+    title: 'Write something',
+    text: 'Write that the colour is blue. The leader adds it to its log and sends it to the others.',
+    action: 'Write colour = blue',
+    act: () => write('blue'),
+    isDone: () => lastResponse() === ACCEPTED,
+    lesson:
+      'It was committed as soon as three of the five had it on their disks, not when the first had it. Any three nodes have one in common with those three, so it can never be forgotten.',
+  },
+  {
+    title: 'Stop the leader',
+    text: 'What will happen to the cluster? Make a guess, then stop the process of the leader.',
+    action: 'Stop the leader',
+    concernsLeader: true,
+    act: (frame) => {
+      leaderBefore = leaderOf(frame);
+      return injectFault({ do: 'stop', node: leaderBefore });
+    },
+    isDone: (frame) =>
+      faultStatus.value?.stopped.includes(leaderBefore) === true &&
+      !['', leaderBefore].includes(leaderOf(frame)),
+    lesson:
+      'The others heard nothing for half a second. One asked for votes in a new term, and a majority agreed. Under “What happened”, you can replay the election slowly.',
+  },
+  {
+    title: 'Start it again',
+    follows: true,
+    text: 'The old leader comes back. Will it lead again?',
+    action: 'Start it',
+    act: () => injectFault({ do: 'heal' }),
+    isDone: (frame) => (faultStatus.value?.stopped.length ?? 1) === 0 && upToDate(frame),
+    lesson: 'It saw a newer term than its own, so it follows. It got all that it had missed.',
+  },
+  {
+    title: 'Cut the leader off, with one other',
+    text: 'Now no node stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
+    action: 'Cut them off, and write green there',
+    concernsLeader: true,
+    act: async (frame) => {
+      const leader = await cutOffWithLeader(frame);
+      await exchange(
+        `Write colour = green to ${leader}`,
+        () => put(`node/${leader}/`, 'green', AbortSignal.timeout(GIVE_UP_MS)).catch(() => NOT_ACCEPTED),
+        (response) => response === ACCEPTED,
+      );
+    },
+    isDone: () => lastResponse() === NOT_ACCEPTED,
+    lesson:
+      'Two of five are no majority. The old leader could append the write to its log, but not commit it: that is the hatched end of its log.',
+  },
+  {
+    title: 'Write to the other three',
+    follows: true,
+    text: 'Three nodes can still talk to each other.',
+    action: 'Write colour = red there',
+    act: () => write('red', ' to the majority'),
+    isDone: () => lastResponse() === ACCEPTED,
+    lesson: 'Three of five are a majority. They have a leader of their own by now, in a newer term.',
+  },
+  {
+    title: 'Heal the network',
+    follows: true,
+    text: 'Two sides, two colours. Which one will it be?',
+    action: 'Heal, and read the colour',
+    act: async () => {
+      await injectFault({ do: 'heal' });
+      await exchange('Read the colour', (signal) => get('v1/kv/colour', signal));
+    },
+    isDone: (frame) => lastResponse() !== null && upToDate(frame),
+    lesson:
+      'Red. The old leader saw the newer term and stepped down. The write that only the minority had was dropped; it had never been acknowledged.',
+  },
+  {
+    title: 'Stop three of the five',
+    text: 'One more than the cluster can tolerate. Is anything lost?',
+    action: 'Stop three',
+    act: async (frame) => {
+      for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await injectFault({ do: 'stop', node });
+    },
+    isDone: (frame) => faultStatus.value?.stopped.length === 3 && leaderOf(frame) === '',
+    lesson:
+      'Two are left, and neither can win three votes. So there is no leader, and every write waits. All acknowledged writes are on the disks.',
+  },
+  {
+    title: 'Start one of them',
+    follows: true,
+    text: 'Three of five are a majority again.',
+    action: 'Start one',
+    act: () => injectFault({ do: 'start', node: faultStatus.value?.stopped[0] ?? '' }),
+    isDone: (frame) => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
+    lesson:
+      'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Faults starts them.',
+  },
+  {
+    title: 'Read from any copy',
+    text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients read from whichever node they reach. The majority makes the colour yellow. What will the old leader answer?',
+    action: 'Cut them off, and read from any copy',
+    concernsLeader: true,
+    act: async (frame) => {
+      await injectFault({ do: 'heal' });
+      const leader = await cutOffWithLeader(frame);
+      await injectFault({ do: 'read-copies', on: true });
+      await write('yellow', ' to the majority');
+      await exchange(
+        `Then read the colour from ${leader}`,
+        (signal) => get(`node/${leader}/v1/kv/colour?consistency=serializable`, signal),
+        (colour) => colour === 'yellow',
+      );
+    },
+    isDone: () =>
+      exchanges.value.length === 2 &&
+      lastResponse() !== null &&
+      (faultStatus.value?.verdict.invalid.length ?? 0) > 0,
+    lesson:
+      'The two answers cannot both be right: the minority did not know what the majority had accepted. The checker has found the same among the other clients’ answers, so the history is no longer linearizable. A node that cannot reach a majority must not answer reads either.',
+    isSpoilt: true,
+  },
+  {
+    title: 'Why did the minority refuse?',
+    text: 'Say it in your own words.',
+    isSpoilt: true,
+    isDone: () => answer.value.length > 10,
+    lesson:
+      'If it had accepted, both sides could have promised different things, and one promise would have been broken. Only a majority may promise, because there can never be two of them.',
+  },
+];

@@ -1,0 +1,96 @@
+import { signal } from '@preact/signals';
+import { visible } from '@seaworthy/porcupine/page';
+import type { VNode } from 'preact';
+
+import { isOfElection } from '../../health/message-ring.ts';
+import { h } from '../element.ts';
+import type { Sent } from '../message-log.ts';
+import { moment, shown, speed } from '../state.ts';
+import { card, emptyState } from '../ui/index.ts';
+import { sentenceOf } from './message-labels.ts';
+import { picture } from './picture.ts';
+
+const MAX_DRAWN = 16;
+const MAX_LISTED = 8;
+/**
+ * How long a message stays visible: in screen time during a replay, in recorded time when paused, and live.
+ */
+const SEEN_MS = 500;
+const STILL_MS = 2;
+const LIVE_MS = 1_000;
+
+/** The space that the style sheet gives the picture; null until it is measured. */
+const space = signal<{ readonly width: number; readonly height: number } | null>(null);
+
+function measure(element: Element | null): (() => void) | undefined {
+  if (element === null) return undefined;
+  let request = 0;
+  const observer = new ResizeObserver(() => {
+    // A render inside this callback could add a scroll bar, which browsers report as an error.
+    request = requestAnimationFrame(() => {
+      if (element.isConnected) space.value = { width: element.clientWidth, height: element.clientHeight };
+    });
+  });
+  observer.observe(element);
+  return () => {
+    cancelAnimationFrame(request);
+    observer.disconnect();
+  };
+}
+
+/** The picture of the cluster at the moment shown. It is as high as `--picture-height`, or higher if it must. */
+export function clusterCard(hint?: string): VNode {
+  const { frame, recording, at } = shown.value;
+  const options = { title: 'Cluster', class: 'cluster-card', hint };
+  if (frame === null) return card(options, emptyState('Connecting to the cluster…'));
+  const messages = justSent();
+  return card(
+    options,
+    h(
+      'div',
+      { class: 'cluster-picture' },
+      h('div', { class: 'cluster-space', ref: measure }),
+      space.value === null
+        ? null
+        : picture({ frame, faults: recording.faultsAt(at), messages, ...space.value }),
+    ),
+    legend([
+      ['link', 'leader’s link'],
+      ['idle', 'no response'],
+      ['election', 'election message'],
+      ['timer', 'election timer'],
+      ...(recording.faultsAt(at) === null ? [] : [['cut', 'cut'] as const]),
+    ]),
+    moment.value === null ? null : messageList(messages),
+  );
+}
+
+/** A legend whose samples are drawn by the class `sample-KIND`. */
+export function legend(entries: readonly (readonly [kind: string, meaning: string])[]): VNode {
+  return h(
+    'ul',
+    { class: 'cluster-legend', 'aria-hidden': 'true' },
+    ...entries.map(([kind, meaning]) => h('li', { class: `sample-${kind}` }, meaning)),
+  );
+}
+
+/** The messages to draw: all in slow motion or when paused, otherwise only election messages. */
+function justSent(): readonly Sent[] {
+  const { recording, at } = shown.value;
+  const isPast = moment.value !== null;
+  const lastsMs = !isPast ? LIVE_MS : speed.value === 0 ? STILL_MS : SEEN_MS * speed.value;
+  const sent = recording.messages.between(at - lastsMs, at);
+  const isSlow = isPast && speed.value < 0.5;
+  return (isSlow ? sent : sent.filter(isOfElection)).slice(-MAX_DRAWN);
+}
+
+function messageList(messages: readonly Sent[]): VNode {
+  return h(
+    'ul',
+    { class: 'sent', 'aria-label': 'Messages at this moment' },
+    messages.length === 0 ? h('li', null, 'No messages at this moment.') : null,
+    ...messages
+      .slice(-MAX_LISTED)
+      .map((message) => h('li', { key: `${message.from} ${message.number}` }, visible(sentenceOf(message)))),
+  );
+}
