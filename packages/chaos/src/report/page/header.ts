@@ -1,8 +1,12 @@
 import { describeCounts } from '../../check/all-checks.ts';
 import type { CheckReport, FinalState, ExperimentRecord } from '../../check/results.ts';
-import { h, verdictBadge } from '@seaworthy/porcupine/page';
+import { h, masthead, verdictBadge } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
+
+export function makeMasthead({ data: { experiment } }: Model): HTMLElement {
+  return masthead('Chaos report', `Version ${experiment.version}`, startedAt(experiment.startedAt));
+}
 
 /** The verdict and why, the key numbers, and what was run. */
 export function makeHeader(model: Model): HTMLElement {
@@ -11,13 +15,7 @@ export function makeHeader(model: Model): HTMLElement {
   const others = rest.filter((line) => !isShownBelow(line, model));
   return h(
     'header',
-    { class: `masthead verdict-${results.verdict}` },
-    h(
-      'p',
-      { class: 'overline' },
-      h('span', {}, `Seaworthy chaos ${experiment.version}`),
-      h('span', {}, startedAt(experiment.startedAt)),
-    ),
+    { class: `verdict-${results.verdict}` },
     h('h1', {}, format.visible(experiment.name)),
     h(
       'div',

@@ -3,7 +3,7 @@ import type { ReportData } from '../data.ts';
 import { makeAllowed, makeViolations } from './anomalies.ts';
 import { Context } from './context.ts';
 import { makeFooter } from './footer.ts';
-import { makeHeader } from './header.ts';
+import { makeHeader, makeMasthead } from './header.ts';
 import { makeIsolation } from './isolation.ts';
 import { attachKeyboard, keys } from './keyboard.ts';
 import { makeLegend } from './legend.ts';
@@ -38,6 +38,7 @@ function build(): void {
     ...makeIsolation(model),
     makeAllowed(context, timeline),
   ];
+  root.before(makeMasthead(model));
   root.append(
     makeHeader(model),
     ...findings.filter((part) => part !== undefined),

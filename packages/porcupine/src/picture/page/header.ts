@@ -6,13 +6,13 @@ import type { Model } from './model.ts';
 
 /** The verdict and why, and the key figures. */
 export function makeHeader(model: Model): HTMLElement {
-  return makeMasthead(model.data, 'Linearizability', reason(model), facts(model));
+  return makeSummary(model.data, 'Linearizability', reason(model), facts(model));
 }
 
 type Facts = readonly (readonly [name: string, text: string])[];
 
 /** @param property what was checked. */
-export function makeMasthead(
+export function makeSummary(
   { title, verdict, model }: PictureData,
   property: string,
   sentence: string,
@@ -20,7 +20,7 @@ export function makeMasthead(
 ): HTMLElement {
   return h(
     'header',
-    { class: `masthead verdict-${verdict}` },
+    { class: `verdict-${verdict}` },
     h('p', { class: 'overline' }, `${property}, model ${format.visible(model)}`),
     h('h1', {}, format.visible(title)),
     h(

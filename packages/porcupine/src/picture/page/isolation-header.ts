@@ -1,7 +1,7 @@
 import { drawLevels, h, levelFacts } from '../../page/index.ts';
 import type { PictureData, TransactionsData } from '../data.ts';
 import * as format from './format.ts';
-import { makeMasthead } from './header.ts';
+import { makeSummary } from './header.ts';
 import type { Model } from './model.ts';
 
 const unknownReasons: Readonly<Record<string, string>> = {
@@ -22,7 +22,7 @@ export function makeIsolationHeader(data: PictureData, transactions: Transaction
     ...(processCount === 0 ? [] : [format.plural(processCount, 'process', 'processes')]),
     format.plural(stats.keys, 'key'),
   ];
-  const masthead = makeMasthead(data, `Isolation ${isolation}`, reason(data, transactions), [
+  const summary = makeSummary(data, `Isolation ${isolation}`, reason(data, transactions), [
     ...levelFacts(transactions),
     ['History', size.join(', ')],
     [
@@ -30,7 +30,7 @@ export function makeIsolationHeader(data: PictureData, transactions: Transaction
       `${format.plural(stats.dependencies, 'dependency', 'dependencies')} in ${format.duration(data.elapsed)}`,
     ],
   ]);
-  return h('div', { class: 'with-levels' }, masthead, drawLevels(transactions));
+  return h('div', { class: 'with-levels' }, summary, drawLevels(transactions));
 }
 
 /** Says what the time line leaves out; undefined if it has the whole history. */

@@ -1,4 +1,4 @@
-import { attachPointer, keyTable, section } from '../../page/index.ts';
+import { attachPointer, keyTable, masthead, section } from '../../page/index.ts';
 import type { PictureData } from '../data.ts';
 import { Context } from './context.ts';
 import { ExampleTour } from './example-tour.ts';
@@ -40,6 +40,7 @@ function build(): void {
     );
   };
   const show = (tour: Tour | ExampleTour, ...parts: (HTMLElement | undefined)[]): void => {
+    root.before(masthead('History checker'));
     root.append(...parts.filter((part) => part !== undefined));
     if (model.data.verdict === 'invalid') tour.next();
   };
