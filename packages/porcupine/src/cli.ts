@@ -11,7 +11,7 @@ const SMALL_FILE_BYTES = 65_536;
 
 /**
  * A user's model imports the modules of this package. It is checked by those, not by the copy in the bundle, which would
- * not recognize their `ILLEGAL` and their built-in models.
+ * not recognize their built-in models.
  */
 async function mainFor(args: readonly string[]): Promise<typeof main> {
   const isBundled = typeof SEAWORTHY_VERSION === 'string';

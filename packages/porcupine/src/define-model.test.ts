@@ -1,4 +1,4 @@
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { check } from './check.ts';
 import { defineModel, defineNondeterministicModel } from './define-model.ts';
 import { ILLEGAL } from './model.ts';
@@ -16,6 +16,16 @@ describe('defineModel', () => {
       return output === undefined || output === (state.at(-1) ?? null) ? state.slice(0, -1) : ILLEGAL;
     },
     equal: (a, b) => a.join() === b.join(),
+  });
+
+  it.each([
+    ['this release', async () => (vi.resetModules(), (await import('./model.ts')).ILLEGAL)],
+    ['release 0.1.0', () => Promise.resolve(Symbol('illegal'))],
+  ])('understands ILLEGAL from another copy of the package, of %s', async (_, load) => {
+    const illegal = (await load()) as typeof ILLEGAL;
+    const model: Model<number, null, number> = { name: 'never', init: () => 0, step: () => illegal };
+    const operation = { id: 0, process: 0, input: null, output: 1, call: 0, return: 1 };
+    expect(check([operation], model).verdict).toBe('invalid');
   });
 
   it('infers the types, with states that cannot be written to', () => {

@@ -3,7 +3,7 @@ import type { FastPath } from './fast/fast-path.ts';
 import type { Operation } from './operation.ts';
 
 /** What a step answers when the operation cannot have happened in that state with that output. */
-export const ILLEGAL: unique symbol = Symbol('illegal');
+export const ILLEGAL: unique symbol = Symbol.for('@seaworthy/porcupine.illegal');
 export type Illegal = typeof ILLEGAL;
 
 /** The name of a partition: a key of the store under test; `null` when there is only one. */
@@ -144,7 +144,10 @@ export interface Reason {
  */
 export function stepModel<S, I, O>(model: Model<S, I, O>, state: S, operation: Operation<I, O>): S | Illegal {
   try {
-    return model.step(state, operation.input, operation.output);
+    const after = model.step(state, operation.input, operation.output);
+    // A model may import another copy of this package. Taken for a state, its `ILLEGAL` would make every history valid;
+    // that of release 0.1.0 is a symbol of its own.
+    return typeof after === 'symbol' && after.description === 'illegal' ? ILLEGAL : after;
   } catch (cause) {
     throw new ModelError(model.name, 'step', cause, operation);
   }
