@@ -80,7 +80,7 @@ const SCHEDULES: Readonly<Record<string, Partial<Plan>>> = {
 
 function bug(id: string, what: string, precedent: string, ...edits: readonly Edit[]): PlantedBug {
   const overrides = SCHEDULES[id];
-  return { id, what, precedent, edits, ...(overrides && { overrides, seeds: 12 }) };
+  return { id, what, precedent, edits, ...(overrides && { overrides, seeds: 30 }) };
 }
 
 const TRANSACTION_BUGS: readonly PlantedBug[] = [
