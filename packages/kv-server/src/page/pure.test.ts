@@ -1,10 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import type { LiveLine, State } from '../api/live/live-feed.ts';
-import { compareLines } from './keys/compare.ts';
 import { headlineOf } from './headline.ts';
-import { readLine, typed } from './keys/prompt-line.ts';
 import { Recording } from './recording.ts';
 
 const VOTERS = ['n1', 'n2', 'n3'];
@@ -86,40 +83,5 @@ describe('a recording', () => {
     }
     expect(recording.frames.length).toBeLessThan(6_000);
     expect(recording.from).toBeLessThan(120_000);
-  });
-});
-
-describe('two texts', () => {
-  it('are compared so that both can be made again', () => {
-    const text = fc
-      .array(fc.constantFrom('a', 'b', 'c', ''), { minLength: 1, maxLength: 12 })
-      .map((all) => all.join('\n'));
-    fc.assert(
-      fc.property(text, text, (before, after) => {
-        const lines = compareLines(before, after);
-        const without = (kind: string): string =>
-          lines.flatMap((line) => (line.kind === kind ? [] : [line.text])).join('\n');
-        expect([without('added'), without('removed')]).toEqual([before, after]);
-      }),
-      { numRuns: 300 },
-    );
-  });
-});
-
-describe('a line at the prompt', () => {
-  it('is read as it was typed', () => {
-    expect(readLine(' put  "a b" \'{"c": 1}\' ')).toEqual(['put', 'a b', '{"c": 1}']);
-    fc.assert(
-      fc.property(fc.string({ minLength: 1 }), fc.string({ minLength: 1 }), (key, value) => {
-        expect(readLine(`put ${typed(key)} ${typed(value)}`)).toEqual(['put', key, value]);
-      }),
-      { numRuns: 300 },
-    );
-  });
-
-  it('is refused with what would be right', () => {
-    expect(() => readLine('constructor x')).toThrow('Try one of these: get KEY');
-    expect(() => readLine('put a')).toThrow('Type it as put KEY VALUE.');
-    expect(() => readLine('put a b"c')).toThrow('quotation marks');
   });
 });

@@ -1,3 +1,6 @@
+import { encode, type Bytes } from './bytes.ts';
+import { keyText, quoted, unescaped } from './escapes.ts';
+
 /** The prompt's commands, named like those of `seaworthy`. */
 export const COMMANDS = {
   get: 'get KEY [REVISION]',
@@ -17,27 +20,27 @@ const MAY_FOLLOW: Readonly<Record<Command, readonly [least: number, most: number
   list: [0, 1],
 };
 
-/** Within "…", backslashes mean what they mean in JSON; within '…', themselves. */
-const WORD = /\s*(?:("(?:[^"\\]|\\.)*")|'([^']*)'|([^\s"']+))(?=\s|$)/y;
+/** Within "…", backslashes mean what they mean in JSON, and `\xff` is a byte; within '…', themselves. */
+const WORD = /\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s"']+))(?=\s|$)/y;
 
 export function isCommand(word: string): word is Command {
   return Object.hasOwn(COMMANDS, word);
 }
 
-function wordsOf(line: string): string[] {
-  const words: string[] = [];
+function wordsOf(line: string): Bytes[] {
+  const words: Bytes[] = [];
   const text = line.trim();
   for (WORD.lastIndex = 0; WORD.lastIndex < text.length;) {
     const found = WORD.exec(text);
     if (found === null) throw new Error('Put "quotation marks" around words with blanks or quotation marks.');
-    const [, quoted, plain, bare] = found;
-    words.push(quoted === undefined ? (plain ?? bare ?? '') : (JSON.parse(quoted) as string));
+    const [, escapes, plain, bare] = found;
+    words.push(escapes === undefined ? encode(plain ?? bare ?? '') : unescaped(escapes));
   }
   return words;
 }
 
 /** Parses a line. Throws an error with a message for the user. */
-export function readLine(line: string): readonly [command: Command, ...words: readonly string[]] {
+export function readLine(line: string): readonly [command: Command, ...words: readonly Bytes[]] {
   const [command = '', ...words] = wordsOf(line);
   if (!isCommand(command)) throw new Error(`Try one of these: ${Object.values(COMMANDS).join('; ')}.`);
   const [least, most] = MAY_FOLLOW[command];
@@ -46,6 +49,7 @@ export function readLine(line: string): readonly [command: Command, ...words: re
 }
 
 /** Quotes a word if the prompt requires it. */
-export function typed(word: string): string {
-  return /^[^\s"'\\]+$/.test(word) ? word : JSON.stringify(word);
+export function typed(word: Bytes): string {
+  const text = keyText(word);
+  return /^[^\s"'\\]+$/.test(text) ? text : quoted(word);
 }

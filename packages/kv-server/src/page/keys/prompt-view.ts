@@ -1,57 +1,92 @@
-import { visible } from '@seaworthy/porcupine/page';
+import { count, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { requestJson, messageOf } from '../api.ts';
-import { h } from '../element.ts';
+import { ApiError } from '../api.ts';
+import { h, type Child } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
-import { pathOf, rangeOf, type Item } from './keys.ts';
+import { size } from '../format.ts';
+import { askToDelete } from './attempt.ts';
+import { headOf, type Bytes } from './bytes.ts';
+import { rangeOf } from './listing.ts';
+import { markedText, nameText } from './marked-text.ts';
+import { failureOf, refresh, whyNoWrites, isStale } from './poll.ts';
 import { COMMANDS, isCommand, readLine, typed } from './prompt-line.ts';
+import { VERBATIM } from './search-field.ts';
+import { Reader, removeAny, replace, write, type Batch } from './store.ts';
 
-/** The entered lines and their results, the newest last. */
-const transcript = signal<readonly { readonly line: string; readonly answer: string }[]>([]);
+/** The entered lines with their results, the newest last. */
+const transcript = signal<readonly VNode[]>([]);
 /** Completions of the current line. */
 const offers = signal<readonly string[]>([]);
 const KEPT = 20;
 /** The number of lines answered so far. */
-const count = signal(0);
+const answered = signal(0);
 const LISTED = 100;
 const OFFERED = 12;
+const SHOWN_BYTES = 16_384;
 
-async function keysWith(prefix: string, limit: number): Promise<readonly Item[]> {
-  const { items } = await requestJson<{ readonly items: readonly Item[] }>(
-    `v1/kv?${rangeOf(prefix)}&keysOnly=true&limit=${limit}`,
-  );
-  return items;
+function reader(): Reader {
+  return new Reader(null, isStale.value);
 }
 
-async function run(line: string): Promise<string> {
+async function keysWith(prefix: Bytes, limit: number): Promise<Batch> {
+  return await reader().range(rangeOf(prefix), { keysOnly: true, limit });
+}
+
+async function run(line: string): Promise<readonly Child[]> {
   const [command, key = '', value = ''] = readLine(line);
-  const path = pathOf({ key });
-  const body = JSON.stringify({ value });
-  switch (command) {
-    case 'get': {
-      const item = await requestJson<Item>(
-        value === '' ? path : `${path}?revision=${encodeURIComponent(value)}`,
-      );
-      return item.encoding === 'base64' ? `${item.value} (base64)` : (item.value ?? '');
-    }
-    case 'put':
-      return report(await requestJson(path, { method: 'PUT', body }));
-    case 'append':
-      return report(await requestJson(`${path}/append`, { method: 'POST', body }));
-    case 'del':
-      return report(await requestJson(path, { method: 'DELETE' }));
-    case 'list': {
-      const items = await keysWith(key, LISTED);
-      const more = items.length === LISTED ? [`(only the first ${LISTED})`] : [];
-      return items.length === 0 ? 'No such keys.' : [...items.map((item) => item.key), ...more].join('\n');
-    }
+  if (command === 'get') return await get(key, value);
+  if (command === 'list') {
+    const { items, hasMore } = await keysWith(key, LISTED);
+    if (items.length === 0) return ['No such keys.'];
+    const names = items.map((item) => h('div', null, nameText(item.key)));
+    return [...names, hasMore ? `(only the first ${items.length})` : null];
   }
+  const obstacle = whyNoWrites();
+  if (obstacle !== null) return [`${obstacle}.`];
+  const result =
+    command === 'put'
+      ? await put(key, value)
+      : command === 'del'
+        ? await del(key)
+        : report(await write(command, key, value));
+  refresh();
+  return [result];
 }
 
-function report({ revision }: { readonly revision: number }): string {
-  return `Done, revision ${revision}.`;
+async function get(key: Bytes, revision: string): Promise<readonly Child[]> {
+  if (!/^([1-9]\d*)?$/.test(revision)) return ['A revision is a whole number from 1.'];
+  const item = await reader().key(key, revision === '' ? {} : { revision: Number(revision) });
+  if (item === null) return ['No such key.'];
+  const head = headOf(item.value, SHOWN_BYTES);
+  const rest =
+    head === item.value ? null : `\n(only the first ${size(SHOWN_BYTES)} of ${size(item.value.length)})`;
+  return [...markedText(head), rest];
+}
+
+/** Writes a value and keeps the key's lease, unless the user may not read the key. */
+async function put(key: Bytes, value: Bytes): Promise<string> {
+  const before = await reader()
+    .key(key, { keysOnly: true })
+    .catch((error: unknown) => {
+      if (error instanceof ApiError && error.code === 'permission_denied') return null;
+      throw error;
+    });
+  if (before === null || before.lease === 0) return report(await write('put', key, value));
+  const revision = await replace(key, value, before);
+  if (revision === null) return 'Another client has just changed this key. Nothing was written.';
+  return `${report(revision)} The key keeps lease ${before.lease}.`;
+}
+
+async function del(key: Bytes): Promise<string> {
+  if (!(await askToDelete(key))) return 'Not deleted.';
+  const revision = await removeAny(key);
+  return revision === null ? 'No such key.' : report(revision);
+}
+
+function report(revision: number): string {
+  return `Done, revision ${count(revision)}.`;
 }
 
 /** Scrolls to a new result once; the user can then scroll back. */
@@ -65,10 +100,12 @@ async function complete(line: string): Promise<void> {
     offers.value = Object.keys(COMMANDS).map((name) => `${name} `);
     return;
   }
-  const items = await keysWith(start, OFFERED).catch(() => []);
-  offers.value = items
-    .filter(({ keyEncoding }) => keyEncoding !== 'base64')
-    .map(({ key }) => `${command} ${typed(key)}`);
+  try {
+    const { items } = await keysWith(readLine(`list ${start}`)[1] ?? '', OFFERED);
+    offers.value = items.map(({ key }) => `${command} ${typed(key)}`);
+  } catch {
+    offers.value = [];
+  }
 }
 
 /** A command prompt for reading and writing keys. */
@@ -78,10 +115,13 @@ export function promptView(): VNode {
     const line = fieldsOf(event)('line');
     (event.currentTarget as HTMLFormElement).reset();
     void run(line)
-      .catch(messageOf)
+      .catch((error: unknown) => [visible(failureOf(error).message)])
       .then((answer) => {
-        transcript.value = [...transcript.value, { line, answer }].slice(-KEPT);
-        count.value++;
+        transcript.value = [
+          ...transcript.value,
+          h('div', null, h('b', null, `> ${visible(line)}`), h('div', null, ...answer)),
+        ].slice(-KEPT);
+        answered.value++;
       });
   };
   return h(
@@ -91,18 +131,16 @@ export function promptView(): VNode {
       ? null
       : h(
           'pre',
-          { role: 'log', key: `answer ${count.value}`, ref: toEnd },
-          transcript.value
-            .map(({ line, answer }) => `> ${visible(line)}\n${answer.split('\n').map(visible).join('\n')}`)
-            .join('\n'),
+          { role: 'log', tabIndex: 0, key: `answer ${answered.value}`, ref: toEnd },
+          ...transcript.value,
         ),
     h('input', {
       name: 'line',
-      class: 'search',
+      class: 'input',
       required: true,
-      autocomplete: 'off',
+      ...VERBATIM,
       'aria-label': 'Command',
-      placeholder: Object.values(COMMANDS).join(',  '),
+      placeholder: `Command: ${Object.keys(COMMANDS).join(', ')}`,
       list: 'offers',
       onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
         void complete(currentTarget.value),

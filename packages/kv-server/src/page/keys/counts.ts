@@ -1,0 +1,44 @@
+import { signal } from '@preact/signals';
+
+import type { Bytes } from './bytes.ts';
+import { rangeOf } from './listing.ts';
+import type { Reader } from './store.ts';
+
+/** Counting walks through the keys, so a recount waits until it averages this many keys a millisecond. */
+const KEYS_PER_MS = 10;
+const MS_PER_REQUEST = 100;
+const MAX_KEPT = 1_000;
+
+interface Count {
+  readonly keys: number | null;
+  /** The revision of the store when counting began. */
+  readonly revision: number;
+  readonly at: number;
+}
+
+/** The numbers of keys with a prefix. */
+export class Counts {
+  readonly #known = signal<ReadonlyMap<Bytes, Count>>(new Map());
+
+  /** The number, and whether it may be well out of date at `revision`; null if it is not known. */
+  of(prefix: Bytes, revision: number): { readonly keys: number; readonly isRough: boolean } | null {
+    const known = this.#known.value.get(prefix);
+    if (known?.keys == null) return null;
+    return { keys: known.keys, isRough: known.revision < revision && known.keys > KEYS_PER_MS * 1_000 };
+  }
+
+  /** Counts, one after the other, the prefixes that are new, and those that are due. */
+  async read(reader: Pick<Reader, 'count'>, prefixes: readonly Bytes[], revision: number): Promise<void> {
+    const costOf = (prefix: Bytes): number => (this.#known.peek().get(prefix)?.keys ?? 0) / KEYS_PER_MS;
+    const pauseMs = prefixes.reduce((sum, prefix) => sum + costOf(prefix) + MS_PER_REQUEST, 0);
+    for (const prefix of prefixes) {
+      const known = this.#known.peek().get(prefix);
+      // A small count is cheap, and the user would notice if it differed from the rows.
+      const waitMs = costOf(prefix) < MS_PER_REQUEST ? (prefixes.length - 1) * MS_PER_REQUEST : pauseMs;
+      if (known !== undefined && (known.revision === revision || Date.now() < known.at + waitMs)) continue;
+      const count = { keys: await reader.count(rangeOf(prefix)), revision, at: Date.now() };
+      const others = [...this.#known.peek()].filter(([name]) => name !== prefix).slice(-MAX_KEPT);
+      this.#known.value = new Map([...others, [prefix, count]]);
+    }
+  }
+}

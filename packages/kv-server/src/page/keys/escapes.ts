@@ -1,0 +1,62 @@
+import { decode, encode, hexOf, STRAY_BYTE, type Bytes } from './bytes.ts';
+
+/** What has no glyph of its own, looks like a space, or turns the reading direction. An emoji may have its selector. */
+const UNSEEN = String.raw`(?! |(?<=\p{Emoji})(?<![#*0-9])\ufe0f)[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]`;
+/** What is escaped: in a value, line feeds and tabs show by themselves; in a name, outer spaces do not. */
+const ESCAPED = {
+  value: new RegExp(String.raw`((?:(?![\n\t])${UNSEEN}){1,256})`, 'gu'),
+  name: new RegExp(`((?:${UNSEEN}|^ | $){1,256})`, 'gu'),
+} as const;
+export type Kind = keyof typeof ESCAPED;
+
+const LETTERS: Readonly<Record<string, string>> = { '\n': 'n', '\r': 'r', '\t': 't' };
+const CHARACTERS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' };
+const PARTS = /([^\\]+)|\\x([\da-fA-F]{2})|((?:\\u[\da-fA-F]{4})+)|\\([nrtbf\\"/])|\\[^]?/gu;
+
+function escapeOf(character: string): string {
+  const code = character.codePointAt(0) ?? 0;
+  if (character in LETTERS) return `\\${LETTERS[character]}`;
+  if (code < 0x80) return `\\x${hexOf(code)}`;
+  if (code >= STRAY_BYTE && code <= STRAY_BYTE + 0xff) return `\\x${hexOf(code - STRAY_BYTE)}`;
+  return character.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
+/** Splits bytes into plain text, at even positions, and escapes for what cannot be seen, at odd ones. */
+export function spell(bytes: Bytes, kind: Kind): readonly string[] {
+  return decode(bytes)
+    .split(ESCAPED[kind])
+    .map((piece, at) => (at % 2 === 0 ? piece : Array.from(piece, escapeOf).join('')));
+}
+
+/** Any bytes as visible text, which {@link unescaped} turns into the same bytes. */
+export function escaped(bytes: Bytes, kind: Kind): string {
+  return spell(bytes.replaceAll('\\', '\\\\'), kind).join('');
+}
+
+/** Reads the escapes of JSON, and `\xff` for a byte. Throws an error with a message for the user. */
+export function unescaped(text: string): Bytes {
+  return text.replace(PARTS, (found, plain?: string, byte?: string, units?: string, letter?: string) => {
+    if (plain !== undefined) return encode(plain);
+    if (byte !== undefined) return String.fromCharCode(Number.parseInt(byte, 16));
+    if (units !== undefined) return encode(JSON.parse(`"${units}"`) as string);
+    if (letter !== undefined) return CHARACTERS[letter] ?? letter;
+    throw new Error(`${found} is not an escape. Write \\\\ for a backslash, and \\xff for a byte.`);
+  });
+}
+
+export function quoted(bytes: Bytes): string {
+  return `"${escaped(bytes, 'name').replaceAll('"', '\\"')}"`;
+}
+
+/** A key for a field or a sentence: as it is, or in quotation marks if it needs escapes. */
+export function keyText(key: Bytes): string {
+  const [plain = '', ...others] = spell(key, 'name');
+  return others.length === 0 && !plain.startsWith('"') ? plain : quoted(key);
+}
+
+/** The key that a field names, as {@link keyText} writes it. Throws an error with a message for the user. */
+export function readKeyText(text: string): Bytes {
+  if (!text.startsWith('"')) return encode(text);
+  if (text.length < 2 || !text.endsWith('"')) throw new Error('The closing quotation mark is missing.');
+  return unescaped(text.slice(1, -1));
+}

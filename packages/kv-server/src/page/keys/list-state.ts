@@ -1,0 +1,73 @@
+import { batch, signal } from '@preact/signals';
+
+import type { Bytes } from './bytes.ts';
+import { Counts } from './counts.ts';
+import { rangeOf, readListing, type Listing, type ListRequest } from './listing.ts';
+import { poll, type Failure } from './poll.ts';
+import { Sizes } from './sizes.ts';
+
+/** A page as it is shown. */
+export interface ListPage extends Listing {
+  readonly request: ListRequest;
+  readonly revision: number;
+  /** By key; missing until the value was read. */
+  readonly sizes: ReadonlyMap<Bytes, number>;
+}
+
+const MAX_READABLE = 8;
+
+/** The page that was read last. It stays until the next one is there, so the list does not flicker. */
+export const listPage = signal<ListPage | null>(null);
+export const listFailure = signal<Failure | null>(null);
+export const counts: Counts = new Counts();
+/** The widest prefixes that this user could list: the API does not tell users their own rights. */
+export const readable = signal<readonly Bytes[]>([]);
+
+function noteReadable(prefix: Bytes): void {
+  const known = readable.value;
+  if (!known.some((each) => prefix.startsWith(each)))
+    readable.value = [...known.filter((each) => !each.startsWith(prefix)), prefix].slice(-MAX_READABLE);
+}
+
+/** Keeps {@link listPage} and the counts up to date until `end`. */
+export function followList(request: ListRequest, end: AbortSignal): void {
+  const reading = new Sizes();
+  let page: ListPage | null = null;
+  let isCounting = false;
+  listFailure.value = null;
+  void poll(
+    {
+      probe: (reader) => reader.range(rangeOf(request.prefix), { limit: 1, keysOnly: true }),
+      update: async (reader, { revision }) => {
+        const listing = page?.revision === revision ? page : await readListing(reader, request);
+        await reading.read(reader, listing.rows, Date.now());
+        end.throwIfAborted();
+        const sizes = new Map<Bytes, number>();
+        for (const { name, item } of listing.rows) {
+          const size = item === null ? null : reading.of(item);
+          if (size !== null) sizes.set(name, size);
+        }
+        if (listing !== page || sizes.size > page.sizes.size) page = { ...listing, request, revision, sizes };
+        batch(() => {
+          listPage.value = page;
+          listFailure.value = null;
+          noteReadable(request.prefix);
+        });
+        if (isCounting) return;
+        isCounting = true;
+        const folders = listing.rows.flatMap(({ name, item }) => (item === null ? [name] : []));
+        // The rows do not wait for the counts. A count that fails is tried again in the next round.
+        void counts
+          .read(reader, [request.prefix, ...folders], revision)
+          .catch(() => undefined)
+          .finally(() => (isCounting = false));
+      },
+      fail: (failure) =>
+        batch(() => {
+          if (page === null || failure.code === 'permission_denied') listPage.value = null;
+          listFailure.value = failure;
+        }),
+    },
+    end,
+  );
+}

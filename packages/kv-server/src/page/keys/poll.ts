@@ -1,0 +1,110 @@
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+
+import { ApiError, messageOf } from '../api.ts';
+import { summaryOf } from '../headline.ts';
+import { isFile, shown } from '../state.ts';
+import { Reader } from './store.ts';
+
+const INTERVAL_MS = 1_000;
+/** A round of many requests is followed by a longer pause. */
+const PAUSE_PER_REQUEST_MS = 100;
+/** How long a linearizable read may take before the server's own copy is read. */
+const PROBE_MS = 2_500;
+
+const hasProbeFailed = signal(false);
+
+/** Whether the feed says that the cluster has lost its majority. */
+const isMajorityLost = computed(() => {
+  const { recording } = shown.value;
+  const frame = isFile.value ? null : recording.frameAt(recording.to);
+  return frame !== null && summaryOf(frame).voters.length > 0 && summaryOf(frame).spare < 0;
+});
+
+/** Whether keys come from the server's own copy, because no majority confirms them. */
+export const isStale: ReadonlySignal<boolean> = computed(() => hasProbeFailed.value || isMajorityLost.value);
+
+/** Why nothing can be written now; null if it can. */
+export function whyNoWrites(): string | null {
+  return isStale.value ? 'Writing needs a majority of the nodes' : null;
+}
+
+export interface Failure {
+  /** Empty if the server did not answer. */
+  readonly code: string;
+  readonly message: string;
+}
+
+export function failureOf(error: unknown): Failure {
+  if (error instanceof ApiError) return { code: error.code, message: error.message };
+  return { code: '', message: error instanceof TypeError ? 'The server does not answer.' : messageOf(error) };
+}
+
+export interface Poller<Probe> {
+  /** A cheap read that tells whether anything has changed. */
+  readonly probe: (reader: Reader) => Promise<Probe>;
+  readonly update: (reader: Reader, probe: Probe) => Promise<void>;
+  readonly fail: (failure: Failure) => void;
+}
+
+const wakers = new Set<() => void>();
+
+/** Makes all pollers read at once, as after a write. */
+export function refresh(): void {
+  for (const wake of [...wakers]) wake();
+}
+
+/**
+ * Polls until `end`, or until a request is refused for good. A watch would send every change with its value, so its
+ * cost would grow with the rate of writes; that of polling does not.
+ */
+export async function poll<Probe>(poller: Poller<Probe>, end: AbortSignal): Promise<void> {
+  let resume = (): void => undefined;
+  const wake = (): void => resume();
+  wakers.add(wake);
+  end.addEventListener('abort', wake);
+  for (let isFirst = true; !end.aborted; isFirst = false) {
+    const pause = new Promise<void>((resolve) => (resume = resolve));
+    let requests = 0;
+    try {
+      if (isFirst || !document.hidden) requests = await round(poller, end, isFirst);
+    } catch (error) {
+      if (end.aborted) break;
+      poller.fail(failureOf(error));
+      if (error instanceof ApiError && error.status < 500) break;
+    }
+    const timer = window.setTimeout(wake, Math.max(INTERVAL_MS, requests * PAUSE_PER_REQUEST_MS));
+    await pause;
+    window.clearTimeout(timer);
+  }
+  wakers.delete(wake);
+}
+
+/** Resolves with the number of its requests. */
+async function round<Probe>(
+  { probe, update }: Poller<Probe>,
+  end: AbortSignal,
+  isFirst: boolean,
+): Promise<number> {
+  // A user who has just clicked does not wait for a majority that was missing a moment ago.
+  const isHopeless = isMajorityLost.peek() || (isFirst && hasProbeFailed.peek());
+  const confirmed = isHopeless ? null : await confirm(probe, end);
+  const reader = new Reader(end, confirmed === null);
+  const result = confirmed === null ? await probe(reader) : confirmed.result;
+  if (!isHopeless) hasProbeFailed.value = confirmed === null;
+  await update(reader, result);
+  return reader.requests;
+}
+
+/** Probes with a linearizable read; null if no majority confirms it in time. */
+async function confirm<Probe>(
+  probe: Poller<Probe>['probe'],
+  end: AbortSignal,
+): Promise<{ readonly result: Probe } | null> {
+  const timeout = AbortSignal.timeout(PROBE_MS);
+  try {
+    return { result: await probe(new Reader(AbortSignal.any([end, timeout]))) };
+  } catch (error) {
+    if (timeout.aborted || (error instanceof ApiError && error.code === 'not_leader')) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,75 @@
+import { signal } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import { messageOf } from '../api.ts';
+import { h } from '../element.ts';
+import type { Bytes } from './bytes.ts';
+import { keyText, readKeyText } from './escapes.ts';
+import { FIRST_PAGE, goTo, keysRoute } from './keys-route.ts';
+
+/** Properties of a field whose text no browser or phone may correct. */
+export const VERBATIM = {
+  autocomplete: 'off',
+  autocapitalize: 'off',
+  autocorrect: false,
+  spellcheck: false,
+} as const;
+
+const DEBOUNCE_MS = 200;
+
+/** The text in the field while the user types; null if it shows the route's prefix. */
+const typing = signal<string | null>(null);
+const mistake = signal('');
+let timer = 0;
+/** The URL that the last search led to. Further letters replace it in the history. */
+let searched = '';
+
+function search(): void {
+  window.clearTimeout(timer);
+  if (typing.value === null) return;
+  let prefix: Bytes;
+  try {
+    prefix = readKeyText(typing.value);
+  } catch (error) {
+    mistake.value = messageOf(error);
+    return;
+  }
+  const text = typing.value;
+  goTo({ prefix, ...FIRST_PAGE }, { replace: location.hash === searched });
+  searched = location.hash;
+  typing.value = text;
+}
+
+/** Lets the field show the route's prefix again, and drops a search that has not begun. */
+export function resetSearch(): void {
+  window.clearTimeout(timer);
+  typing.value = null;
+  mistake.value = '';
+}
+
+export function searchField(): VNode {
+  const onSubmit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    search();
+    searched = '';
+  };
+  return h(
+    'form',
+    { role: 'search', class: 'keys-search', onSubmit },
+    h('input', {
+      ...VERBATIM,
+      type: 'search',
+      class: 'input mono',
+      'aria-label': 'Search by prefix',
+      placeholder: 'Search by prefix',
+      value: typing.value ?? keyText(keysRoute.value.prefix),
+      onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => {
+        typing.value = currentTarget.value;
+        mistake.value = '';
+        window.clearTimeout(timer);
+        timer = window.setTimeout(search, DEBOUNCE_MS);
+      },
+    }),
+    mistake.value === '' ? null : h('p', { class: 'hint', role: 'status' }, mistake.value),
+  );
+}
