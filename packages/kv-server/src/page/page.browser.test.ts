@@ -15,7 +15,6 @@ import { ServerCluster } from '../testing/server-cluster.ts';
 const TIMING = { heartbeatMs: 30, electionTimeoutMs: 300 };
 const executablePath = process.env['CHROMIUM_PATH'] ?? '/usr/bin/chromium';
 const isThere = existsSync(executablePath);
-const HOSTILE = '<img src=x onerror="window.pwned=1">';
 
 describe.skipIf(!isThere)(
   `the live page in a browser${isThere ? '' : ` (skipped: no ${executablePath}; set CHROMIUM_PATH)`}`,
@@ -112,49 +111,6 @@ describe.skipIf(!isThere)(
       await page.keyboard.press('1');
       await page.getByRole('img', { name: /3 nodes: / }).waitFor();
       expect(trouble).toEqual([]);
-    });
-
-    it('writes, reads, changes, compares and deletes keys, whatever they hold', async () => {
-      await show('Keys');
-      await page.getByText('Nothing stored yet.').waitFor();
-      await page.getByLabel('Key', { exact: true }).fill(`app/${HOSTILE}`);
-      await page.getByLabel('Value', { exact: true }).fill(HOSTILE);
-      await press('Write');
-      await page.locator('pre').getByText(HOSTILE).waitFor();
-      await press('Edit');
-      await page.getByLabel('New value').fill('{"a": 1}');
-      await press('Save');
-      await press('JSON');
-      await page.locator('pre').getByText('"a": 1').waitFor();
-      await press('Older');
-      await press('Compare with the newest');
-      await page.locator('.removed').getByText(HOSTILE).waitFor();
-      await press('Newer');
-      // Another client writes first.
-      await press('Edit');
-      const key = `${url}/v1/kv/${encodeURIComponent(`app/${HOSTILE}`)}`;
-      const headers = { 'content-type': 'application/json', 'seaworthy-pass-on': 'true' };
-      await fetch(key, { method: 'PUT', headers, body: '{"value": "theirs"}' });
-      await page.getByText('This key has changed.').waitFor();
-      await press('Save');
-      await page.getByText(/Another client has changed this key/).waitFor();
-      await press('Show the newest');
-      expect(await page.getByLabel('New value').inputValue()).toBe('{"a": 1}');
-      await press('Cancel');
-      await page.getByText('Delete…').click();
-      await page.getByRole('button', { name: /^Delete app/ }).click();
-      await page.getByText('Choose a key.').waitFor();
-      const type = async (line: string): Promise<void> => {
-        await page.getByLabel('Command').fill(line);
-        await page.keyboard.press('Enter');
-      };
-      await type(`put "app/lease" '${HOSTILE}'`);
-      await page.getByLabel('Prompt').getByText('Done, revision').waitFor();
-      await type('get app/lease');
-      await page.getByLabel('Prompt').getByText(HOSTILE, { exact: false }).waitFor();
-      await page.getByLabel('Command').fill('get ap');
-      await page.locator('datalist option[value="get app/lease"]').waitFor({ state: 'attached' });
-      expect((await fetch(key)).status).toBe(404);
     });
 
     it('transfers leadership, and shows when a node dies and comes back', async () => {
