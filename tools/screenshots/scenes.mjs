@@ -42,7 +42,10 @@ async function post(url, body, headers = {}) {
 }
 
 async function addExamples(url) {
-  await until('a ready cluster', async () => (await fetch(`${url}/readyz`)).ok);
+  // A ready cluster refuses transactions until it has raised its feature level.
+  await until('a transaction', () =>
+    post(`${url}/v1/txn`, { then: [{ delete: 'motd' }] }).catch(() => false),
+  );
   const put = (key, value, lease) => post(`${url}/v1/txn`, { then: [{ put: key, value, lease }] });
   const grant = async (ttlMs) => (await post(`${url}/v1/leases`, { ttlMs })).lease;
   await put('config/database', '{"host": "db.internal", "port": 5432, "pool": {"min": 2, "max": 20}}');
