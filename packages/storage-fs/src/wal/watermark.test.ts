@@ -16,3 +16,19 @@ it('closes its file only when a write that nobody waits for is over', async () =
   await watermark.close();
   expect(done).toEqual(['write', 'close']);
 });
+
+it('writes the newest of the positions that came during a write, as the log may stay idle after them', async () => {
+  const written: (readonly [at: number, durable: number])[] = [];
+  const file = {
+    write: ([slot]: readonly Buffer[], at: number) =>
+      Promise.resolve(written.push([at, slot!.readUInt32LE(32)])),
+  };
+  const fileSystem = { open: () => Promise.resolve(file) } as unknown as FileSystem;
+  const watermark = await WatermarkFile.open(fileSystem, '/wal', { clusterId: 'harbour', nodeId: 'n1' }, 1);
+  const hardState = { term: term(1), votedFor: null };
+  await Promise.all([64, 128, 192].map((durable) => watermark.note({ sequence: 1, durable, hardState })));
+  expect(written).toEqual([
+    [0, 64],
+    [4096, 192],
+  ]);
+});

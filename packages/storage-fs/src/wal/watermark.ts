@@ -129,6 +129,7 @@ export class WatermarkFile {
   #generation: number;
   /** A write that no caller waits for. */
   #noting: Promise<void> | null = null;
+  #unwritten: Watermark | null = null;
 
   private constructor(file: FileHandle, path: string, identity: StorageIdentity, generation: number) {
     this.#file = file;
@@ -161,24 +162,27 @@ export class WatermarkFile {
   }
 
   /**
-   * Writes a watermark without a sync, where none is being written: it outlives the process, and the machine most
-   * likely. Costs the log no time. Nothing but the position may have changed.
+   * Writes a watermark without a sync: it outlives the process, and the machine most likely. Costs the log no time. Of
+   * those that come during a write, the newest follows it. Nothing but the position may have changed.
    */
   note(watermark: Watermark): Promise<void> {
-    if (this.#noting !== null) return this.#noting;
-    this.#generation += 1;
-    const slot = encodeSlot({ generation: this.#generation, watermark }, this.#salt);
-    const at = (this.#generation % 2) * SLOT_DISTANCE;
-    this.#noting = attempt('write', this.#path, () => this.#file.write([slot], at))
-      .catch((error: unknown) => {
-        // The other slot is good: what is written next must not go there.
-        this.#generation -= 1;
-        throw error;
-      })
-      .finally(() => {
-        this.#noting = null;
-      });
-    return this.#noting;
+    this.#unwritten = watermark;
+    return (this.#noting ??= this.#writeNotes());
+  }
+
+  async #writeNotes(): Promise<void> {
+    try {
+      while (this.#unwritten !== null) {
+        const generation = this.#generation + 1;
+        const slot = encodeSlot({ generation, watermark: this.#unwritten }, this.#salt);
+        this.#unwritten = null;
+        await attempt('write', this.#path, () => this.#file.write([slot], (generation % 2) * SLOT_DISTANCE));
+        // After a failed write the other slot is the good one: what is written next must not go there.
+        this.#generation = generation;
+      }
+    } finally {
+      this.#noting = null;
+    }
   }
 
   async close(): Promise<void> {
