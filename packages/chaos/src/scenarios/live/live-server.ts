@@ -22,6 +22,11 @@ export interface LiveServerOptions {
 const MAX_BODY_BYTES = 65_536;
 /** Requests for a certain node: `/node/n3/v1/…`. */
 const OF_NODE = /^\/node\/([^/]+)(\/.*)$/;
+/**
+ * With this header, a node's error comes with status 200. The lesson provokes errors, and a browser would log
+ * each other status as a failure of the page.
+ */
+const EXPECTS_ERRORS = 'x-expect-errors';
 const MAX_UNSENT_BYTES = 4 * 1_048_576;
 
 /** Serves the live page with its fault controls, to browsers on this computer only. */
@@ -130,17 +135,18 @@ function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | und
 function proxy(clientRequest: IncomingMessage, response: ServerResponse, node: string, path: string): void {
   // The path is an option, not resolved as a link: `//host/x` would lead to another host.
   const target = new URL(node);
+  const statusOf = (status: number): number => (EXPECTS_ERRORS in clientRequest.headers ? 200 : status);
   const outgoing = request(
     target,
     { path, method: clientRequest.method, headers: { ...clientRequest.headers, host: target.host } },
     (incoming) => {
-      response.writeHead(incoming.statusCode ?? 502, incoming.headers);
+      response.writeHead(statusOf(incoming.statusCode ?? 502), incoming.headers);
       incoming.pipe(response);
     },
   );
   outgoing.on('error', (error) => {
     if (response.headersSent) response.destroy();
-    else sendJson(response, 502, { error: `the node does not answer: ${error.message}` });
+    else sendJson(response, statusOf(502), { error: `the node does not answer: ${error.message}` });
   });
   response.on('close', () => outgoing.destroy());
   clientRequest.pipe(outgoing);

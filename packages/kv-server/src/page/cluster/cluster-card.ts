@@ -43,23 +43,23 @@ export function clusterCard(hint?: string): VNode {
   const { frame, recording, at } = shown.value;
   const options = { title: 'Cluster', class: 'cluster-card', hint };
   if (frame === null) return card(options, emptyState('Connecting to the cluster…'));
-  const messages = justSent();
+  const faults = recording.faultsAt(at);
+  // A message that was sent under other faults would be drawn against cuts that it never met.
+  const messages = justSent().filter((message) => recording.faultsAt(message.at) === faults);
   return card(
     options,
     h(
       'div',
       { class: 'cluster-picture' },
       h('div', { class: 'cluster-space', ref: measure }),
-      space.value === null
-        ? null
-        : picture({ frame, faults: recording.faultsAt(at), messages, ...space.value }),
+      space.value === null ? null : picture({ frame, faults, messages, ...space.value }),
     ),
     legend([
       ['link', 'leader’s link'],
       ['idle', 'no response'],
       ['election', 'election message'],
       ['timer', 'election timer'],
-      ...(recording.faultsAt(at) === null ? [] : [['cut', 'cut'] as const]),
+      ...(faults === null ? [] : [['cut', 'cut'] as const]),
     ]),
     moment.value === null ? null : messageList(messages),
   );

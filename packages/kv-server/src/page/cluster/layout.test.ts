@@ -7,7 +7,7 @@ import type { CutLink, State } from '../../api/live/live-feed.ts';
 import { Recording } from '../recording.ts';
 import { contains, distance, endOf, overlap, padded, squareAt, type Box } from './geometry.ts';
 import { layOut, type Layout, type PlacedNode } from './layout.ts';
-import { stripOf, windowOf } from './log-strip.ts';
+import { lagOf, stripOf, windowOf } from './log-strip.ts';
 import { routeCuts, routeMessages, type Arrow, type BrokenLink } from './routes.ts';
 import { connectedGroups, sidesOf } from './sides.ts';
 import { shorten, textWidth } from './text-width.ts';
@@ -141,6 +141,17 @@ describe('the strip of a log', () => {
       left: 90 / 890,
       width: 10 / 890,
     });
+  });
+
+  it('is behind by committed entries only, however long a deposed leader’s log is', () => {
+    const leader = {
+      terms: [
+        [1, 1],
+        [91, 2],
+      ] as const,
+      status: { snapshot: 0, applied: 93, commit: 93, last: 95 },
+    };
+    expect([behind, leader].map((log) => lagOf(log, [behind, leader]))).toEqual([3, 0]);
   });
 
   it('has no run, and none of negative width, before the window', () => {

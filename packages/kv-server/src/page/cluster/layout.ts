@@ -19,6 +19,7 @@ const MAX_NODE_WIDTH = 160;
 /** A narrower picture is laid out at this width, and scaled down. */
 const MIN_WIDTH = 280;
 const NAME_PADDING = 10;
+const MESSAGE_SPACE = 70;
 const TITLE_HEIGHT = 26;
 export const TITLE_FONT = 12;
 
@@ -86,7 +87,9 @@ function layOutWith(size: NodeSize, sides: readonly Side[], width: number, wante
     const cells = row.map((side) => {
       const cellWidth = minWidthOf(side) + spare * (side.nodes.length + 1);
       const isColumn = side.nodes.length === 2 && row.length > 1;
-      const ring = ringOf(side.nodes.length, isColumn, cellWidth - 2 * margin, nodeWidth, size);
+      // Of the spare width, some is left to the messages that stop at the divider.
+      const inset = row.length > 1 ? Math.min(MESSAGE_SPACE, (cellWidth - minWidthOf(side)) / 2.5) : 0;
+      const ring = ringOf(side.nodes.length, isColumn, cellWidth - 2 * (margin + inset), nodeWidth, size);
       return { side, cellWidth, ring };
     });
     const minHeight =

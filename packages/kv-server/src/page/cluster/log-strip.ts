@@ -50,3 +50,11 @@ export function stripOf({ terms, status }: Log, { start, end }: LogWindow): LogS
     uncommitted: run(status.commit, status.last),
   };
 }
+
+/** How many committed entries a log lacks. Its uncommitted ones count only if they are of the newest term. */
+export function lagOf(log: Log, logs: readonly Log[]): number {
+  const lastTermOf = ({ terms }: Log): number => terms.at(-1)?.[1] ?? 0;
+  const isCurrent = logs.every((other) => lastTermOf(other) <= lastTermOf(log));
+  const held = isCurrent ? log.status.last : log.status.commit;
+  return Math.max(0, ...logs.map(({ status }) => status.commit - held));
+}

@@ -9,14 +9,15 @@ import type { NodeSample } from '../recording.ts';
 import { shown } from '../state.ts';
 import { card, emptyState, termClass } from '../ui/index.ts';
 import { legend } from './cluster-card.ts';
-import { stripOf, windowOf, type LogRun, type LogWindow } from './log-strip.ts';
+import { lagOf, stripOf, windowOf, type LogRun, type LogWindow } from './log-strip.ts';
 import { namesOf } from './sides.ts';
 
 /** The ends of the nodes' logs at the moment shown, on one scale. */
 export function logsCard(): VNode {
   const { frame } = shown.value;
   if (frame === null) return card({ title: 'Logs' }, emptyState('Connecting to the cluster…'));
-  const range = windowOf([...frame.nodes.values()].flatMap(({ look }) => look ?? []));
+  const logs = [...frame.nodes.values()].flatMap(({ look }) => look ?? []);
+  const range = windowOf(logs);
   const { leader } = summaryOf(frame);
   const row = (node: string): VNode => {
     const sample = frame.nodes.get(node) as NodeSample;
@@ -30,7 +31,7 @@ export function logsCard(): VNode {
         h('span', { class: 'log-star', title: 'leader' }, node === leader ? '★' : ''),
       ),
       h('td', null, sample.look === null ? h('div', { class: 'log-strip' }) : strip(sample.look, range)),
-      h('td', { class: 'log-state' }, stateOf(sample, range.end, frame.at)),
+      h('td', { class: 'log-state' }, stateOf(sample, logs, frame.at)),
     );
   };
   return card(
@@ -53,11 +54,11 @@ export function logsCard(): VNode {
   );
 }
 
-function stateOf(sample: NodeSample, end: number, now: number): string {
+function stateOf(sample: NodeSample, logs: readonly State[], now: number): string {
   const { look, silentSince } = sample;
   if (isSilent(sample, now)) return `silent for ${ago(now - (silentSince ?? now))}`;
   if (look === null) return 'no response';
-  const behind = end - look.status.last;
+  const behind = lagOf(look, logs);
   const open = look.status.last - look.status.commit;
   if (behind > 0) return `${count(behind)} behind`;
   return open > 0 ? `${count(open)} uncommitted` : 'up to date';

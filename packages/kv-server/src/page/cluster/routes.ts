@@ -99,7 +99,10 @@ export function joins(a: CutLink, b: CutLink): boolean {
   return (a.from === b.from && a.to === b.to) || (a.from === b.to && a.to === b.from);
 }
 
-/** Routes the newest message of each link. A message stops at a cut, and a label covers nothing. */
+/**
+ * Routes the newest message of each link, and of each sender to another side. A message stops at a cut, and a
+ * label covers nothing.
+ */
 export function routeMessages<Message extends CutLink>(
   layout: Layout,
   broken: readonly BrokenLink[],
@@ -107,7 +110,11 @@ export function routeMessages<Message extends CutLink>(
   labelOf: (message: Message) => string,
 ): readonly Arrow<Message>[] {
   const taken: Box[] = [...layout.nodes.values(), ...layout.titles, ...broken.map(({ mark }) => mark)];
-  const newest = new Map(messages.map((message) => [`${message.from} ${message.to}`, message]));
+  const wayOf = ({ from, to }: Message): string => {
+    const area = layout.nodes.get(to)?.area;
+    return JSON.stringify([from, area === layout.nodes.get(from)?.area ? to : area]);
+  };
+  const newest = new Map(messages.map((message) => [wayOf(message), message]));
   return [...newest.values()].flatMap((message) => {
     const [from, to] = [layout.nodes.get(message.from), layout.nodes.get(message.to)];
     if (from === undefined || to === undefined || from === to) return [];
@@ -129,8 +136,8 @@ function pathToMark(broken: readonly BrokenLink[], message: CutLink): Path | nul
 
 function pathToDivider(layout: Layout, from: PlacedNode, to: PlacedNode): Path {
   const area = padded(from.area, -CLEARANCE);
-  const direct = exitOf(area, from, to);
-  const isVertical = Math.abs(Math.abs(direct.x - area.x) - area.width / 2) < 0.5;
+  const isVertical = to.area.y === from.area.y;
+  const direct = exitOf(area, from, isVertical ? { x: to.x, y: from.y } : { x: from.x, y: to.y });
   const obstacles = [...layout.nodes.values(), ...layout.titles].filter((box) => box !== from);
   const end =
     DETOURS.map((shift) =>
@@ -145,7 +152,7 @@ function placeLabel(text: string, path: Path, area: Box, taken: readonly Box[]):
   if (text === '') return null;
   const width = textWidth(text, LABEL_FONT) + 4;
   // A label must leave the head of its arrow visible.
-  const obstacles = [squareAt(endOf(path), 16), ...taken];
+  const obstacles = [squareAt(endOf(path), 18), ...taken];
   const length = lengthOf(path);
   for (const share of SHARES) {
     const label = { ...endOf(truncate(path, share * length)), width, height: 16, text };

@@ -102,7 +102,9 @@ function lessonCard(step: Step, frame: Frame): VNode {
 }
 
 function action(step: Step, frame: Frame): VNode {
-  const act = (): void => {
+  const act = ({ currentTarget }: MouseEvent): void => {
+    // On a phone, this brings the picture under the lesson into view.
+    (currentTarget as Element).closest('.lesson-step')?.scrollIntoView();
     hasActed.value = true;
     // It rejects only when the learner has left the step.
     step.act?.(frame).catch(() => undefined);

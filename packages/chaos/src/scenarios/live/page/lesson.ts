@@ -72,13 +72,24 @@ async function exchange(
   }
 }
 
+/** Rejects if the node answers with an error. */
+async function send(path: string, options: RequestInit): Promise<string> {
+  const headers = { 'x-expect-errors': 'true' };
+  const body = await requestJson<{ readonly value?: string; readonly error?: string }>(path, {
+    ...options,
+    headers,
+  });
+  if (body.error !== undefined) throw new Error(body.error);
+  return body.value ?? '';
+}
+
 async function put(prefix: string, value: string, signal: AbortSignal): Promise<string> {
-  await requestJson(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
+  await send(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
   return ACCEPTED;
 }
 
-async function get(path: string, signal: AbortSignal): Promise<string> {
-  return (await requestJson<{ readonly value: string }>(path, { method: 'GET', signal })).value;
+function get(path: string, signal: AbortSignal): Promise<string> {
+  return send(path, { method: 'GET', signal });
 }
 
 /** Writes to the majority until it accepts; a put of the same value is idempotent. */

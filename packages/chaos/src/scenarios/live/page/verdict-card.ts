@@ -6,6 +6,8 @@ import type { LiveVerdict } from '../checked-load.ts';
 import { faultStatus, injectFault } from './fault-feed.ts';
 
 const MAX_VIOLATIONS = 5;
+/** An operation's index in the history, which the live page does not keep. */
+const POSITION = / \(index [^)]*\)/g;
 
 /** How many operations were checked, and since which reset, if any. */
 function judged({ operations, since }: LiveVerdict): string {
@@ -38,7 +40,9 @@ export function verdictCard(verdict: LiveVerdict): VNode {
       { class: 'violations-found', tabIndex: 0, 'aria-label': 'Responses that contradict each other' },
       ...invalid
         .slice(0, MAX_VIOLATIONS)
-        .map(({ key, why }) => h('li', { key }, h('b', null, visible(key)), `: ${visible(why)}`)),
+        .map(({ key, why }) =>
+          h('li', { key }, h('b', null, visible(key)), `: ${visible(why.replaceAll(POSITION, ''))}`),
+        ),
     ),
   );
 }
