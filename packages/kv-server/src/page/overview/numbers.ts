@@ -1,100 +1,82 @@
-import { count } from '@seaworthy/porcupine/page';
-import type { VNode } from 'preact';
-
-import { h } from '../element.ts';
-import { ago } from '../format.ts';
 import { isSilent } from '../headline.ts';
-import type { Frame, Recording, NodeSample } from '../recording.ts';
+import type { State } from '../../api/live/live-feed.ts';
+import type { Frame, NodeSample, Recording } from '../recording.ts';
 
-/** The window over which rates are computed. */
-const WINDOW_MS = 2_000;
+/** The shortest window over which rates are computed. */
+export const WINDOW_MS = 2_000;
 
-/** Requests per second that a node answered lately; null where it is not known. */
-function rateOf(now: NodeSample | undefined, before: NodeSample | undefined): number | null {
-  if (!now?.look || !before?.look || now.look.boot !== before.look.boot || now.at <= before.at) return null;
-  return (1_000 * (now.look.requests - before.look.requests)) / (now.at - before.at);
+/** A figure of the time between two frames; null where it is not known. */
+export type Metric = (now: Frame, before: Frame) => number | null;
+
+/** Two reports of one process. */
+interface Interval {
+  readonly now: State;
+  readonly before: State;
+  readonly ms: number;
 }
 
-type Measure = (recording: Recording, moment: number) => number;
+/** Leaves out the nodes that sent nothing new, and those whose counters began again with a restart. */
+function intervalsOf(now: Frame, before: Frame): readonly Interval[] {
+  return [...now.nodes].flatMap(([node, { look, at }]) => {
+    const earlier = before.nodes.get(node);
+    if (!look || !earlier?.look || look.boot !== earlier.look.boot || at <= earlier.at) return [];
+    return [{ now: look, before: earlier.look, ms: at - earlier.at }];
+  });
+}
 
-/** Makes a cluster-wide metric, memoized per frame, as frames are immutable. */
-function measure(find: (now: Frame, before: Frame | null) => number): Measure {
-  const known = new WeakMap<Frame, number>();
-  return (recording, moment) => {
-    const frame = recording.frameAt(moment);
-    if (frame === null) return 0;
-    const value = known.get(frame) ?? find(frame, recording.frameAt(frame.at - WINDOW_MS));
-    known.set(frame, value);
-    return value;
+/** The growth of a counter per second, summed over the nodes that report it. */
+function perSecond(counterOf: (report: State) => number | undefined): Metric {
+  return (frame, earlier) => {
+    const rates = intervalsOf(frame, earlier).flatMap(({ now, before, ms }) => {
+      const [to, from] = [counterOf(now), counterOf(before)];
+      return to === undefined || from === undefined ? [] : [(1_000 * (to - from)) / ms];
+    });
+    return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate);
   };
 }
 
-/** Requests per second of all nodes. */
-export const rateAt: Measure = measure((now, before) =>
-  [...now.nodes].reduce((sum, [node, sample]) => sum + (rateOf(sample, before?.nodes.get(node)) ?? 0), 0),
-);
+export const requestRate: Metric = perSecond(({ requests }) => requests);
+export const writeRate: Metric = perSecond(({ writes }) => writes?.count);
 
-/** The mean latency of these nodes' recent writes, in milliseconds; null if there were none. */
-function writeMsOf(
-  pairs: readonly (readonly [now: NodeSample, before: NodeSample | undefined])[],
-): number | null {
+/** The mean latency of writes in milliseconds; null if there were none. */
+export const writeMs: Metric = (frame, earlier) => {
   let [count, waitedMs] = [0, 0];
-  for (const [now, before] of pairs) {
-    if (!now.look?.writes || !before?.look?.writes || now.look.boot !== before.look.boot) continue;
-    count += now.look.writes.count - before.look.writes.count;
-    waitedMs += now.look.writes.waitedMs - before.look.writes.waitedMs;
+  for (const { now, before } of intervalsOf(frame, earlier)) {
+    if (!now.writes || !before.writes) continue;
+    count += now.writes.count - before.writes.count;
+    waitedMs += now.writes.waitedMs - before.writes.waitedMs;
   }
   return count > 0 ? waitedMs / count : null;
+};
+
+/** A node's report, unless the node has stopped responding. */
+export function currentReport(sample: NodeSample | undefined, at: number): State | null {
+  return sample === undefined || isSilent(sample, at) ? null : sample.look;
 }
 
-/** The mean write latency in milliseconds; 0 if there were no writes. */
-export const writeMsAt: Measure = measure(
-  (now, before) => writeMsOf([...now.nodes].map(([node, sample]) => [sample, before?.nodes.get(node)])) ?? 0,
-);
+/** The reports of the nodes that respond. */
+export function currentReports({ nodes, at }: Frame): readonly State[] {
+  return [...nodes.values()].flatMap((sample) => currentReport(sample, at) ?? []);
+}
 
-/** The sync latency of the slowest disk, in milliseconds; 0 if no node reports one. */
-export const diskMsAt: Measure = measure((now) =>
-  Math.max(0, ...[...now.nodes.values()].map(({ look }) => look?.status.syncMs ?? 0)),
-);
+/** The report of the responding node that has applied most of the log. */
+export function newestReport(frame: Frame): State | null {
+  return currentReports(frame).toSorted((a, b) => b.status.applied - a.status.applied)[0] ?? null;
+}
 
-/** The table of metrics per node. */
-export function numbers(frame: Frame, recording: Recording): VNode {
-  const before = recording.frameAt(frame.at - WINDOW_MS);
-  const row = ([node, sample]: readonly [string, NodeSample]): VNode => {
-    const { look, at } = sample;
-    const rate = rateOf(sample, before?.nodes.get(node));
-    const writeMs = writeMsOf([[sample, before?.nodes.get(node)]]);
-    const cells = [
-      look === null
-        ? '?'
-        : `${isSilent(sample, frame.at) ? 'was ' : ''}${look.status.role}, term ${look.status.term}`,
-      rate === null ? '?' : `${count(Math.round(rate))}/s`,
-      writeMs === null ? '–' : `${writeMs.toFixed(1)} ms`,
-      look === null ? '?' : count(look.connections),
-      typeof look?.status.syncMs === 'number' ? `${look.status.syncMs.toFixed(1)} ms` : '?',
-      look === null ? 'never' : isSilent(sample, frame.at) ? `${ago(frame.at - at)} ago` : 'now',
-    ];
-    return h(
-      'tr',
-      { key: node },
-      h('th', { scope: 'row' }, node),
-      ...cells.map((cell) => h('td', null, cell)),
-    );
+/** The sync latency of the slowest disk, in milliseconds. */
+export function diskMs(frame: Frame): number | null {
+  const all = currentReports(frame).flatMap(({ status }) => status.syncMs ?? []);
+  return all.length === 0 ? null : Math.max(...all);
+}
+
+function atMoment(metric: Metric): (recording: Recording, moment: number) => number {
+  return (recording, moment) => {
+    const now = recording.frameAt(moment);
+    return (now && metric(now, recording.frameAt(now.at - WINDOW_MS) ?? now)) ?? 0;
   };
-  return h(
-    'table',
-    { class: 'data-table numbers' },
-    h(
-      'thead',
-      null,
-      h(
-        'tr',
-        null,
-        ...['Node', 'Role', 'Requests', 'Writes', 'Connections', 'Disk sync', 'Last seen'].map((name) =>
-          h('th', null, name),
-        ),
-      ),
-    ),
-    h('tbody', null, ...[...frame.nodes].sort(([a], [b]) => (a < b ? -1 : 1)).map(row)),
-  );
 }
+
+export const rateAt: ReturnType<typeof atMoment> = atMoment(requestRate);
+export const writeMsAt: typeof rateAt = atMoment(writeMs);
+export const diskMsAt: typeof rateAt = atMoment(diskMs);

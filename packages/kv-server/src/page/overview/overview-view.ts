@@ -1,4 +1,35 @@
-import { nowView } from '../cluster/now-view.ts';
+import type { VNode } from 'preact';
+
+import { clusterCard } from '../cluster/cluster-card.ts';
+import { logsCard } from '../cluster/logs-card.ts';
+import { h } from '../element.ts';
+import { shown } from '../state.ts';
+import { emptyState } from '../ui/index.ts';
 import type { View } from '../view.ts';
+import { chartsCard } from './charts-card.ts';
+import { eventsCard } from './events-card.ts';
+import { isOutdated } from './is-outdated.ts';
+import { nodesCard } from './nodes-card.ts';
+import { problemsCard } from './problems-card.ts';
+import { statusCard } from './status-card.ts';
 
 export const overviewView: View = { name: 'Overview', path: 'overview', render: nowView, hasTimeline: true };
+
+/** The cluster at the moment that is shown, the most important first. */
+export function nowView(): VNode {
+  const { frame, recording } = shown.value;
+  if (frame === null) return emptyState('Connecting to the cluster…');
+  return h(
+    'div',
+    { class: 'stack cluster-overview' },
+    h('div', { class: 'card-pair' }, statusCard(frame, isOutdated()), problemsCard(frame, isOutdated())),
+    chartsCard(),
+    h(
+      'div',
+      { class: 'card-pair' },
+      clusterCard(),
+      h('div', { class: 'logs-and-events' }, logsCard(), eventsCard()),
+    ),
+    nodesCard(frame, recording),
+  );
+}

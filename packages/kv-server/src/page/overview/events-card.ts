@@ -2,13 +2,11 @@ import { visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
 import { h } from '../element.ts';
+import { firstAfter } from '../first-after.ts';
 import { timeOfDay } from '../format.ts';
-import { numbers } from '../overview/numbers.ts';
 import type { FormattedEvent } from '../recording.ts';
 import { moment, play, shown } from '../state.ts';
-import { card } from '../ui/index.ts';
-import { clusterCard } from './cluster-card.ts';
-import { logsCard } from './logs-card.ts';
+import { card, emptyState } from '../ui/index.ts';
 
 /** Explanations of event types, for users new to Raft. */
 const MEANINGS: Readonly<Record<string, string>> = {
@@ -33,23 +31,20 @@ const RUN_UP_MS = 10;
 const SLOWLY = 0.01;
 const SAME_ELECTION_MS = 300;
 
-export function nowView(): VNode {
-  const { frame, recording } = shown.value;
-  return h(
-    'div',
-    { class: 'stack' },
-    clusterCard(),
-    logsCard(),
-    frame === null ? null : numbers(frame, recording),
-    eventsCard(),
-  );
-}
-
+/** The events up to the moment that is shown, the newest first. `--events-height` limits the list's height. */
 export function eventsCard(): VNode {
   const { recording, at } = shown.value;
+  const end = firstAfter(recording.formatted, at);
+  const events = recording.formatted.slice(Math.max(0, end - SHOWN_EVENTS), end);
   return card(
     { title: 'What happened' },
-    eventList(recording.formatted.filter((each) => each.at <= at).slice(-SHOWN_EVENTS)),
+    events.length === 0
+      ? emptyState('No events yet', 'Elections, snapshots and changes of the members appear here.')
+      : h(
+          'div',
+          { role: 'log', class: 'events', tabIndex: 0, 'aria-label': 'Events' },
+          h('ol', null, ...events.toReversed().map((event) => row(event, events))),
+        ),
   );
 }
 
@@ -60,41 +55,34 @@ function beginOf(formatted: readonly FormattedEvent[], at: number): number {
     .reduceRight((begin, each) => (begin - each.at < SAME_ELECTION_MS ? each.at : begin), at);
 }
 
-function eventList(formatted: readonly FormattedEvent[]): VNode {
-  if (formatted.length === 0) return h('p', { class: 'hint' }, 'Nothing yet.');
+function row({ at, node, text, type, isElection }: FormattedEvent, events: readonly FormattedEvent[]): VNode {
+  const replay = (): void => {
+    play(beginOf(events, at) - RUN_UP_MS, SLOWLY);
+    // The replay is drawn in the picture, which may be off screen.
+    document.querySelector('.cluster-card')?.scrollIntoView({ block: 'nearest' });
+  };
   return h(
-    'ol',
-    { role: 'log', class: 'told', tabIndex: 0 },
-    ...[...formatted]
-      .reverse()
-      .map(({ at, node, text, type, isElection }) =>
-        h(
-          'li',
-          { key: `${at} ${node} ${text}` },
-          h(
-            'button',
-            { class: 'link', onClick: () => (moment.value = at), title: 'Show this moment' },
-            timeOfDay(at, true),
-          ),
-          ' ',
-          h('b', null, node),
-          ` ${visible(text)} `,
-          isElection
-            ? h(
-                'button',
-                { class: 'link', onClick: () => play(beginOf(formatted, at) - RUN_UP_MS, SLOWLY) },
-                'replay slowly',
-              )
-            : null,
-          MEANINGS[type] === undefined
-            ? null
-            : h(
-                'details',
-                { class: 'meaning' },
-                h('summary', { 'aria-label': 'What this means' }, '?'),
-                MEANINGS[type],
-              ),
+    'li',
+    { key: `${at} ${node} ${text}` },
+    h(
+      'button',
+      { class: 'link event-time', onClick: () => (moment.value = at), title: 'Show this moment' },
+      timeOfDay(at, true),
+    ),
+    h(
+      'div',
+      null,
+      h('b', null, visible(node)),
+      ` ${visible(text)} `,
+      isElection ? h('button', { class: 'link', onClick: replay }, 'replay slowly') : null,
+    ),
+    MEANINGS[type] === undefined
+      ? null
+      : h(
+          'details',
+          null,
+          h('summary', { 'aria-label': 'What this means', title: 'What this means' }, '?'),
+          h('p', { class: 'hint' }, MEANINGS[type]),
         ),
-      ),
   );
 }

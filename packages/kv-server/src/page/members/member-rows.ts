@@ -1,0 +1,70 @@
+import { isSilent, summaryOf } from '../headline.ts';
+import type { Frame } from '../recording.ts';
+
+/** An entry of `GET /v1/members`. */
+export interface Member {
+  readonly id: string;
+  /** Empty until its node has been started. */
+  readonly name: string;
+  readonly role: 'voter' | 'learner' | 'leaving';
+  readonly peerAddress: string | null;
+  readonly clientUrl: string | null;
+}
+
+export interface MemberRow {
+  readonly id: string;
+  readonly role: Member['role'] | 'leader';
+  readonly state: 'up' | 'cut off' | 'no response' | 'not started';
+  readonly peerAddress: string | null;
+  readonly clientUrl: string | null;
+  /** The committed entries that its log lacks; null if that is not known. */
+  readonly lag: number | null;
+  readonly release: string | null;
+  readonly syncMs: number | null;
+}
+
+/** The members of a frame. `listed` adds what the feed lacks: addresses, and who is leaving or was never started. */
+export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly MemberRow[] {
+  const { leader, voters, up, cutOff } = summaryOf(frame);
+  const statuses = up.flatMap((node) => frame.nodes.get(node)?.look?.status ?? []);
+  const leading = statuses.find(({ node }) => node === leader);
+  const commit = leading?.commit ?? Math.max(0, ...statuses.map((status) => status.commit));
+  const rows = [...frame.nodes].map(([node, sample]): MemberRow => {
+    const status = sample.look?.status;
+    const id = status?.node ?? node;
+    const member = listed.find((each) => each.id === id);
+    const isUp = status !== undefined && !isSilent(sample, frame.at);
+    // The leader's own record is of the same instant as its commit index, which a member's report is not.
+    const match = leading?.peers.find((peer) => peer.id === id)?.match ?? 0;
+    const held = Math.max(match, status?.last ?? 0);
+    const role = voters.includes(id) || voters.length === 0 ? 'voter' : 'learner';
+    return {
+      id,
+      role: id === leader ? 'leader' : member?.role === 'leaving' ? 'leaving' : role,
+      state:
+        member?.name === ''
+          ? 'not started'
+          : !isUp
+            ? 'no response'
+            : cutOff.includes(node)
+              ? 'cut off'
+              : 'up',
+      peerAddress: member?.peerAddress ?? null,
+      clientUrl: member?.clientUrl ?? null,
+      lag: status === undefined && match === 0 ? null : Math.max(0, commit - held),
+      release: status?.version ?? null,
+      syncMs: isUp ? (status.syncMs ?? null) : null,
+    };
+  });
+  return rows.sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** What removing a member does to the cluster's tolerance of failures. */
+export function effectOfRemoving(removed: MemberRow, rows: readonly MemberRow[]): string {
+  if (removed.role === 'learner') return 'It has no vote, so the quorum stays as it is.';
+  const voters = rows.filter(({ id, role }) => id !== removed.id && (role === 'voter' || role === 'leader'));
+  const spare = voters.filter(({ state }) => state === 'up').length - Math.floor(voters.length / 2) - 1;
+  if (spare < 0) return 'Too few of the other voters respond, so the cluster will refuse this.';
+  const left = voters.length === 1 ? 'One voter remains' : `${voters.length} voters remain`;
+  return `${left}, and ${spare === 0 ? 'the next failure stops the cluster' : `${spare} may fail`}.`;
+}

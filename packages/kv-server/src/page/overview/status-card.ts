@@ -1,0 +1,49 @@
+import { count, plural, visible } from '@seaworthy/porcupine/page';
+import type { VNode } from 'preact';
+
+import { h } from '../element.ts';
+import { summaryOf } from '../headline.ts';
+import type { Frame } from '../recording.ts';
+import { card } from '../ui/index.ts';
+import { healthOf } from './health.ts';
+import { newestReport } from './numbers.ts';
+
+/** Whether the cluster is well, who leads, how many nodes are up, and how much they hold. */
+export function statusCard(frame: Frame, isOutdated: boolean): VNode {
+  const { leader, term, voters, up, cutOff, spare } = summaryOf(frame);
+  const { tone, label } = healthOf(frame);
+  const status = newestReport(frame)?.status;
+  const tolerance =
+    spare < 0
+      ? `needs ${plural(-spare, 'more voter')}`
+      : `tolerates ${spare === 0 ? 'no failure' : plural(spare, 'failure')}`;
+  const quorum = voters.length === 0 ? '' : `quorum is ${Math.floor(voters.length / 2) + 1}`;
+  return card(
+    { title: 'Status', hint: isOutdated ? 'as last seen' : undefined },
+    h(
+      'dl',
+      { class: 'stats' },
+      isOutdated
+        ? stat('Health', 'Unknown', 'no news', 'tone-warn')
+        : stat('Health', label, tolerance, `tone-${tone}`),
+      stat('Leader', leader === null ? 'None' : visible(leader), `term ${count(term)}`),
+      stat(
+        'Nodes up',
+        `${up.length} of ${frame.nodes.size}`,
+        cutOff.length > 0 ? `${cutOff.length} cut off` : quorum,
+      ),
+      stat('Keys', status ? count(status.keys) : '–', status ? `revision ${count(status.revision)}` : ''),
+    ),
+  );
+}
+
+/** A figure with its name and a note, for a `dl` of the class `stats`. */
+export function stat(name: string, value: string, note: string, tone?: string): VNode {
+  return h(
+    'div',
+    { class: tone },
+    h('dt', null, name),
+    h('dd', { class: `stat-value ${value.length > 11 ? 'is-long' : ''}` }, value),
+    h('dd', { class: 'hint' }, note),
+  );
+}
