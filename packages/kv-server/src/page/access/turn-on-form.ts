@@ -1,0 +1,56 @@
+import { logIn, messageOf, requestJson } from '../api.ts';
+import { toByteString } from '../byte-string.ts';
+import { h } from '../element.ts';
+import { field } from '../ui/index.ts';
+import { post, remove } from './changes.ts';
+import { choice, type Form } from './form-dialog.ts';
+import type { User } from './lockout.ts';
+
+const RESCUE = { ttlMs: 600_000, note: 'lets the page undo turning access control on' };
+
+/**
+ * Turns access control on, and off again if the password is wrong. A server checks no password while access control
+ * is off, so a token of the same user, which is deleted at the end, keeps the way back open.
+ */
+async function turnOn(user: string, password: string): Promise<void> {
+  const { id, token } = await post<{ id: string; token: string }>('v1/tokens', { user, ...RESCUE });
+  const byToken = { headers: { authorization: `Bearer ${token}` } };
+  const byPassword = { headers: { authorization: `Basic ${btoa(toByteString(`${user}:${password}`))}` } };
+  try {
+    await post('v1/access', { enabled: true }, byToken);
+    const answer = await requestJson<{ user: string | null }>('v1/access', byPassword);
+    if (answer.user !== user) throw new Error(`that is not the password of ${user}`);
+    logIn(user, password);
+  } catch (error) {
+    try {
+      await post('v1/access', { enabled: false }, byToken);
+    } catch {
+      const rescue = `Access control may be on. For ten minutes, this turns it off: SEAWORTHY_TOKEN=${token} seaworthy access off`;
+      throw new Error(`${messageOf(error)}. ${rescue} `, { cause: error });
+    }
+    await remove('tokens', id, byToken).catch(() => undefined);
+    throw new Error(`${messageOf(error)}, so access control is off again`, { cause: error });
+  }
+  // If this fails, the token expires.
+  await remove('tokens', id).catch(() => undefined);
+}
+
+export function turnOnForm(administrators: readonly User[]): Form {
+  return {
+    title: 'Turn access control on?',
+    action: 'Turn on',
+    fields: () => [
+      h('p', null, 'From then on, clients without a password, token or certificate are refused. Give them theirs first.'),
+      field('Log in as', choice(administrators.map(({ name }) => [name, name]), { name: 'user' })),
+      field(
+        'Password',
+        { name: 'password', type: 'password', required: true, autocomplete: 'current-password' },
+        'It can be checked only once access control is on. If it is wrong, the page turns it off again at once.',
+      ),
+    ],
+    submit: async (text) => {
+      await turnOn(text('user'), text('password'));
+      return `Access control is on, and you are logged in as ${text('user')}.`;
+    },
+  };
+}

@@ -1,0 +1,68 @@
+import { clip, plural, visible } from '@seaworthy/porcupine/page';
+import type { VNode } from 'preact';
+
+import { fromByteString, percentEncoded, type ByteString } from '../byte-string.ts';
+import { h } from '../element.ts';
+import { outage } from '../poller.ts';
+import { hrefOf } from '../router.ts';
+import { shown } from '../state.ts';
+import { timeSpan } from '../time-span.ts';
+import { badge } from '../ui/index.ts';
+import type { Lifetime, UnreadQueue } from './lease-reader.ts';
+import type { Queue, StoredKey } from './locks.ts';
+
+export const WHY_UNREAD: Readonly<Record<UnreadQueue['why'], string>> = {
+  rights: 'You may not read its whole queue.',
+  size: 'Too much is stored under its name to tell who holds it.',
+};
+
+export function leaseLink(lease: number): VNode {
+  return h('a', { class: 'lease-id', href: hrefOf('leases', { lease: String(lease) }) }, String(lease));
+}
+
+export function lockLink(name: string): VNode {
+  return h('a', { href: hrefOf('leases', { lock: name }) }, lockTitle(name));
+}
+
+export function lockTitle(name: string): string {
+  return name === '' ? '""' : clip(visible(name));
+}
+
+export function keyText(key: ByteString): string {
+  return clip(visible(fromByteString(key) ?? percentEncoded(key)), 200);
+}
+
+export function keyLink(key: ByteString): VNode {
+  const text = fromByteString(key);
+  if (text === null) return h('span', { class: 'mono' }, keyText(key));
+  return h('a', { class: 'mono', href: hrefOf('keys', { key: text }) }, keyText(key));
+}
+
+export function backLink(): VNode {
+  return h('div', null, h('a', { href: hrefOf('leases') }, '← All leases and locks'));
+}
+
+/** What a holder or waiter has published, such as a candidate's address. */
+export function publishedValue({ value }: StoredKey): string {
+  return clip(visible(fromByteString(value) ?? plural(value.length, 'byte')), 60);
+}
+
+export function kindOf({ permits, holders }: Queue): string {
+  if (permits !== null) return `Semaphore, ${holders.length} of ${plural(permits, 'permit')} taken`;
+  return holders[0]?.value === '' ? 'Lock' : 'Election, or lock with a value';
+}
+
+/** A countdown. It stops during an outage, as the time of leases does. */
+export function timeLeft(lifetime: Lifetime | undefined): VNode {
+  if (lifetime === undefined) return badge('neutral', 'ended');
+  if (outage.value !== null) return h('span', { class: 'hint' }, 'unknown');
+  // Each tick of the feed renders the countdown again.
+  void shown.value;
+  const leftMs = Math.max(0, lifetime.endsAt - performance.now());
+  return h(
+    'span',
+    { class: 'time-left' },
+    h('progress', { max: lifetime.ttlMs, value: leftMs, 'aria-hidden': 'true' }),
+    h('span', null, timeSpan(leftMs)),
+  );
+}

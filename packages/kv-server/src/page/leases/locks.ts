@@ -1,0 +1,48 @@
+import { mayBeLong } from '../../api/etcd/lease-ids.ts';
+import type { Interval } from '../access/permissions.ts';
+import { fromByteString, toByteString, type ByteString } from '../byte-string.ts';
+
+export interface StoredKey {
+  readonly key: ByteString;
+  readonly value: ByteString;
+  readonly lease: number;
+  readonly createRevision: number;
+}
+
+export interface Queue {
+  readonly name: string;
+  /** Null for a lock or an election, which the store cannot tell apart. */
+  readonly permits: number | null;
+  readonly holders: readonly StoredKey[];
+  /** In the order in which they will hold it. */
+  readonly waiters: readonly StoredKey[];
+}
+
+/** The name of the lock that a key holds or waits for, by the rule of the client's `isInQueue`; null if none. */
+export function lockNameOf(key: ByteString, lease: number): string | null {
+  const slash = key.lastIndexOf('/');
+  if (slash < 0 || lease === 0) return null;
+  const suffix = key.slice(slash + 1);
+  const isInQueue = mayBeLong(lease)
+    ? /^[\da-f]{14,19}$/.test(suffix)
+    : /^[\da-f]{14}$/.test(suffix) || suffix === lease.toString(16) || suffix === String(lease);
+  return isInQueue ? fromByteString(key.slice(0, slash)) : null;
+}
+
+/** The keys of a lock's prefix that go on with a hexadecimal digit, which includes its whole queue. */
+export function intervalOfLock(name: string): Interval {
+  return { from: toByteString(`${name}/0`), to: toByteString(`${name}/g`) };
+}
+
+/** `keys` must be all keys of {@link intervalOfLock}. */
+export function queueOf(name: string, keys: readonly StoredKey[]): Queue {
+  const entries = keys
+    .filter(({ key, lease }) => lockNameOf(key, lease) === name)
+    .sort((a, b) => a.createRevision - b.createRevision);
+  const oldest = entries[0]?.value ?? '';
+  const permits = Number(/^permits=([1-9]\d*)$/.exec(oldest)?.[1]) || null;
+  // A semaphore admits nobody from the first key on that names another number.
+  const firstWaiter = entries.findIndex(({ value }, place) => place >= (permits ?? 1) || value !== oldest);
+  const held = firstWaiter < 0 ? entries.length : firstWaiter;
+  return { name, permits, holders: entries.slice(0, held), waiters: entries.slice(held) };
+}

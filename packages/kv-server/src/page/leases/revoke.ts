@@ -1,0 +1,81 @@
+import { count, plural } from '@seaworthy/porcupine/page';
+import { signal } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import { identity, type Identity } from '../access/identity.ts';
+import { covers, intervalOfKey } from '../access/permissions.ts';
+import { ApiError, messageOf, requestJson } from '../api.ts';
+import type { ByteString } from '../byte-string.ts';
+import { h } from '../element.ts';
+import { whyUnavailable } from '../poller.ts';
+import { askToConfirm, button, type Tone } from '../ui/index.ts';
+import { keyText, lockTitle } from './cells.ts';
+import { LeaseReader, lockNamesIn } from './lease-reader.ts';
+
+const LISTED = 8;
+
+/** How the last action of the view ended. */
+export const outcome = signal<{ readonly tone: Tone; readonly text: string } | null>(null);
+
+function consequences(lease: number, keys: readonly ByteString[]): VNode {
+  const locks = lockNamesIn(new Map([[lease, keys]])).map(lockTitle);
+  const named = locks.length > LISTED ? plural(locks.length, 'lock') : locks.join(', ');
+  return h(
+    'div',
+    { class: 'stack' },
+    h(
+      'p',
+      null,
+      keys.length === 0
+        ? 'The lease has no keys now. It ends at once, with any key that it gets until then.'
+        : `This deletes ${plural(keys.length, 'key')}, and any that the lease gets until then:`,
+    ),
+    keys.length === 0
+      ? null
+      : h(
+          'ul',
+          { class: 'doomed-keys' },
+          ...keys.slice(0, LISTED).map((key) => h('li', { class: 'mono' }, keyText(key))),
+          keys.length > LISTED ? h('li', { class: 'hint' }, `and ${count(keys.length - LISTED)} more`) : null,
+        ),
+    locks.length === 0
+      ? null
+      : h(
+          'p',
+          null,
+          `Its owner loses its place in ${named}, and the next in the queue moves up. A holder may go on working until it notices.`,
+        ),
+  );
+}
+
+async function revoke(lease: number, user: Identity, onChange: () => void): Promise<void> {
+  outcome.value = null;
+  try {
+    const reader = new LeaseReader(user);
+    const keys = (await reader.allKeys([lease])).get(lease) ?? [];
+    const text = consequences(lease, keys);
+    if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;
+    const { deleted } = await requestJson<{ deleted: number }>(`v1/leases/${lease}`, { method: 'DELETE' });
+    outcome.value = { tone: 'good', text: `Revoked lease ${lease}, which deleted ${plural(deleted, 'key')}.` };
+  } catch (error) {
+    outcome.value =
+      error instanceof ApiError && error.code === 'lease_not_found'
+        ? { tone: 'info', text: `Lease ${lease} had ended already.` }
+        : { tone: 'bad', text: `Revoking lease ${lease} failed: ${messageOf(error)}.` };
+  }
+  onChange();
+}
+
+/** `keys` are those of the lease that the user is known to see. */
+export function revokeButton(lease: number, keys: readonly ByteString[], onChange: () => void): VNode | null {
+  const user = identity.value;
+  if (user === null) return null;
+  // Without a key in sight, the page could not say what a revocation deletes.
+  const may =
+    user.isRoot || (keys.length > 0 && keys.every((key) => covers(user.write, intervalOfKey(key))));
+  return button('Revoke…', () => void revoke(lease, user, onChange), {
+    kind: 'danger',
+    label: `Revoke lease ${lease}`,
+    disabledBecause: may ? whyUnavailable() : 'You need the right to read and write all keys of this lease',
+  });
+}

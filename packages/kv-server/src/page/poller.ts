@@ -1,0 +1,91 @@
+import { computed, effect, signal, untracked } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import { messageOf } from './api.ts';
+import { summaryOf } from './headline.ts';
+import { route } from './router.ts';
+import { isFile, lostSince, shown } from './state.ts';
+import { notice } from './ui/index.ts';
+
+/** Why the cluster cannot serve a current read or a change; null if it can. */
+export const outage = computed<'recording' | 'connecting' | 'lost' | 'election' | 'majority' | null>(() => {
+  if (isFile.value) return 'recording';
+  if (lostSince.value !== null) return 'lost';
+  const { recording } = shown.value;
+  const frame = recording.frameAt(recording.to);
+  if (frame === null) return 'connecting';
+  const { leader, spare } = summaryOf(frame);
+  return leader !== null ? null : spare < 0 ? 'majority' : 'election';
+});
+
+/** The tooltip of a control that changes something, if it must be disabled. */
+export function whyUnavailable(): string | null {
+  return outage.value === null ? null : 'Not possible until the cluster has a majority and a leader';
+}
+
+const POLL_MS = 2_000;
+
+/** Repeats a view's reads while the cluster can answer them, and at once when the route changes. */
+export class Poller {
+  /** Why the last read failed. */
+  readonly #error = signal<string | null>(null);
+  readonly #round = signal(0);
+  readonly #pauses = signal(0);
+  readonly #read: (end: AbortSignal) => Promise<void>;
+
+  constructor(read: (end: AbortSignal) => Promise<void>) {
+    this.#read = read;
+  }
+
+  start(end: AbortSignal): void {
+    const stop = effect(() => {
+      void [route.value, this.#round.value];
+      if (outage.value !== null || this.#pauses.value > 0) return undefined;
+      const round = new AbortController();
+      untracked(() => void this.#repeat(round.signal));
+      return () => round.abort();
+    });
+    end.addEventListener('abort', stop);
+  }
+
+  /** Reads again now. A read in flight is dropped, as it may be older than a change that was just made. */
+  refresh(): void {
+    this.#round.value++;
+  }
+
+  /** Reads nothing while `work` runs, and again when it has ended. */
+  async pause<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#pauses.value++;
+    try {
+      return await work();
+    } finally {
+      this.#pauses.value--;
+    }
+  }
+
+  /** Says why `what` is not current, if it is not. */
+  notice(what: string, hasData: boolean): VNode | null {
+    const stale = hasData ? ' What you see is from before.' : '';
+    if (outage.value === 'majority')
+      return notice('warn', `The cluster has no majority, so ${what} cannot be read or changed.${stale}`);
+    if (outage.value === 'election') return notice('warn', `The cluster is electing a leader.${stale}`);
+    const error = outage.value === null ? this.#error.value : null;
+    return error === null ? null : notice('warn', `Could not read ${what}: ${error}.${stale}`);
+  }
+
+  async #repeat(end: AbortSignal): Promise<void> {
+    for (let isFirst = true; !end.aborted; isFirst = false) {
+      if (isFirst || !document.hidden) await this.#readOnce(end);
+      await new Promise((resolve) => window.setTimeout(resolve, POLL_MS));
+    }
+  }
+
+  async #readOnce(end: AbortSignal): Promise<void> {
+    try {
+      await this.#read(end);
+      this.#error.value = null;
+    } catch (error) {
+      if (!end.aborted) this.#error.value = messageOf(error);
+    }
+  }
+}
