@@ -1,4 +1,4 @@
-import { toByteString } from '../byte-string.ts';
+import { encode } from '../keys/bytes.ts';
 import type { Access, Permission } from './permissions.ts';
 
 /** A permission as a row of the form. */
@@ -16,7 +16,7 @@ export function draftOf({ access, key, prefix, from, to = '', keyEncoding = 'utf
   const first = key ?? prefix ?? from ?? '';
   // A text field would drop a line break.
   if (!/[\r\n]/.test(first + to)) return { access, scope, first, to, keyEncoding };
-  return { access, scope, first: btoa(toByteString(first)), to: btoa(toByteString(to)), keyEncoding: 'base64' };
+  return { access, scope, first: btoa(encode(first)), to: btoa(encode(to)), keyEncoding: 'base64' };
 }
 
 /** Throws if a blank field would grant every key, or the range is empty. */
@@ -26,7 +26,7 @@ export function permissionFrom({ access, scope, first, to, keyEncoding }: Permis
     throw new Error('a permission names no keys; choose “All keys” if you mean that');
   if (scope !== 'range') return { access, [scope]: first, keyEncoding };
   if (to === '') return { access, from: first, keyEncoding };
-  const bytes = keyEncoding === 'base64' ? atob : toByteString;
+  const bytes = keyEncoding === 'base64' ? atob : encode;
   if (bytes(first) >= bytes(to)) throw new Error(`the range from “${first}” up to “${to}” has no keys`);
   return { access, from: first, to, keyEncoding };
 }

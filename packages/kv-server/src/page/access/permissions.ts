@@ -1,4 +1,4 @@
-import { fromByteString, type ByteString } from '../byte-string.ts';
+import { decode, endOf, isUtf8, type Bytes } from '../keys/bytes.ts';
 
 export type Right = 'read' | 'write';
 export type Access = Right | 'readwrite';
@@ -23,8 +23,8 @@ export interface Role {
 
 /** The keys from `from` up to, but without, `to`; null is no bound. */
 export interface Interval {
-  readonly from: ByteString;
-  readonly to: ByteString | null;
+  readonly from: Bytes;
+  readonly to: Bytes | null;
 }
 
 /** A permission as etcd's JSON gateway has it, which leaves out default values. */
@@ -34,13 +34,8 @@ export interface EtcdPermission {
   readonly range_end?: string;
 }
 
-export function intervalOfKey(key: ByteString): Interval {
+export function intervalOfKey(key: Bytes): Interval {
   return { from: key, to: `${key}\0` };
-}
-
-function endOfPrefix(prefix: ByteString): ByteString | null {
-  const kept = prefix.replace(/\xff+$/, '');
-  return kept === '' ? null : kept.slice(0, -1) + String.fromCharCode(kept.charCodeAt(kept.length - 1) + 1);
 }
 
 export function readEtcdPermission(given: EtcdPermission): Interval & { readonly access: Access } {
@@ -74,9 +69,9 @@ export function covers(intervals: readonly Interval[], wanted: Interval): boolea
 /** The shortest form of an interval, as `/v1/roles` would give it. */
 export function permissionOf({ from, to, access }: Interval & { readonly access: Access }): Permission {
   const parts =
-    to === `${from}\0` ? { key: from } : to === endOfPrefix(from) ? { prefix: from } : { from, to };
+    to === `${from}\0` ? { key: from } : (to ?? '') === endOf(from) ? { prefix: from } : { from, to };
   const given = Object.entries(parts).filter((entry): entry is [string, string] => entry[1] !== null);
-  const isText = given.every(([, bytes]) => fromByteString(bytes) !== null);
-  const written = given.map(([name, bytes]) => [name, isText ? fromByteString(bytes) : btoa(bytes)]);
+  const isText = given.every(([, bytes]) => isUtf8(bytes));
+  const written = given.map(([name, bytes]) => [name, isText ? decode(bytes) : btoa(bytes)]);
   return { ...(Object.fromEntries(written) as object), keyEncoding: isText ? 'utf8' : 'base64', access };
 }

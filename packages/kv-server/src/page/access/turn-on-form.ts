@@ -1,5 +1,5 @@
 import { logIn, messageOf, requestJson } from '../api.ts';
-import { toByteString } from '../byte-string.ts';
+import { encode } from '../keys/bytes.ts';
 import { h } from '../element.ts';
 import { field } from '../ui/index.ts';
 import { post, remove } from './changes.ts';
@@ -15,9 +15,11 @@ const RESCUE = { ttlMs: 600_000, note: 'lets the page undo turning access contro
 async function turnOn(user: string, password: string): Promise<void> {
   const { id, token } = await post<{ id: string; token: string }>('v1/tokens', { user, ...RESCUE });
   const byToken = { headers: { authorization: `Bearer ${token}` } };
-  const byPassword = { headers: { authorization: `Basic ${btoa(toByteString(`${user}:${password}`))}` } };
+  const byPassword = { headers: { authorization: `Basic ${btoa(encode(`${user}:${password}`))}` } };
   try {
     await post('v1/access', { enabled: true }, byToken);
+    // Unlike the next read, this one waits until the node has applied the change.
+    await requestJson('v1/users', byToken);
     const answer = await requestJson<{ user: string | null }>('v1/access', byPassword);
     if (answer.user !== user) throw new Error(`that is not the password of ${user}`);
     logIn(user, password);

@@ -1,8 +1,10 @@
-import { clip, plural, visible } from '@seaworthy/porcupine/page';
+import { clip, plural } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { fromByteString, percentEncoded, type ByteString } from '../byte-string.ts';
+import { headOf, type Bytes } from '../keys/bytes.ts';
 import { h } from '../element.ts';
+import { escaped, keyText } from '../keys/escapes.ts';
+import { keyHref } from '../keys/keys-route.ts';
 import { outage } from '../poller.ts';
 import { hrefOf } from '../router.ts';
 import { shown } from '../state.ts';
@@ -20,22 +22,17 @@ export function leaseLink(lease: number): VNode {
   return h('a', { class: 'lease-id', href: hrefOf('leases', { lease: String(lease) }) }, String(lease));
 }
 
-export function lockLink(name: string): VNode {
-  return h('a', { href: hrefOf('leases', { lock: name }) }, lockTitle(name));
+export function lockLink(name: Bytes): VNode {
+  return h('a', { href: hrefOf('leases', { lock: keyText(name) }) }, nameOf(name));
 }
 
-export function lockTitle(name: string): string {
-  return name === '' ? '""' : clip(visible(name));
+/** A key or the name of a lock, short enough for a cell. */
+export function nameOf(name: Bytes): string {
+  return name === '' ? '""' : clip(keyText(name), 120);
 }
 
-export function keyText(key: ByteString): string {
-  return clip(visible(fromByteString(key) ?? percentEncoded(key)), 200);
-}
-
-export function keyLink(key: ByteString): VNode {
-  const text = fromByteString(key);
-  if (text === null) return h('span', { class: 'mono' }, keyText(key));
-  return h('a', { class: 'mono', href: hrefOf('keys', { key: text }) }, keyText(key));
+export function keyLink(key: Bytes): VNode {
+  return h('a', { class: 'mono', href: keyHref(key) }, nameOf(key));
 }
 
 export function backLink(): VNode {
@@ -44,7 +41,7 @@ export function backLink(): VNode {
 
 /** What a holder or waiter has published, such as a candidate's address. */
 export function publishedValue({ value }: StoredKey): string {
-  return clip(visible(fromByteString(value) ?? plural(value.length, 'byte')), 60);
+  return clip(escaped(headOf(value, 256), 'name'), 60);
 }
 
 export function kindOf({ permits, holders }: Queue): string {

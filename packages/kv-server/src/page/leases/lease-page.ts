@@ -1,7 +1,7 @@
 import { count, visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import type { ByteString } from '../byte-string.ts';
+import type { Bytes } from '../keys/bytes.ts';
 import { h, type Child } from '../element.ts';
 import { timeSpan } from '../time-span.ts';
 import { badge, card, emptyState, table } from '../ui/index.ts';
@@ -22,7 +22,7 @@ function placeIn(queue: Queue | UnreadQueue, id: number): Child {
   return place === 0 ? null : badge('neutral', `waits, ${count(place)} of ${count(queue.waiters.length)}`);
 }
 
-function keysCard(keys: readonly ByteString[], seesAllKeys: boolean): VNode {
+function keysCard(keys: readonly Bytes[], seesAllKeys: boolean): VNode {
   const hint = seesAllKeys ? 'deleted when the lease ends' : 'that you may read; the lease may have others';
   if (keys.length === 0)
     return card(

@@ -2,7 +2,7 @@ import { mayBeLong } from '../../api/etcd/lease-ids.ts';
 import { EVERY_KEY, type Identity } from '../access/identity.ts';
 import { covers, type Interval } from '../access/permissions.ts';
 import { ApiError, requestJson } from '../api.ts';
-import type { ByteString } from '../byte-string.ts';
+import type { Bytes } from '../keys/bytes.ts';
 import { ReadCache } from '../read-cache.ts';
 import { endOf } from './countdown.ts';
 import { numberOfId } from './lease-id.ts';
@@ -17,7 +17,7 @@ export interface Lifetime {
 /** All leases, and the locks that were found among them. */
 export interface Survey {
   readonly ids: readonly number[];
-  readonly lockNames: readonly string[];
+  readonly lockNames: readonly Bytes[];
   /** Whether the search for locks left something out. */
   readonly isPartial: boolean;
   /** By `performance.now()`. */
@@ -26,11 +26,11 @@ export interface Survey {
 
 /** A lock whose holder cannot be told, for lack of rights or because too many keys share its prefix. */
 export interface UnreadQueue {
-  readonly name: string;
+  readonly name: Bytes;
   readonly why: 'rights' | 'size';
 }
 
-export type KeysByLease = ReadonlyMap<number, readonly ByteString[]>;
+export type KeysByLease = ReadonlyMap<number, readonly Bytes[]>;
 
 interface LeaseResult {
   readonly lease: number;
@@ -114,7 +114,7 @@ export class LeaseReader {
 
   /** The current keys of at most {@link BATCH} leases. Rejects unless the user may read them all. */
   async allKeys(ids: readonly number[]): Promise<KeysByLease> {
-    const found = new Map<number, readonly ByteString[]>();
+    const found = new Map<number, readonly Bytes[]>();
     for (let start = 0, most = ids.length; start < ids.length; ) {
       let room = BATCH_KEYS;
       const batch = ids.slice(start, start + most).filter((id) => {
@@ -140,7 +140,7 @@ export class LeaseReader {
     return found;
   }
 
-  async queue(name: string): Promise<Queue | UnreadQueue> {
+  async queue(name: Bytes): Promise<Queue | UnreadQueue> {
     const interval = intervalOfLock(name);
     if (!covers(this.#readable, interval)) return { name, why: 'rights' };
     return await cache.get<Queue | UnreadQueue>(`queue ${name}`, async () => {
@@ -172,7 +172,7 @@ export class LeaseReader {
         ranges.map((interval) => ({ get: rangeOf(interval), want: 'keys' })),
       );
       const items = results.flatMap((result) => result.items);
-      const keys = new Map<number, ByteString[]>();
+      const keys = new Map<number, Bytes[]>();
       for (const { key, lease } of items) {
         if (lease === undefined) continue;
         if (!keys.has(lease)) keys.set(lease, []);
@@ -200,6 +200,6 @@ function countOf(keys: KeysByLease): number {
   return [...keys.values()].reduce((sum, { length }) => sum + length, 0);
 }
 
-export function lockNamesIn(keys: KeysByLease): readonly string[] {
+export function lockNamesIn(keys: KeysByLease): readonly Bytes[] {
   return [...new Set([...keys].flatMap(([lease, own]) => own.flatMap((key) => lockNameOf(key, lease) ?? [])))];
 }

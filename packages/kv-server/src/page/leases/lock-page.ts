@@ -2,9 +2,10 @@ import { count } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
 import { h } from '../element.ts';
+import { bytesOf } from '../keys/keys-route.ts';
 import { badge, card, emptyState, table, type Column } from '../ui/index.ts';
 import { Paging } from '../ui/paging.ts';
-import { keyLink, kindOf, leaseLink, lockTitle, publishedValue, timeLeft, WHY_UNREAD } from './cells.ts';
+import { keyLink, kindOf, leaseLink, nameOf, publishedValue, timeLeft, WHY_UNREAD } from './cells.ts';
 import type { LeaseReader } from './lease-reader.ts';
 import type { StoredKey } from './locks.ts';
 import { revokeButton } from './revoke.ts';
@@ -17,10 +18,11 @@ const paging = new Paging('page', 50);
 /** Reads the queue of a lock, and returns the function that renders it. */
 export async function readLockPage(
   reader: LeaseReader,
-  name: string,
+  given: string,
   onChange: () => void,
 ): Promise<() => VNode> {
-  const title = lockTitle(name);
+  const name = bytesOf(given) ?? '';
+  const title = nameOf(name);
   const queue = await reader.queue(name);
   if ('why' in queue) return () => card({ title }, emptyState(WHY_UNREAD[queue.why]));
   const entries: readonly Entry[] = [

@@ -1,16 +1,16 @@
 import { mayBeLong } from '../../api/etcd/lease-ids.ts';
 import type { Interval } from '../access/permissions.ts';
-import { fromByteString, toByteString, type ByteString } from '../byte-string.ts';
+import type { Bytes } from '../keys/bytes.ts';
 
 export interface StoredKey {
-  readonly key: ByteString;
-  readonly value: ByteString;
+  readonly key: Bytes;
+  readonly value: Bytes;
   readonly lease: number;
   readonly createRevision: number;
 }
 
 export interface Queue {
-  readonly name: string;
+  readonly name: Bytes;
   /** Null for a lock or an election, which the store cannot tell apart. */
   readonly permits: number | null;
   readonly holders: readonly StoredKey[];
@@ -19,23 +19,23 @@ export interface Queue {
 }
 
 /** The name of the lock that a key holds or waits for, by the rule of the client's `isInQueue`; null if none. */
-export function lockNameOf(key: ByteString, lease: number): string | null {
+export function lockNameOf(key: Bytes, lease: number): Bytes | null {
   const slash = key.lastIndexOf('/');
   if (slash < 0 || lease === 0) return null;
   const suffix = key.slice(slash + 1);
   const isInQueue = mayBeLong(lease)
     ? /^[\da-f]{14,19}$/.test(suffix)
     : /^[\da-f]{14}$/.test(suffix) || suffix === lease.toString(16) || suffix === String(lease);
-  return isInQueue ? fromByteString(key.slice(0, slash)) : null;
+  return isInQueue ? key.slice(0, slash) : null;
 }
 
 /** The keys of a lock's prefix that go on with a hexadecimal digit, which includes its whole queue. */
-export function intervalOfLock(name: string): Interval {
-  return { from: toByteString(`${name}/0`), to: toByteString(`${name}/g`) };
+export function intervalOfLock(name: Bytes): Interval {
+  return { from: `${name}/0`, to: `${name}/g` };
 }
 
 /** `keys` must be all keys of {@link intervalOfLock}. */
-export function queueOf(name: string, keys: readonly StoredKey[]): Queue {
+export function queueOf(name: Bytes, keys: readonly StoredKey[]): Queue {
   const entries = keys
     .filter(({ key, lease }) => lockNameOf(key, lease) === name)
     .sort((a, b) => a.createRevision - b.createRevision);

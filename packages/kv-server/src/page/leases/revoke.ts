@@ -5,11 +5,11 @@ import type { VNode } from 'preact';
 import { identity, type Identity } from '../access/identity.ts';
 import { covers, intervalOfKey } from '../access/permissions.ts';
 import { ApiError, messageOf, requestJson } from '../api.ts';
-import type { ByteString } from '../byte-string.ts';
+import type { Bytes } from '../keys/bytes.ts';
 import { h } from '../element.ts';
 import { whyUnavailable } from '../poller.ts';
 import { askToConfirm, button, type Tone } from '../ui/index.ts';
-import { keyText, lockTitle } from './cells.ts';
+import { nameOf } from './cells.ts';
 import { LeaseReader, lockNamesIn } from './lease-reader.ts';
 
 const LISTED = 8;
@@ -17,8 +17,8 @@ const LISTED = 8;
 /** How the last action of the view ended. */
 export const outcome = signal<{ readonly tone: Tone; readonly text: string } | null>(null);
 
-function consequences(lease: number, keys: readonly ByteString[]): VNode {
-  const locks = lockNamesIn(new Map([[lease, keys]])).map(lockTitle);
+function consequences(lease: number, keys: readonly Bytes[]): VNode {
+  const locks = lockNamesIn(new Map([[lease, keys]])).map(nameOf);
   const named = locks.length > LISTED ? plural(locks.length, 'lock') : locks.join(', ');
   return h(
     'div',
@@ -35,7 +35,7 @@ function consequences(lease: number, keys: readonly ByteString[]): VNode {
       : h(
           'ul',
           { class: 'doomed-keys' },
-          ...keys.slice(0, LISTED).map((key) => h('li', { class: 'mono' }, keyText(key))),
+          ...keys.slice(0, LISTED).map((key) => h('li', { class: 'mono' }, nameOf(key))),
           keys.length > LISTED ? h('li', { class: 'hint' }, `and ${count(keys.length - LISTED)} more`) : null,
         ),
     locks.length === 0
@@ -67,7 +67,7 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
 }
 
 /** `keys` are those of the lease that the user is known to see. */
-export function revokeButton(lease: number, keys: readonly ByteString[], onChange: () => void): VNode | null {
+export function revokeButton(lease: number, keys: readonly Bytes[], onChange: () => void): VNode | null {
   const user = identity.value;
   if (user === null) return null;
   // Without a key in sight, the page could not say what a revocation deletes.
