@@ -44,7 +44,10 @@ function statusCard(me: Identity, accounts: Accounts | null): VNode {
     );
   const roots = administrators(accounts.users);
   if (me.enabled) {
-    const risk = roots.length > 0 ? '' : ' No user with that role has a password: set one, in case a token is lost or expires.';
+    const risk =
+      roots.length > 0
+        ? ''
+        : ' No user with that role has a password: set one, in case a token is lost or expires.';
     return status(
       `Clients need a password, token or certificate. ${you}, with the role root.${risk}`,
       button('Turn off…', turnOff, { kind: 'danger', disabledBecause }),

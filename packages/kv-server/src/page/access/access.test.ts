@@ -2,7 +2,14 @@ import { describe, expect, it } from 'vitest';
 
 import { removesLastAdministrator, type User } from './lockout.ts';
 import { draftOf, permissionFrom } from './permission-draft.ts';
-import { covers, intervalOfKey, intervalsOf, permissionOf, readEtcdPermission, type Permission } from './permissions.ts';
+import {
+  covers,
+  intervalOfKey,
+  intervalsOf,
+  permissionOf,
+  readEtcdPermission,
+  type Permission,
+} from './permissions.ts';
 
 describe('the rights of a user', () => {
   const granted = [

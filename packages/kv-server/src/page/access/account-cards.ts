@@ -31,8 +31,17 @@ function formButton(text: string, form: () => Form, label = text, why: string | 
   return button(text, () => openForm(form()), { label, disabledBecause: why ?? whyUnavailable() });
 }
 
-function dangerButton(text: string, label: string, act: () => Promise<void>, why: string | null = null): VNode {
-  return button(`${text}…`, () => void act(), { kind: 'danger', label, disabledBecause: why ?? whyUnavailable() });
+function dangerButton(
+  text: string,
+  label: string,
+  act: () => Promise<void>,
+  why: string | null = null,
+): VNode {
+  return button(`${text}…`, () => void act(), {
+    kind: 'danger',
+    label,
+    disabledBecause: why ?? whyUnavailable(),
+  });
 }
 
 function keysOf({ key, prefix, from = '', to, keyEncoding }: Permission): readonly Child[] {
@@ -50,8 +59,12 @@ export function permissionList({ name, permissions }: Role, most = Infinity): VN
   return h(
     'ul',
     { class: 'permission-list' },
-    ...permissions.slice(0, most).map((each) => h('li', null, `${ACCESS_WORDS[each.access]} `, ...keysOf(each))),
-    permissions.length > most ? h('li', { class: 'hint' }, `and ${count(permissions.length - most)} more`) : null,
+    ...permissions
+      .slice(0, most)
+      .map((each) => h('li', null, `${ACCESS_WORDS[each.access]} `, ...keysOf(each))),
+    permissions.length > most
+      ? h('li', { class: 'hint' }, `and ${count(permissions.length - most)} more`)
+      : null,
   );
 }
 
@@ -66,7 +79,10 @@ export function usersCard(me: Identity, accounts: Accounts): VNode {
     return confirmChange(question, `Deleted the user ${visible(name)}.`, () => remove('users', name));
   };
   const credentials = ({ name, hasPassword }: User): Child => {
-    const all = [hasPassword ? 'password' : [], tokensOf(name) === 0 ? [] : plural(tokensOf(name), 'token')].flat();
+    const all = [
+      hasPassword ? 'password' : [],
+      tokensOf(name) === 0 ? [] : plural(tokensOf(name), 'token'),
+    ].flat();
     return all.length === 0 ? none('no password or token') : all.join(', ');
   };
   const actions = (user: User): VNode =>
@@ -84,9 +100,17 @@ export function usersCard(me: Identity, accounts: Accounts): VNode {
   const roleBadges = ({ roles }: User): VNode =>
     roles.length === 0
       ? none('none')
-      : h('div', { class: 'bar' }, ...roles.map((role) => badge(role === ROOT ? 'info' : 'neutral', visible(role))));
+      : h(
+          'div',
+          { class: 'bar' },
+          ...roles.map((role) => badge(role === ROOT ? 'info' : 'neutral', visible(role))),
+        );
   return card(
-    { title: 'Users', hint: hintOf(users), actions: [formButton('New user', () => userForm(me, accounts, null))] },
+    {
+      title: 'Users',
+      hint: hintOf(users),
+      actions: [formButton('New user', () => userForm(me, accounts, null))],
+    },
     users.length === 0
       ? emptyState('There are no users', 'A user is a person or a program, and has the rights of its roles.')
       : table({
@@ -94,7 +118,10 @@ export function usersCard(me: Identity, accounts: Accounts): VNode {
           rows: userPaging.rowsOf(users),
           keyOf: ({ name }) => name,
           columns: [
-            { name: 'Name', cell: ({ name }) => h('span', null, visible(name), name === me.user ? none(' (you)') : null) },
+            {
+              name: 'Name',
+              cell: ({ name }) => h('span', null, visible(name), name === me.user ? none(' (you)') : null),
+            },
             { name: 'Roles', cell: roleBadges },
             { name: 'Logs in with', cell: credentials, isOptional: true },
             { name: 'Actions', kind: 'actions', cell: actions },
@@ -112,7 +139,10 @@ export function rolesCard({ users, roles }: Accounts): VNode {
     names.length > LISTED ? plural(names.length, 'user') : names.join(', ');
   const deleteRole = (name: string): Promise<void> => {
     const members = membersOf(name);
-    const text = members.length === 0 ? 'No user has it.' : `Its permissions are taken from ${inWords(members)} at once.`;
+    const text =
+      members.length === 0
+        ? 'No user has it.'
+        : `Its permissions are taken from ${inWords(members)} at once.`;
     const question = { title: `Delete the role ${visible(name)}?`, text, action: 'Delete' };
     return confirmChange(question, `Deleted the role ${visible(name)}.`, () => remove('roles', name));
   };
@@ -155,7 +185,11 @@ export function tokensCard(me: Identity, { users, tokens }: Accounts): VNode {
   const whyNot =
     users.length === 0 ? 'Create a user first' : newToken.value === null ? null : 'Copy the last token first';
   return card(
-    { title: 'Tokens', hint: hintOf(tokens), actions: [formButton('New token', () => tokenForm(users), 'New token', whyNot)] },
+    {
+      title: 'Tokens',
+      hint: hintOf(tokens),
+      actions: [formButton('New token', () => tokenForm(users), 'New token', whyNot)],
+    },
     tokens.length === 0
       ? emptyState('There are no tokens', 'A token lets a program act as a user without a password.')
       : table({
@@ -164,7 +198,10 @@ export function tokensCard(me: Identity, { users, tokens }: Accounts): VNode {
           keyOf: ({ id }) => id,
           columns: [
             { name: 'User', cell: ({ user }) => visible(user) },
-            { name: 'Note and ID', cell: ({ id, note }) => h('div', null, visible(note), h('p', { class: 'hint mono' }, id)) },
+            {
+              name: 'Note and ID',
+              cell: ({ id, note }) => h('div', null, visible(note), h('p', { class: 'hint mono' }, id)),
+            },
             { name: 'Expires', cell: expiry },
             {
               name: 'Actions',

@@ -17,7 +17,10 @@ export const outcome = signal<{ readonly tone: Tone; readonly text: string } | n
 
 const cache = new ReadCache();
 
-export async function readList<Name extends keyof Accounts>(name: Name, end?: AbortSignal): Promise<Accounts[Name]> {
+export async function readList<Name extends keyof Accounts>(
+  name: Name,
+  end?: AbortSignal,
+): Promise<Accounts[Name]> {
   return (await requestJson<Accounts>(`v1/${name}`, { signal: end ?? null }))[name];
 }
 
@@ -57,7 +60,11 @@ export async function change<Result>(make: () => Promise<Result>): Promise<Resul
 }
 
 /** Asks, makes the change, and says how it ended. */
-export async function confirmChange(question: Confirmation, done: string, make: () => Promise<unknown>): Promise<void> {
+export async function confirmChange(
+  question: Confirmation,
+  done: string,
+  make: () => Promise<unknown>,
+): Promise<void> {
   if (!(await askToConfirm(question))) return;
   try {
     await change(make);

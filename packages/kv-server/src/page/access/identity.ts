@@ -44,7 +44,14 @@ export async function refreshIdentity(end?: AbortSignal): Promise<Identity | nul
     ? await ask<{ roles?: readonly string[] }>('user', { name: user })
     : { roles: [ROOT] };
   if (names.includes(ROOT))
-    return (identity.value = { enabled, user, isRoot: true, roles: [], read: [EVERY_KEY], write: [EVERY_KEY] });
+    return (identity.value = {
+      enabled,
+      user,
+      isRoot: true,
+      roles: [],
+      read: [EVERY_KEY],
+      write: [EVERY_KEY],
+    });
   const roles = [];
   for (const name of names) {
     const { perm = [] } = await ask<{ perm?: readonly EtcdPermission[] }>('role', { role: name });

@@ -11,7 +11,14 @@ export interface PermissionDraft {
   readonly keyEncoding: 'utf8' | 'base64';
 }
 
-export function draftOf({ access, key, prefix, from, to = '', keyEncoding = 'utf8' }: Permission): PermissionDraft {
+export function draftOf({
+  access,
+  key,
+  prefix,
+  from,
+  to = '',
+  keyEncoding = 'utf8',
+}: Permission): PermissionDraft {
   const scope = key !== undefined ? 'key' : prefix === undefined ? 'range' : prefix === '' ? 'all' : 'prefix';
   const first = key ?? prefix ?? from ?? '';
   // A text field would drop a line break.

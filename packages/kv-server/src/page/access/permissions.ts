@@ -50,7 +50,9 @@ export function intervalsOf(
   right: Right,
 ): readonly Interval[] {
   const merged: Interval[] = [];
-  const filled = granted.filter(({ access, from, to }) => access.includes(right) && (to === null || from < to));
+  const filled = granted.filter(
+    ({ access, from, to }) => access.includes(right) && (to === null || from < to),
+  );
   for (const { from, to } of filled.sort((a, b) => (a.from < b.from ? -1 : 1))) {
     const last = merged.at(-1);
     if (last === undefined || (last.to !== null && last.to < from)) merged.push({ from, to });

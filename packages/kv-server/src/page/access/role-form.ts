@@ -24,7 +24,13 @@ function row(draft: PermissionDraft, number: number, set: (next: PermissionDraft
     onInput: (event: Event) => set({ ...draft, [name]: (event.currentTarget as HTMLInputElement).value }),
   });
   const input = (name: 'first' | 'to', label: string, placeholder: string): VNode =>
-    h('input', { ...bound(name, label), placeholder, class: 'input mono', autocomplete: 'off', spellcheck: false });
+    h('input', {
+      ...bound(name, label),
+      placeholder,
+      class: 'input mono',
+      autocomplete: 'off',
+      spellcheck: false,
+    });
   const { scope, keyEncoding } = draft;
   return h(
     'div',
@@ -34,7 +40,9 @@ function row(draft: PermissionDraft, number: number, set: (next: PermissionDraft
     h(
       'div',
       { class: 'permission-keys' },
-      scope === 'all' ? null : input('first', 'Key', { prefix: 'app/', key: 'app/port', range: 'from' }[scope]),
+      scope === 'all'
+        ? null
+        : input('first', 'Key', { prefix: 'app/', key: 'app/port', range: 'from' }[scope]),
       scope === 'range' ? input('to', 'End', 'up to, excluded') : null,
       scope !== 'all' && keyEncoding === 'base64' ? h('span', { class: 'hint' }, 'base64') : null,
     ),
@@ -60,7 +68,11 @@ export function roleForm(before: Role | null): Form {
         { class: 'permissions' },
         h('legend', null, 'Permissions'),
         ...drafts.value.map((draft, index) => row(draft, index + 1, setter(index))),
-        h('div', null, button('Add a permission', () => (drafts.value = [...drafts.value, BLANK]))),
+        h(
+          'div',
+          null,
+          button('Add a permission', () => (drafts.value = [...drafts.value, BLANK])),
+        ),
       ),
     ],
     submit: async (text) => {
@@ -72,7 +84,9 @@ export function roleForm(before: Role | null): Form {
       const now = (await readList('roles')).find(({ name }) => name === before.name);
       if (now !== undefined && JSON.stringify(now.permissions) !== known) {
         known = JSON.stringify(now.permissions);
-        throw new Error('somebody has changed this role meanwhile. Cancel to see that, or save again to overwrite it');
+        throw new Error(
+          'somebody has changed this role meanwhile. Cancel to see that, or save again to overwrite it',
+        );
       }
       await post('v1/roles', { name: before.name, permissions, when: 'there' });
       return `Saved the role ${before.name}.`;

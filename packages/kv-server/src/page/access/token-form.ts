@@ -20,7 +20,11 @@ const LIFETIMES = [
 ] as const;
 
 /** A new token, until it is dismissed or the view is left. It is kept nowhere else. */
-export const newToken = signal<{ readonly user: string; readonly token: string; readonly copy?: string } | null>(null);
+export const newToken = signal<{
+  readonly user: string;
+  readonly token: string;
+  readonly copy?: string;
+} | null>(null);
 
 export function tokenForm(users: readonly User[]): Form {
   // A token of root is the riskiest, so it is not the default.
@@ -36,7 +40,11 @@ export function tokenForm(users: readonly User[]): Form {
     ],
     submit: async (text) => {
       const [user, ttlMs] = [text('user'), Number(text('days')) * DAY_MS || null];
-      const { id, token } = await post<{ id: string; token: string }>('v1/tokens', { user, ttlMs, note: text('note') });
+      const { id, token } = await post<{ id: string; token: string }>('v1/tokens', {
+        user,
+        ttlMs,
+        note: text('note'),
+      });
       newToken.value = { user, token };
       return `Created the token ${id}.`;
     },
@@ -46,9 +54,9 @@ export function tokenForm(users: readonly User[]): Form {
 /** Takes the focus after the closing form has given it back to its button. */
 function focusSoon(input: HTMLInputElement | null): void {
   window.requestAnimationFrame(() => {
- input?.focus();
- input?.select();
-});
+    input?.focus();
+    input?.select();
+  });
 }
 
 async function copy(token: string): Promise<void> {
@@ -73,7 +81,13 @@ export function newTokenPanel(): VNode | null {
     h(
       'div',
       { class: 'bar' },
-      h('input', { class: 'input mono', readOnly: true, value: token, 'aria-label': 'The new token', ref: focusSoon }),
+      h('input', {
+        class: 'input mono',
+        readOnly: true,
+        value: token,
+        'aria-label': 'The new token',
+        ref: focusSoon,
+      }),
       button('Copy', () => void copy(token), { kind: 'primary' }),
       button('Done', () => (newToken.value = null)),
     ),

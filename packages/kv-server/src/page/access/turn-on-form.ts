@@ -42,8 +42,18 @@ export function turnOnForm(administrators: readonly User[]): Form {
     title: 'Turn access control on?',
     action: 'Turn on',
     fields: () => [
-      h('p', null, 'From then on, clients without a password, token or certificate are refused. Give them theirs first.'),
-      field('Log in as', choice(administrators.map(({ name }) => [name, name]), { name: 'user' })),
+      h(
+        'p',
+        null,
+        'From then on, clients without a password, token or certificate are refused. Give them theirs first.',
+      ),
+      field(
+        'Log in as',
+        choice(
+          administrators.map(({ name }) => [name, name]),
+          { name: 'user' },
+        ),
+      ),
       field(
         'Password',
         { name: 'password', type: 'password', required: true, autocomplete: 'current-password' },

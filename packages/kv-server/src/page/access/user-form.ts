@@ -11,7 +11,8 @@ import type { Identity } from './identity.ts';
 import { removesLastAdministrator, type Accounts, type User } from './lockout.ts';
 import { ROOT } from './permissions.ts';
 
-export const LAST_ADMINISTRATOR = 'No other user has the role root and a password, so you would be locked out';
+export const LAST_ADMINISTRATOR =
+  'No other user has the role root and a password, so you would be locked out';
 const MIN_PASSWORD = 8;
 
 function passwordFields(label: string, hint: string, required: boolean): readonly VNode[] {
@@ -30,7 +31,12 @@ function passwordIn(text: (name: string) => string): string | undefined {
 
 function checkbox(label: string, checked: boolean, set: (checked: boolean) => void): VNode {
   const onChange = (event: Event): void => set((event.currentTarget as HTMLInputElement).checked);
-  return h('label', { key: label, class: 'check' }, h('input', { type: 'checkbox', checked, onChange }), label);
+  return h(
+    'label',
+    { key: label, class: 'check' },
+    h('input', { type: 'checkbox', checked, onChange }),
+    label,
+  );
 }
 
 /** Keeps the page logged in when its user's password has changed. */
@@ -39,15 +45,26 @@ function followPassword(name: string, password: string | null | undefined): void
 }
 
 /** Creates a user if `before` is null, with the roles `preset`. */
-export function userForm(me: Identity, accounts: Accounts, before: User | null, preset: readonly string[] = []): Form {
+export function userForm(
+  me: Identity,
+  accounts: Accounts,
+  before: User | null,
+  preset: readonly string[] = [],
+): Form {
   const roles = signal(before?.roles ?? preset);
   const dropsPassword = signal(false);
   const roleBox = (name: string): VNode =>
-    checkbox(name === ROOT ? 'root (may do everything)' : visible(name), roles.value.includes(name), (has) => {
-      roles.value = has ? [...roles.value, name].sort() : roles.value.filter((each) => each !== name);
-    });
+    checkbox(
+      name === ROOT ? 'root (may do everything)' : visible(name),
+      roles.value.includes(name),
+      (has) => {
+        roles.value = has ? [...roles.value, name].sort() : roles.value.filter((each) => each !== name);
+      },
+    );
   const hint = `At least ${MIN_PASSWORD} characters. ${
-    before?.hasPassword === true ? 'Leave it empty to keep the old one.' : 'Without one, the user needs a token or a certificate.'
+    before?.hasPassword === true
+      ? 'Leave it empty to keep the old one.'
+      : 'Without one, the user needs a token or a certificate.'
   }`;
   const edit = async (old: User, password: string | null | undefined): Promise<string | null> => {
     const { name } = old;
@@ -62,7 +79,8 @@ export function userForm(me: Identity, accounts: Accounts, before: User | null, 
     if (me.user === name && (password === null || !after.roles.includes(ROOT))) {
       const loss = password === null ? 'log in with a password' : 'manage users, roles, tokens or members';
       const text = `You are logged in as ${visible(name)}. You will no longer be able to ${loss}, and only another user with the role root can undo that.`;
-      if (!(await askToConfirm({ title: 'Give up your own access?', text, action: 'Give it up' }))) return null;
+      if (!(await askToConfirm({ title: 'Give up your own access?', text, action: 'Give it up' })))
+        return null;
     }
     const isSame = added.length === 0 && kept.length === now.roles.length;
     await post('v1/users', { name, password, roles: isSame ? undefined : after.roles, when: 'there' });

@@ -22,7 +22,8 @@ export function folderOf(key: Bytes | null): Bytes {
   return key?.slice(0, key.lastIndexOf('/') + 1) ?? '';
 }
 
-function bytesOf(text: string | undefined): Bytes | null {
+/** The key that a parameter of a URL names. */
+export function bytesOf(text: string | undefined): Bytes | null {
   if (text === undefined) return null;
   try {
     return readKeyText(text);

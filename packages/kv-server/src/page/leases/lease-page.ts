@@ -56,7 +56,8 @@ export async function readLeasePage(
   const keys = byLease.get(id) ?? [];
   const names = lockNamesIn(new Map([[id, keys]]));
   const queues = await Promise.all(names.slice(0, MOST_LOCKS).map((name) => reader.queue(name)));
-  const fact = (name: string, value: Child): VNode => h('div', null, h('dt', null, name), h('dd', null, value));
+  const fact = (name: string, value: Child): VNode =>
+    h('div', null, h('dt', null, name), h('dd', null, value));
   return () =>
     h(
       'div',
@@ -69,13 +70,18 @@ export async function readLeasePage(
           fact('Time left', timeLeft(lifetime)),
           fact('Time to live', timeSpan(lifetime.ttlMs)),
           fact('ID in etcdctl', h('span', { class: 'mono' }, etcdctlId(etcdId))),
-          etcdId === BigInt(id) ? null : fact('ID in etcd’s API', h('span', { class: 'mono' }, String(etcdId))),
+          etcdId === BigInt(id)
+            ? null
+            : fact('ID in etcd’s API', h('span', { class: 'mono' }, String(etcdId))),
         ),
       ),
       queues.length === 0
         ? null
         : card(
-            { title: 'Locks', hint: names.length > MOST_LOCKS ? `${MOST_LOCKS} of ${count(names.length)}` : null },
+            {
+              title: 'Locks',
+              hint: names.length > MOST_LOCKS ? `${MOST_LOCKS} of ${count(names.length)}` : null,
+            },
             table({
               label: 'Locks of this lease',
               rows: queues,

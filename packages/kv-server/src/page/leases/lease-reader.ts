@@ -115,7 +115,7 @@ export class LeaseReader {
   /** The current keys of at most {@link BATCH} leases. Rejects unless the user may read them all. */
   async allKeys(ids: readonly number[]): Promise<KeysByLease> {
     const found = new Map<number, readonly Bytes[]>();
-    for (let start = 0, most = ids.length; start < ids.length; ) {
+    for (let start = 0, most = ids.length; start < ids.length;) {
       let room = BATCH_KEYS;
       const batch = ids.slice(start, start + most).filter((id) => {
         const fits = room > 0;
@@ -201,5 +201,7 @@ function countOf(keys: KeysByLease): number {
 }
 
 export function lockNamesIn(keys: KeysByLease): readonly Bytes[] {
-  return [...new Set([...keys].flatMap(([lease, own]) => own.flatMap((key) => lockNameOf(key, lease) ?? [])))];
+  return [
+    ...new Set([...keys].flatMap(([lease, own]) => own.flatMap((key) => lockNameOf(key, lease) ?? []))),
+  ];
 }

@@ -71,7 +71,10 @@ function render(): VNode {
     outcome.value === null ? null : notice(outcome.value.tone, outcome.value.text),
     page?.render() ??
       (outage.value === 'majority'
-        ? emptyState('Leases and locks wait for a majority', 'No lease expires and no lock changes hands until then.')
+        ? emptyState(
+            'Leases and locks wait for a majority',
+            'No lease expires and no lock changes hands until then.',
+          )
         : emptyState(trouble === null ? 'Loading…' : 'Trying again…')),
   );
 }

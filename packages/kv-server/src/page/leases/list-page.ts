@@ -10,7 +10,14 @@ import { timeSpan } from '../time-span.ts';
 import { button, card, emptyState, table } from '../ui/index.ts';
 import { Paging } from '../ui/paging.ts';
 import { keyLink, kindOf, leaseLink, lockLink, publishedValue, timeLeft, WHY_UNREAD } from './cells.ts';
-import { BATCH, type KeysByLease, type LeaseReader, type Lifetime, type Survey, type UnreadQueue } from './lease-reader.ts';
+import {
+  BATCH,
+  type KeysByLease,
+  type LeaseReader,
+  type Lifetime,
+  type Survey,
+  type UnreadQueue,
+} from './lease-reader.ts';
 import type { LockSearch } from './lock-search.ts';
 import type { Queue, StoredKey } from './locks.ts';
 
@@ -53,7 +60,9 @@ function lookup(parameter: string, label: string): VNode {
 
 function leaseLinks(entries: readonly StoredKey[]): Child {
   if (entries.length === 0) return h('span', { class: 'hint' }, 'nobody');
-  const links = entries.slice(0, NAMED).flatMap(({ lease }, index) => [index > 0 ? ', ' : '', leaseLink(lease)]);
+  const links = entries
+    .slice(0, NAMED)
+    .flatMap(({ lease }, index) => [index > 0 ? ', ' : '', leaseLink(lease)]);
   return h(
     'span',
     null,
@@ -93,7 +102,9 @@ function locksCard(listing: Listing): VNode {
   const ofHolder =
     (cell: (holder: StoredKey) => Child) =>
     (queue: Queue | UnreadQueue): Child =>
-      'why' in queue || queue.permits !== null || queue.holders[0] === undefined ? null : cell(queue.holders[0]);
+      'why' in queue || queue.permits !== null || queue.holders[0] === undefined
+        ? null
+        : cell(queue.holders[0]);
   const valueOf = ofHolder((holder) => publishedValue(holder) || null) as (queue: Queue) => string | null;
   return card(
     {
@@ -113,7 +124,10 @@ function locksCard(listing: Listing): VNode {
           rows: queues,
           keyOf: ({ name }) => name,
           columns: [
-            { name: 'Name', cell: (queue) => twoLines(lockLink(queue.name), 'why' in queue ? null : kindOf(queue)) },
+            {
+              name: 'Name',
+              cell: (queue) => twoLines(lockLink(queue.name), 'why' in queue ? null : kindOf(queue)),
+            },
             {
               name: 'Held by',
               cell: (queue) =>
@@ -142,7 +156,8 @@ function locksCard(listing: Listing): VNode {
 function leasesCard({ survey, leases, keys, lifetimes, seesAllKeys, onRefresh }: Listing): VNode {
   const keysCell = (lease: number): Child => {
     const { 0: first, length } = keys.get(lease) ?? [];
-    if (first === undefined) return h('span', { class: 'hint' }, seesAllKeys ? 'none' : 'none that you may read');
+    if (first === undefined)
+      return h('span', { class: 'hint' }, seesAllKeys ? 'none' : 'none that you may read');
     const more = length > 1 ? h('span', { class: 'hint' }, ` and ${count(length - 1)} more`) : null;
     return h('span', null, keyLink(first), more);
   };
@@ -197,6 +212,15 @@ export async function readListPage(reader: LeaseReader, controls: ListControls):
     if ('holders' in queue && queue.holders.length === 0) controls.search.names.delete(queue.name);
   const lifetimes = await reader.lifetimes([...leases, ...holders.map(({ lease }) => lease)]);
   const { seesAllKeys } = reader;
-  const listing = { ...controls, survey, seesAllKeys, lockCount: names.length, queues, leases, keys, lifetimes };
+  const listing = {
+    ...controls,
+    survey,
+    seesAllKeys,
+    lockCount: names.length,
+    queues,
+    leases,
+    keys,
+    lifetimes,
+  };
   return () => h('div', { class: 'stack' }, locksCard(listing), leasesCard(listing));
 }

@@ -38,7 +38,8 @@ export async function readLockPage(
   const columns: readonly (Column<Entry> | null)[] = [
     {
       name: 'Place',
-      cell: ({ place }) => (place === 0 ? badge('good', 'holds') : badge('neutral', `waits, ${count(place)}`)),
+      cell: ({ place }) =>
+        place === 0 ? badge('good', 'holds') : badge('neutral', `waits, ${count(place)}`),
     },
     { name: 'Lease', cell: ({ lease }) => leaseLink(lease) },
     hasValues ? { name: 'Value', cell: publishedValue, isOptional: true } : null,
@@ -50,7 +51,12 @@ export async function readLockPage(
   return () =>
     card(
       { title, hint: `${kindOf(queue)}; ${count(queue.waiters.length)} waiting`, class: 'lease-card' },
-      table({ label: 'Queue', rows, keyOf: ({ key }) => key, columns: columns.filter((each) => each !== null) }),
+      table({
+        label: 'Queue',
+        rows,
+        keyOf: ({ key }) => key,
+        columns: columns.filter((each) => each !== null),
+      }),
       paging.controls(entries.length, 'the queue'),
       h(
         'p',

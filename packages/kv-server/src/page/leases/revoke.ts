@@ -56,7 +56,10 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
     const text = consequences(lease, keys);
     if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;
     const { deleted } = await requestJson<{ deleted: number }>(`v1/leases/${lease}`, { method: 'DELETE' });
-    outcome.value = { tone: 'good', text: `Revoked lease ${lease}, which deleted ${plural(deleted, 'key')}.` };
+    outcome.value = {
+      tone: 'good',
+      text: `Revoked lease ${lease}, which deleted ${plural(deleted, 'key')}.`,
+    };
   } catch (error) {
     outcome.value =
       error instanceof ApiError && error.code === 'lease_not_found'
@@ -71,8 +74,7 @@ export function revokeButton(lease: number, keys: readonly Bytes[], onChange: ()
   const user = identity.value;
   if (user === null) return null;
   // Without a key in sight, the page could not say what a revocation deletes.
-  const may =
-    user.isRoot || (keys.length > 0 && keys.every((key) => covers(user.write, intervalOfKey(key))));
+  const may = user.isRoot || (keys.length > 0 && keys.every((key) => covers(user.write, intervalOfKey(key))));
   return button('Revoke…', () => void revoke(lease, user, onChange), {
     kind: 'danger',
     label: `Revoke lease ${lease}`,
