@@ -61,6 +61,7 @@ describeInBrowser('the live page with faults', (browser) => {
 
   it('teaches why a minority refuses, on a real cluster', async () => {
     await headline(HEALTHY);
+    expect(await page.locator('.learned').count()).toBe(0);
     // The leader may change before the answer is given.
     const answer = async (): Promise<boolean> => {
       const [leader = ''] = (await page.textContent('.headline'))?.split(' ') ?? [];

@@ -117,7 +117,7 @@ export const STEPS: readonly Step[] = [
   {
     title: 'Find the leader',
     text: 'Five nodes keep the same data. One of them leads: all writes go through it. Which one is it?',
-    isDone: (frame) => answer.value === leaderOf(frame),
+    isDone: (frame) => answer.value !== '' && answer.value === leaderOf(frame),
     lesson:
       'The leader sends a heartbeat ten times a second. As long as the followers receive it, none of them starts an election.',
   },
