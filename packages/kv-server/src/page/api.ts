@@ -1,4 +1,4 @@
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 
 /** An error response of the server. */
 export class ApiError extends Error {
@@ -23,14 +23,24 @@ let authorization: string | null = null;
 /** Whether the server requires authentication. */
 export const needsLogin = signal(false);
 
-/** The name of the user who is logged in. */
+/** The name of the user who logged in last. */
 export const loggedInAs = signal<string | null>(null);
 
+export function basicAuthorization(user: string, password: string): string {
+  return `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`;
+}
+
+/** Sends this `Authorization` header with all further requests. */
+export function logInWith(header: string, user: string): void {
+  authorization = header;
+  batch(() => {
+    needsLogin.value = false;
+    loggedInAs.value = user;
+  });
+}
+
 export function logIn(user: string, password: string): void {
-  const bytes = new TextEncoder().encode(`${user}:${password}`);
-  authorization = `Basic ${btoa(String.fromCharCode(...bytes))}`;
-  needsLogin.value = false;
-  loggedInAs.value = user;
+  logInWith(basicAuthorization(user, password), user);
 }
 
 /** Reloads the page, so that nothing that the user was allowed to read stays in it. */

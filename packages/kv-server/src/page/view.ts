@@ -15,6 +15,8 @@ export interface View {
   readonly watch?: (end: AbortSignal) => void;
   /** Whether the view shows the recording, and so can go back in time. */
   readonly hasTimeline?: boolean;
+  /** Whether the view shows nothing without a login while access control is on. */
+  readonly needsUser?: boolean;
   /** What is open in the view, such as a key, for the title of the document. */
   readonly subject?: () => string | null;
 }

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { navigate } from '../router.ts';
 import { moment, save, shift, shown, STEP_MS, walk } from '../state.ts';
 import type { View } from '../view.ts';
+import { chooseRecording } from './choose-recording.ts';
 import { replay, SPEEDS } from './timeline.ts';
 
 /** An entry of the command palette, with an optional shortcut. */
@@ -16,14 +17,26 @@ export interface Command {
 /** Single-key shortcuts can be turned off, for users of speech input or who press keys by accident. */
 const areKeysOn = signal(true);
 
-/** The commands available in every view. */
-export function commandsFor(views: readonly View[]): readonly Command[] {
+/** The commands of the frame. Those of the time line exist only with it, so that elsewhere their keys scroll. */
+export function commandsFor(views: readonly View[], current: View): readonly Command[] {
   return [
     ...views.map(({ name, path }, position) => ({
       name: `Show ${name}`,
       key: String(position + 1),
       act: () => navigate(path),
     })),
+    ...(current.hasTimeline === true ? timeCommands() : []),
+    { name: 'Save recording', act: save },
+    { name: 'Open recording', act: chooseRecording },
+    {
+      name: areKeysOn.value ? 'Turn off single-key shortcuts' : 'Turn on single-key shortcuts',
+      act: () => (areKeysOn.value = !areKeysOn.value),
+    },
+  ];
+}
+
+function timeCommands(): readonly Command[] {
+  return [
     {
       name: moment.value === null ? 'Pause' : 'Resume',
       key: ' ',
@@ -39,11 +52,6 @@ export function commandsFor(views: readonly View[]): readonly Command[] {
       name: `Replay, ${name}`,
       act: () => replay(Number(speed)),
     })),
-    { name: 'Save recording', act: save },
-    {
-      name: areKeysOn.value ? 'Turn off single-key shortcuts' : 'Turn on single-key shortcuts',
-      act: () => (areKeysOn.value = !areKeysOn.value),
-    },
   ];
 }
 
@@ -51,9 +59,9 @@ export function commandsFor(views: readonly View[]): readonly Command[] {
 export function commandOf(event: KeyboardEvent, commands: readonly Command[]): Command | undefined {
   // Buttons take the space bar only.
   const takers =
-    event.key === ' ' ? 'input, textarea, select, button, summary, a' : 'input, textarea, select';
+    event.key === ' ' ? 'input, textarea, select, button, summary' : 'input, textarea, select';
   if (event.target instanceof Element && event.target.closest(takers) !== null) return undefined;
-  if (!areKeysOn.value || event.ctrlKey || event.metaKey || event.altKey) return undefined;
+  if (event.defaultPrevented || !areKeysOn.value || event.ctrlKey || event.metaKey || event.altKey) return undefined;
   const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
   return commands.find((command) => command.key === key);
 }

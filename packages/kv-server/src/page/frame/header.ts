@@ -1,45 +1,89 @@
 import { LOGO_PATH, visible } from '@seaworthy/porcupine/page';
+import { computed, type ReadonlySignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { loggedInAs } from '../api.ts';
 import { h } from '../element.ts';
 import { headlineOf } from '../headline.ts';
+import { healthOf } from '../overview/health.ts';
 import { hrefOf } from '../router.ts';
-import { shown } from '../state.ts';
-import { button } from '../ui/index.ts';
+import { isFile, moment, shown } from '../state.ts';
+import { badge } from '../ui/index.ts';
 import type { View } from '../view.ts';
+import { account } from './login.ts';
+import { lostForMs } from './notices.ts';
 import { open } from './palette.ts';
 
-/** The product, the cluster and its health, and the links to the views. */
+const SEARCH_PATH = 'M7 2a5 5 0 1 0 0 10A5 5 0 0 0 7 2m3.6 8.6L14 14';
+
+export const clusterName: ReadonlySignal<string | null> = computed(
+  () => [...(shown.value.frame?.nodes.values() ?? [])].find(({ look }) => look !== null)?.look?.status.cluster ?? null,
+);
+
+/** The product, the cluster and its health, the user, and the links to the views. */
 export function header(views: readonly View[], current: View, addition: VNode | null): VNode {
   const { frame } = shown.value;
   const logo = h('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, h('path', { d: LOGO_PATH }));
+  const cluster = clusterName.value;
   return h(
     'header',
     { class: 'masthead' },
     h(
       'div',
       { class: 'masthead-row' },
-      h('a', { class: 'brand', href: hrefOf('overview') }, logo, 'Seaworthy'),
-      h('p', { class: 'headline', 'aria-live': 'polite' }, frame === null ? '' : headlineOf(frame)),
+      h('a', { class: 'brand', href: hrefOf('overview') }, logo, h('span', null, 'Seaworthy')),
+      cluster === null
+        ? null
+        : h('span', { class: 'masthead-subject' }, h('span', { class: 'wide-only' }, 'Cluster '), h('b', null, visible(cluster))),
+      health(),
+      // The headline of the past is not announced: it would change with each step of a replay.
       h(
-        'div',
-        { class: 'masthead-end' },
-        loggedInAs.value === null ? null : visible(loggedInAs.value),
-        button('Commands', () => open('commands')),
+        'p',
+        { class: 'headline', 'aria-live': moment.value === null ? 'polite' : 'off' },
+        frame === null || lostForMs() !== null ? '' : headlineOf(frame),
       ),
+      h('div', { class: 'masthead-end' }, ...account(current), commandsButton()),
     ),
     h(
       'div',
       { class: 'masthead-row views' },
-      h(
-        'nav',
-        { 'aria-label': 'Views' },
-        ...views.map(({ name, path }) =>
-          h('a', { href: hrefOf(path), 'aria-current': name === current.name ? 'page' : undefined }, name),
-        ),
-      ),
+      h('nav', { 'aria-label': 'Views' }, ...views.map((each) => link(each, each === current))),
       h('div', { class: 'masthead-end wide-only' }, addition),
     ),
+  );
+}
+
+/** Never "healthy" for want of news. */
+function health(): VNode {
+  const { frame } = shown.value;
+  if (lostForMs() !== null) return badge('bad', 'Not connected');
+  if (frame === null) return badge('neutral', 'Connecting');
+  const { tone, label } = healthOf(frame);
+  return isFile.value || moment.value !== null ? badge('neutral', `Past: ${label}`) : badge(tone, label);
+}
+
+function link({ name, path }: View, isCurrent: boolean): VNode {
+  return h(
+    'a',
+    { key: path, href: hrefOf(path), 'aria-current': isCurrent ? 'page' : undefined, ref: isCurrent ? centre : null },
+    name,
+  );
+}
+
+/** On a phone the links scroll sideways, and the current one must be in sight. */
+function centre(link: HTMLElement | null): void {
+  if (link === null) return;
+  window.requestAnimationFrame(() => {
+    const list = link.parentElement;
+    list?.scrollTo({ left: link.offsetLeft - (list.clientWidth - link.clientWidth) / 2 });
+  });
+}
+
+function commandsButton(): VNode {
+  return h(
+    'button',
+    { class: 'commands-button', 'aria-label': 'Commands', 'aria-keyshortcuts': 'Control+K', onClick: () => open('commands') },
+    h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: SEARCH_PATH })),
+    h('span', { class: 'wide-only' }, 'Commands'),
+    h('kbd', { class: 'wide-only' }, 'Ctrl K'),
   );
 }

@@ -1,67 +1,42 @@
-import { visible } from '@seaworthy/porcupine/page';
-import { effect, untracked } from '@preact/signals';
+import { clip, visible } from '@seaworthy/porcupine/page';
+import { computed, effect, untracked } from '@preact/signals';
 import { render, type VNode } from 'preact';
 
 import { accessView } from '../access/access-view.ts';
-import { logIn, needsLogin } from '../api.ts';
+import { loggedInAs, needsLogin } from '../api.ts';
 import { h } from '../element.ts';
-import { fieldsOf } from '../fields.ts';
-import { ago } from '../format.ts';
 import { keysView } from '../keys/keys-view.ts';
 import { leasesView } from '../leases/leases-view.ts';
 import { membersView } from '../members/members-view.ts';
 import { overviewView } from '../overview/overview-view.ts';
-import { startRouter, view } from '../router.ts';
-import { follow, isFile, lostSince, moment, shown } from '../state.ts';
-import { confirmationDialog } from '../ui/confirmation.ts';
+import { navigate, route, startRouter, view } from '../router.ts';
+import { follow, isFile, moment } from '../state.ts';
+import { cancelConfirmation, confirmationDialog } from '../ui/confirmation.ts';
 import type { View } from '../view.ts';
 import { commandOf, commandsFor, type Command } from './commands.ts';
-import { header } from './header.ts';
+import { clusterName, header } from './header.ts';
+import { admissionTo, followIdentity, loginCard, loginCommands, loginDialog } from './login.ts';
+import { notices } from './notices.ts';
 import { open, palette } from './palette.ts';
-import { tape } from './timeline.ts';
+import { timeline } from './timeline.ts';
 
 /** Views by name, in the order of their links. Each has the time line. */
 export type Panes = Readonly<Record<string, () => VNode>>;
 
-const LOST_MS = 2_000;
-
-/** Warns that the feed is lost, so that stale data is not taken for current. */
-function lost(lostMs: number): VNode {
-  const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(
-    ({ look }) => look?.status.leaderUrl ?? [],
-  );
-  return h(
-    'p',
-    { class: 'notice alarm', role: 'alert' },
-    `This server has not answered for ${ago(lostMs)}. The page is out of date, and retries every second. `,
-    ...[...new Set(others)].map((url) => h('a', { href: url }, `Open ${visible(url)}`)),
-  );
+/** The most specific part comes first, as a tab shows only the beginning. */
+function titleOf({ name, subject }: View): string {
+  const opened = subject?.() ?? null;
+  const cluster = clusterName.value === 'seaworthy' ? null : clusterName.value;
+  return [opened, name, cluster, 'Seaworthy']
+    .flatMap((part) => (part === null || part === '' ? [] : clip(visible(part))))
+    .join(' · ');
 }
 
-function login(): VNode {
-  const onSubmit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const field = fieldsOf(event);
-    logIn(field('user'), field('password'));
-  };
-  return h(
-    'form',
-    { class: 'card stack login', onSubmit },
-    h('h2', null, 'Login required'),
-    h(
-      'label',
-      null,
-      'User ',
-      h('input', { name: 'user', autocomplete: 'username', required: true, class: 'search' }),
-    ),
-    h(
-      'label',
-      null,
-      'Password ',
-      h('input', { name: 'password', type: 'password', autocomplete: 'current-password', class: 'search' }),
-    ),
-    h('button', null, 'Log in'),
-  );
+/** Drops what belongs to the view that was left. */
+function enter({ hasTimeline }: View): void {
+  window.scrollTo(0, 0);
+  needsLogin.value = false;
+  if (hasTimeline !== true && !isFile.value) moment.value = null;
 }
 
 function onKey(event: KeyboardEvent, commands: readonly Command[]): void {
@@ -97,47 +72,50 @@ export function startPage(
 ): void {
   // Connect first, so that the feed loads during the first render.
   void follow();
+  followIdentity();
   const views = [overviewView, keysView, leasesView, membersView, accessView, ...viewsOf(more)] as const;
   startRouter(views);
   const current = (): View => views.find(({ name }) => name === view.value) ?? overviewView;
   const commands = (): readonly Command[] => [
-    ...commandsFor(views),
+    ...commandsFor(views, current()),
     { name: 'Show keyboard shortcuts', key: '?', act: () => open('keys') },
+    ...loginCommands(),
     ...alsoDo(),
   ];
   document.addEventListener('keydown', (event) => onKey(event, commands()));
-  const page = (): VNode => {
-    const { recording } = shown.value;
-    const lostMs = lostSince.value === null ? 0 : Date.now() - lostSince.value;
-    return h(
+  const admission = computed(() => admissionTo(current()));
+  const content = (): VNode | null => {
+    if (admission.value === 'unknown') return null;
+    if (admission.value === 'login') return loginCard();
+    return h('div', { key: current().path, class: 'stack' }, current().render());
+  };
+  const page = (): VNode =>
+    h(
       'div',
       { class: 'page' },
       header(views, current(), alsoSay()),
-      h(
-        'main',
-        null,
-        h('h1', { class: 'visually-hidden' }, current().name),
-        lostMs > LOST_MS ? lost(lostMs) : null,
-        moment.value === null || isFile.value
-          ? null
-          : h(
-              'p',
-              { class: 'notice' },
-              `You are viewing the cluster as it was ${ago(recording.to - moment.value)} ago. `,
-              h('button', { onClick: () => (moment.value = null) }, 'Back to now'),
-            ),
-        needsLogin.value ? login() : h('div', { key: current().path, class: 'stack' }, current().render()),
-      ),
-      current().hasTimeline === true ? tape() : null,
+      h('main', null, h('h1', { class: 'visually-hidden' }, current().name), ...notices(current()), content()),
+      current().hasTimeline === true ? timeline() : null,
       palette(commands),
+      loginDialog(),
       confirmationDialog(),
     );
-  };
+  effect(() => {
+    const entered = current();
+    untracked(() => enter(entered));
+  });
+  // A question must not outlive what it is about, as after the browser's Back.
+  route.subscribe(cancelConfirmation);
+  isFile.subscribe((isOpen) => {
+    if (isOpen && current().hasTimeline !== true) navigate(overviewView.path);
+  });
   const root = document.body.appendChild(document.createElement('div'));
   effect(() => render(page(), root));
+  effect(() => void (document.title = titleOf(current())));
   effect(() => {
     const { watch } = current();
-    if (needsLogin.value) return undefined;
+    void loggedInAs.value;
+    if (admission.value !== 'granted') return undefined;
     const watching = new AbortController();
     untracked(() => watch?.(watching.signal));
     return () => watching.abort();

@@ -1,0 +1,132 @@
+import { clip, visible } from '@seaworthy/porcupine/page';
+import { effect, signal, untracked } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import { identity, refreshIdentity } from '../access/identity.ts';
+import { basicAuthorization, loggedInAs, logInWith, logOut, messageOf, needsLogin, requestJson } from '../api.ts';
+import { h } from '../element.ts';
+import { fieldsOf } from '../fields.ts';
+import { button, card, dialog, field, notice } from '../ui/index.ts';
+import type { View } from '../view.ts';
+import type { Command } from './commands.ts';
+
+/** Whether the first request for the identity has ended, even if it failed. */
+const wasAsked = signal(false);
+const isDialogOpen = signal(false);
+const usesToken = signal(false);
+const isChecking = signal(false);
+const refusal = signal<string | null>(null);
+
+/** Asks who the user is: now, after a login, and when the server refuses the credentials. */
+export function followIdentity(): void {
+  effect(() => {
+    void [loggedInAs.value, needsLogin.value];
+    const done = (): void => void (wasAsked.value = true);
+    untracked(refreshIdentity).then(done, done);
+  });
+}
+
+function isAnonymous(): boolean {
+  return identity.value?.enabled === true && identity.value.user === null;
+}
+
+/** Whether a view may be shown. One that needs a user waits, so that it sends no request that must fail. */
+export function admissionTo({ needsUser }: View): 'granted' | 'login' | 'unknown' {
+  if (needsLogin.value) return 'login';
+  if (needsUser !== true || loggedInAs.value !== null) return 'granted';
+  if (identity.value === null) return wasAsked.value ? 'granted' : 'unknown';
+  return isAnonymous() ? 'login' : 'granted';
+}
+
+function openDialog(): void {
+  refusal.value = null;
+  isDialogOpen.value = true;
+}
+
+/** The node checks the credentials against its own copy, so a login needs no majority. */
+async function submit(given: (name: string) => string): Promise<void> {
+  const authorization = usesToken.value
+    ? `Bearer ${encodeURI(given('token').trim())}`
+    : basicAuthorization(given('user'), given('password'));
+  refusal.value = null;
+  isChecking.value = true;
+  try {
+    const { enabled, user } = await requestJson<{ readonly enabled: boolean; readonly user: string | null }>('v1/access', {
+      headers: { authorization },
+    });
+    if (enabled && user === null) {
+      refusal.value = usesToken.value ? 'This token is wrong, expired or revoked.' : 'The user or the password is wrong.';
+      return;
+    }
+    isDialogOpen.value = false;
+    logInWith(authorization, user ?? '');
+  } catch (error) {
+    refusal.value = messageOf(error);
+  } finally {
+    isChecking.value = false;
+  }
+}
+
+function form(): VNode {
+  const onSubmit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    if (!isChecking.value) void submit(fieldsOf(event));
+  };
+  const secret = { type: 'password', required: true };
+  return h(
+    'form',
+    { class: 'stack', onSubmit },
+    ...(usesToken.value
+      ? [field('Token', { ...secret, key: 'token', name: 'token', autocomplete: 'off' })]
+      : [
+          field('User', { key: 'user', name: 'user', autocomplete: 'username', autocapitalize: 'none', required: true }),
+          field('Password', { ...secret, name: 'password', autocomplete: 'current-password' }),
+        ]),
+    refusal.value === null ? null : notice('bad', visible(refusal.value)),
+    h(
+      'div',
+      { class: 'actions' },
+      button(
+        usesToken.value ? 'Use a password' : 'Use a token',
+        () => {
+          usesToken.value = !usesToken.value;
+          refusal.value = null;
+        },
+        { kind: 'quiet' },
+      ),
+      button(isChecking.value ? 'Checking…' : 'Log in', 'submit', { kind: 'primary' }),
+    ),
+  );
+}
+
+/** Stands in for a view that the server does not show without a login. */
+export function loginCard(): VNode {
+  const why =
+    loggedInAs.value === null
+      ? 'Access control is on. The page keeps your credentials only until you reload it.'
+      : 'The server no longer accepts your credentials.';
+  return card({ title: 'Login required', class: 'stack login' }, h('p', { class: 'hint' }, why), form());
+}
+
+export function loginDialog(): VNode | null {
+  return isDialogOpen.value
+    ? dialog({ title: 'Log in', onClose: () => (isDialogOpen.value = false), class: 'login-dialog' }, form())
+    : null;
+}
+
+export function loginCommands(): readonly Command[] {
+  if (isAnonymous()) return [{ name: 'Log in', act: openDialog }];
+  return loggedInAs.value === null ? [] : [{ name: 'Log out', act: logOut }];
+}
+
+/** Who is logged in, and the button that changes it; nothing while access control is off. */
+export function account(current: View): readonly (VNode | null)[] {
+  if (isAnonymous()) return admissionTo(current) === 'login' ? [] : [button('Log in', openDialog)];
+  const user = identity.value?.user ?? null;
+  if (user === null) return [];
+  return [
+    h('span', { class: 'account' }, h('span', { class: 'visually-hidden' }, 'Logged in as '), clip(visible(user))),
+    // A user without a login has a client certificate, which only the browser can withdraw.
+    loggedInAs.value === null ? null : button('Log out', logOut),
+  ];
+}

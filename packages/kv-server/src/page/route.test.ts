@@ -1,0 +1,19 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+
+import { hrefOf, parseRoute } from './route.ts';
+
+it('keeps any key through the address bar', () => {
+  fc.assert(
+    fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' })), (key) => {
+      const { hash } = new URL(hrefOf('keys', { key, prefix: undefined }), 'http://localhost/kv/');
+      expect(parseRoute(hash)).toEqual({ path: 'keys', params: { key } });
+    }),
+  );
+});
+
+it('leaves slashes readable, and reads a damaged address', () => {
+  expect(hrefOf('keys', { key: 'app/%2F' })).toBe('#/keys?key=app/%252F');
+  expect(parseRoute('')).toEqual({ path: '', params: {} });
+  expect(parseRoute('#/keys?key=%E0%')).toMatchObject({ path: 'keys' });
+});
