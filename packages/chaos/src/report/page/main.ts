@@ -33,9 +33,12 @@ function build(): void {
     context.view.show(spanOfViolation(first));
   const [anomaly] = anomaliesOf(model);
   if (anomaly !== undefined && isOfTransactions(model, anomaly)) timeline.highlight(anomaly);
+  // In a valid run the table of isolation levels holds no finding, so the timeline comes first.
+  const isValid = model.data.results.verdict === 'valid';
+  const isolation = makeIsolation(model);
   const findings = [
     makeViolations(context, timeline),
-    ...makeIsolation(model),
+    ...(isValid ? [] : isolation),
     makeAllowed(context, timeline),
   ];
   root.before(makeMasthead(model));
@@ -52,6 +55,7 @@ function build(): void {
       makeLegend(context),
       keyTable(keys),
     ),
+    ...(isValid ? isolation : []),
     plots.element,
     ...makeTables(context, timeline),
     makeFooter(model),
