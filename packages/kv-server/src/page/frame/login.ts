@@ -1,40 +1,52 @@
 import { clip, visible } from '@seaworthy/porcupine/page';
-import { effect, signal, untracked } from '@preact/signals';
+import { batch, effect, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { identity, refreshIdentity } from '../access/identity.ts';
 import { basicAuthorization, loggedInAs, logInWith, logOut, messageOf, needsLogin, requestJson } from '../api.ts';
 import { h } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
+import { view } from '../router.ts';
 import { button, card, dialog, field, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import type { Command } from './commands.ts';
 
-/** Whether the first request for the identity has ended, even if it failed. */
-const wasAsked = signal(false);
+/** The answer of `GET /v1/access`. A node gives it from its own copy, so it needs no majority. */
+interface Access {
+  readonly enabled: boolean;
+  readonly user: string | null;
+}
+
+/** Null before the first answer. */
+const access = signal<Access | null>(null);
 const isDialogOpen = signal(false);
 const usesToken = signal(false);
 const isChecking = signal(false);
 const refusal = signal<string | null>(null);
 
-/** Asks who the user is: now, after a login, and when the server refuses the credentials. */
-export function followIdentity(): void {
+/** Asks who the user is: in each view that is entered, after a login, and when the server refuses a request. */
+export function followAccess(): void {
   effect(() => {
-    void [loggedInAs.value, needsLogin.value];
-    const done = (): void => void (wasAsked.value = true);
-    untracked(refreshIdentity).then(done, done);
+    void [view.value, loggedInAs.value, needsLogin.value];
+    let isLatest = true;
+    void requestJson<Access>('v1/access')
+      // Without an answer the view is shown, and reports its own errors.
+      .catch(() => access.value ?? { enabled: false, user: null })
+      .then((answer) => {
+        if (isLatest) access.value = answer;
+      });
+    return () => (isLatest = false);
   });
 }
 
 function isAnonymous(): boolean {
-  return identity.value?.enabled === true && identity.value.user === null;
+  return access.value?.enabled === true && access.value.user === null;
 }
 
 /** Whether a view may be shown. One that needs a user waits, so that it sends no request that must fail. */
 export function admissionTo({ needsUser }: View): 'granted' | 'login' | 'unknown' {
   if (needsLogin.value) return 'login';
-  if (needsUser !== true || loggedInAs.value !== null) return 'granted';
-  if (identity.value === null) return wasAsked.value ? 'granted' : 'unknown';
+  if (needsUser !== true) return 'granted';
+  if (access.value === null) return 'unknown';
   return isAnonymous() ? 'login' : 'granted';
 }
 
@@ -43,7 +55,6 @@ function openDialog(): void {
   isDialogOpen.value = true;
 }
 
-/** The node checks the credentials against its own copy, so a login needs no majority. */
 async function submit(given: (name: string) => string): Promise<void> {
   const authorization = usesToken.value
     ? `Bearer ${encodeURI(given('token').trim())}`
@@ -51,15 +62,19 @@ async function submit(given: (name: string) => string): Promise<void> {
   refusal.value = null;
   isChecking.value = true;
   try {
-    const { enabled, user } = await requestJson<{ readonly enabled: boolean; readonly user: string | null }>('v1/access', {
+    const { enabled, user } = await requestJson<Access>('v1/access', {
       headers: { authorization },
     });
     if (enabled && user === null) {
       refusal.value = usesToken.value ? 'This token is wrong, expired or revoked.' : 'The user or the password is wrong.';
       return;
     }
-    isDialogOpen.value = false;
-    logInWith(authorization, user ?? '');
+    batch(() => {
+      isDialogOpen.value = false;
+      access.value = { enabled, user };
+      if (user === null) needsLogin.value = false;
+      else logInWith(authorization, user);
+    });
   } catch (error) {
     refusal.value = messageOf(error);
   } finally {
@@ -122,7 +137,7 @@ export function loginCommands(): readonly Command[] {
 /** Who is logged in, and the button that changes it; nothing while access control is off. */
 export function account(current: View): readonly (VNode | null)[] {
   if (isAnonymous()) return admissionTo(current) === 'login' ? [] : [button('Log in', openDialog)];
-  const user = identity.value?.user ?? null;
+  const user = access.value?.user ?? null;
   if (user === null) return [];
   return [
     h('span', { class: 'account' }, h('span', { class: 'visually-hidden' }, 'Logged in as '), clip(visible(user))),

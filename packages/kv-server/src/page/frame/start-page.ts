@@ -15,7 +15,7 @@ import { cancelConfirmation, confirmationDialog } from '../ui/confirmation.ts';
 import type { View } from '../view.ts';
 import { commandOf, commandsFor, type Command } from './commands.ts';
 import { clusterName, header } from './header.ts';
-import { admissionTo, followIdentity, loginCard, loginCommands, loginDialog } from './login.ts';
+import { admissionTo, followAccess, loginCard, loginCommands, loginDialog } from './login.ts';
 import { notices } from './notices.ts';
 import { open, palette } from './palette.ts';
 import { timeline } from './timeline.ts';
@@ -72,9 +72,9 @@ export function startPage(
 ): void {
   // Connect first, so that the feed loads during the first render.
   void follow();
-  followIdentity();
   const views = [overviewView, keysView, leasesView, membersView, accessView, ...viewsOf(more)] as const;
   startRouter(views);
+  followAccess();
   const current = (): View => views.find(({ name }) => name === view.value) ?? overviewView;
   const commands = (): readonly Command[] => [
     ...commandsFor(views, current()),
