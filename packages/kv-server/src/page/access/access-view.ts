@@ -113,6 +113,7 @@ function render(): VNode {
 export const accessView: View = {
   name: 'Access',
   path: 'access',
+  needsUser: true,
   render,
   watch: (end) => {
     poller.start(end);

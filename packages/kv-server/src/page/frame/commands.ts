@@ -58,10 +58,10 @@ function timeCommands(): readonly Command[] {
 /** The command for a key pressed outside form controls. */
 export function commandOf(event: KeyboardEvent, commands: readonly Command[]): Command | undefined {
   // Buttons take the space bar only.
-  const takers =
-    event.key === ' ' ? 'input, textarea, select, button, summary' : 'input, textarea, select';
+  const takers = event.key === ' ' ? 'input, textarea, select, button, summary' : 'input, textarea, select';
   if (event.target instanceof Element && event.target.closest(takers) !== null) return undefined;
-  if (event.defaultPrevented || !areKeysOn.value || event.ctrlKey || event.metaKey || event.altKey) return undefined;
+  if (event.defaultPrevented || !areKeysOn.value || event.ctrlKey || event.metaKey || event.altKey)
+    return undefined;
   const key = event.key.length === 1 ? event.key.toLowerCase() : event.key;
   return commands.find((command) => command.key === key);
 }

@@ -22,7 +22,9 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
       .getByText(/leads term \d+\. All 3 nodes up; 1 more may fail/)
       .waitFor();
   const titled = (title: string): Promise<string> =>
-    until(`the title ${title}`, () => live.page.title(), { accept: (now) => now === `${title} · harbour · Seaworthy` });
+    until(`the title ${title}`, () => live.page.title(), {
+      accept: (now) => now === `${title} · harbour · Seaworthy`,
+    });
   const post = async (path: string, body: unknown): Promise<Record<string, string>> => {
     const headers = { 'content-type': 'application/json' };
     const response = await until(
@@ -41,12 +43,26 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     expect((await socket).url()).toBe(`${live.url.replace('http', 'ws')}/v1/live`);
     await allUp();
     await banner().getByText('Cluster harbour').waitFor();
-    await banner().getByText('Healthy').waitFor();
-    await timeline().getByText(/^n\d, term \d+$/).first().waitFor({ state: 'attached' });
+    // A slow or nearly full disk of the test's machine is a warning.
+    await banner()
+      .getByText(/^(Healthy|Degraded)$/)
+      .waitFor();
+    expect(await live.page.getByRole('img', { name: /3 nodes: .*leader/ }).count()).toBe(1);
+    await live.page
+      .getByRole('log')
+      .getByText(/is the LEADER of term/)
+      .first()
+      .waitFor();
+    await timeline()
+      .getByText(/^n\d, term \d+$/)
+      .first()
+      .waitFor({ state: 'attached' });
     const past = timeline().getByText(/You are viewing the cluster as it was/);
     await live.press('Pause');
     await past.waitFor();
-    await banner().getByText(/^Past: /).waitFor();
+    await banner()
+      .getByText(/^Past: /)
+      .waitFor();
     await live.press('Back to now');
     await live.page.keyboard.press('Space');
     await past.waitFor();
@@ -56,7 +72,11 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await live.show('Keys');
     await timeline().waitFor({ state: 'detached' });
     await live.page.keyboard.press('Home');
-    expect(await banner().getByText(/^Past: /).count()).toBe(0);
+    expect(
+      await banner()
+        .getByText(/^Past: /)
+        .count(),
+    ).toBe(0);
   });
 
   it('runs commands from the palette, lists the shortcuts, and gives the focus back', async () => {
@@ -125,10 +145,14 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     const proxy = createServer((asked, response) => {
       const { method, headers } = asked;
       const path = /^\/kv(\/.*)/.exec(asked.url ?? '')?.[1] ?? '/outside-the-prefix';
-      const outgoing = request(url, { path, method, headers: { ...headers, upgrade: '', connection: 'close' } }, (incoming) => {
-        response.writeHead(incoming.statusCode ?? 502, incoming.headers).flushHeaders();
-        incoming.pipe(response);
-      });
+      const outgoing = request(
+        url,
+        { path, method, headers: { ...headers, upgrade: '', connection: 'close' } },
+        (incoming) => {
+          response.writeHead(incoming.statusCode ?? 502, incoming.headers).flushHeaders();
+          incoming.pipe(response);
+        },
+      );
       outgoing.on('error', () => response.destroy());
       response.on('close', () => outgoing.destroy());
       asked.pipe(outgoing);

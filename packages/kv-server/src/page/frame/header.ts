@@ -16,7 +16,9 @@ import { open } from './palette.ts';
 const SEARCH_PATH = 'M7 2a5 5 0 1 0 0 10A5 5 0 0 0 7 2m3.6 8.6L14 14';
 
 export const clusterName: ReadonlySignal<string | null> = computed(
-  () => [...(shown.value.frame?.nodes.values() ?? [])].find(({ look }) => look !== null)?.look?.status.cluster ?? null,
+  () =>
+    [...(shown.value.frame?.nodes.values() ?? [])].find(({ look }) => look !== null)?.look?.status.cluster ??
+    null,
 );
 
 /** The product, the cluster and its health, the user, and the links to the views. */
@@ -33,7 +35,12 @@ export function header(views: readonly View[], current: View, addition: VNode | 
       h('a', { class: 'brand', href: hrefOf('overview') }, logo, h('span', null, 'Seaworthy')),
       cluster === null
         ? null
-        : h('span', { class: 'masthead-subject' }, h('span', { class: 'wide-only' }, 'Cluster '), h('b', null, visible(cluster))),
+        : h(
+            'span',
+            { class: 'masthead-subject' },
+            h('span', { class: 'wide-only' }, 'Cluster '),
+            h('b', null, visible(cluster)),
+          ),
       health(),
       // The headline of the past is not announced: it would change with each step of a replay.
       h(
@@ -64,7 +71,12 @@ function health(): VNode {
 function link({ name, path }: View, isCurrent: boolean): VNode {
   return h(
     'a',
-    { key: path, href: hrefOf(path), 'aria-current': isCurrent ? 'page' : undefined, ref: isCurrent ? centre : null },
+    {
+      key: path,
+      href: hrefOf(path),
+      'aria-current': isCurrent ? 'page' : undefined,
+      ref: isCurrent ? centre : null,
+    },
     name,
   );
 }
@@ -81,7 +93,12 @@ function centre(link: HTMLElement | null): void {
 function commandsButton(): VNode {
   return h(
     'button',
-    { class: 'commands-button', 'aria-label': 'Commands', 'aria-keyshortcuts': 'Control+K', onClick: () => open('commands') },
+    {
+      class: 'commands-button',
+      'aria-label': 'Commands',
+      'aria-keyshortcuts': 'Control+K',
+      onClick: () => open('commands'),
+    },
     h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: SEARCH_PATH })),
     h('span', { class: 'wide-only' }, 'Commands'),
     h('kbd', { class: 'wide-only' }, 'Ctrl K'),

@@ -2,7 +2,15 @@ import { clip, visible } from '@seaworthy/porcupine/page';
 import { batch, effect, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { basicAuthorization, loggedInAs, logInWith, logOut, messageOf, needsLogin, requestJson } from '../api.ts';
+import {
+  basicAuthorization,
+  loggedInAs,
+  logInWith,
+  logOut,
+  messageOf,
+  needsLogin,
+  requestJson,
+} from '../api.ts';
 import { h } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
 import { view } from '../router.ts';
@@ -66,7 +74,9 @@ async function submit(given: (name: string) => string): Promise<void> {
       headers: { authorization },
     });
     if (enabled && user === null) {
-      refusal.value = usesToken.value ? 'This token is wrong, expired or revoked.' : 'The user or the password is wrong.';
+      refusal.value = usesToken.value
+        ? 'This token is wrong, expired or revoked.'
+        : 'The user or the password is wrong.';
       return;
     }
     batch(() => {
@@ -94,7 +104,13 @@ function form(): VNode {
     ...(usesToken.value
       ? [field('Token', { ...secret, key: 'token', name: 'token', autocomplete: 'off' })]
       : [
-          field('User', { key: 'user', name: 'user', autocomplete: 'username', autocapitalize: 'none', required: true }),
+          field('User', {
+            key: 'user',
+            name: 'user',
+            autocomplete: 'username',
+            autocapitalize: 'none',
+            required: true,
+          }),
           field('Password', { ...secret, name: 'password', autocomplete: 'current-password' }),
         ]),
     refusal.value === null ? null : notice('bad', visible(refusal.value)),
@@ -140,7 +156,12 @@ export function account(current: View): readonly (VNode | null)[] {
   const user = access.value?.user ?? null;
   if (user === null) return [];
   return [
-    h('span', { class: 'account' }, h('span', { class: 'visually-hidden' }, 'Logged in as '), clip(visible(user))),
+    h(
+      'span',
+      { class: 'account' },
+      h('span', { class: 'visually-hidden' }, 'Logged in as '),
+      clip(visible(user)),
+    ),
     // A user without a login has a client certificate, which only the browser can withdraw.
     loggedInAs.value === null ? null : button('Log out', logOut),
   ];

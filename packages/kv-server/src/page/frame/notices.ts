@@ -24,16 +24,26 @@ export function notices(current: View): readonly (VNode | null)[] {
     lostMs === null ? null : lost(lostMs),
     fileError.value === null
       ? null
-      : notice('bad', visible(fileError.value), button('Dismiss', () => (fileError.value = null))),
+      : notice(
+          'bad',
+          visible(fileError.value),
+          button('Dismiss', () => (fileError.value = null)),
+        ),
     isFile.value && current.hasTimeline !== true
-      ? notice('warn', 'A recording is open, but this view reads and changes the live cluster.', button('Close file', close))
+      ? notice(
+          'warn',
+          'A recording is open, but this view reads and changes the live cluster.',
+          button('Close file', close),
+        )
       : null,
   ];
 }
 
 /** Warns that the feed is lost, so that stale data is not taken for current. */
 function lost(lostMs: number): VNode {
-  const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(({ look }) => look?.status.leaderUrl ?? []);
+  const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(
+    ({ look }) => look?.status.leaderUrl ?? [],
+  );
   return notice(
     'bad',
     `This server has not answered for ${ago(lostMs)}. The page is out of date, and retries every second. `,

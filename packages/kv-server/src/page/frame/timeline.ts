@@ -88,7 +88,8 @@ function caption(): VNode {
 function track(): VNode {
   const { recording, at } = shown.value;
   const { from, to, frames, formatted } = recording;
-  const percent = (milliseconds: number): string => `${((100 * milliseconds) / Math.max(1, to - from)).toFixed(2)}%`;
+  const percent = (milliseconds: number): string =>
+    `${((100 * milliseconds) / Math.max(1, to - from)).toFixed(2)}%`;
   const stretches = leaderTerms(frames).map(({ begin, end, leader, term }) =>
     h(
       'div',
@@ -103,7 +104,10 @@ function track(): VNode {
     .filter((each) => each.at >= from && each.at <= to)
     .slice(-MAX_MARKS)
     .map((each) =>
-      h('i', { class: each.type === 'deed' ? 'time-mark fault' : 'time-mark', style: { left: percent(each.at - from) } }),
+      h('i', {
+        class: each.type === 'deed' ? 'time-mark fault' : 'time-mark',
+        style: { left: percent(each.at - from) },
+      }),
     );
   return h(
     'div',

@@ -31,7 +31,7 @@ const detail = computed((): VNode => {
   );
 });
 
-export const keysView: View = { name: 'Keys', path: 'keys', render, watch, subject };
+export const keysView: View = { name: 'Keys', path: 'keys', needsUser: true, render, watch, subject };
 
 function render(): VNode {
   const { key, isNew } = keysRoute.value;

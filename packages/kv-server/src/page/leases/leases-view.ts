@@ -82,6 +82,7 @@ function render(): VNode {
 export const leasesView: View = {
   name: 'Leases and locks',
   path: 'leases',
+  needsUser: true,
   render,
   subject,
   watch: (end) => {
