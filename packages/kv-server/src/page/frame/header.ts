@@ -101,6 +101,5 @@ function commandsButton(): VNode {
     },
     h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: SEARCH_PATH })),
     h('span', { class: 'wide-only' }, 'Commands'),
-    h('kbd', { class: 'wide-only' }, 'Ctrl K'),
   );
 }
