@@ -22,7 +22,8 @@ import {
 import { folderOf, goTo, hrefWith, keysRoute, NO_KEY } from './keys-route.ts';
 import { leaseLink } from './list-card.ts';
 import { nameText } from './marked-text.ts';
-import { isStale, refresh, whyNoWrites } from './poll.ts';
+import { isStale, refresh } from './poll.ts';
+import { may, whyNoWrites } from './rights.ts';
 import { Reader, remove, replace, type Item } from './store.ts';
 import { comparison, formButtons, valueText } from './value-text.ts';
 import { revisionAfter } from './versions.ts';
@@ -47,7 +48,11 @@ export function keyCard(key: Bytes): VNode {
     h('a', { class: 'back-to-list', href: hrefWith(NO_KEY) }, '‹ Back to the list'),
     h('h2', null, nameText(key, 400)),
     failure === null ? null : notice('bad', visible(failure.message)),
-    ...(open === null ? [failure === null ? emptyState('Reading…') : null] : content(open)),
+    ...(!may('read', key)
+      ? [emptyState('You may not read this key', 'None of your roles allows it.')]
+      : open === null
+        ? [failure === null ? emptyState('Reading…') : null]
+        : content(open)),
   );
 }
 
@@ -151,7 +156,7 @@ function versionButtons(item: Item, newest: Item | null): VNode {
 }
 
 function actions(item: Item, newest: Item | null): readonly VNode[] {
-  const disabledBecause = whyNoWrites();
+  const disabledBecause = whyNoWrites(item.key);
   if (item.modRevision !== newest?.modRevision)
     return [button('Restore…', () => attempt(() => restore(item, newest)), { disabledBecause })];
   const edit = (): void => {

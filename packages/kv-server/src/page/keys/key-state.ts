@@ -4,6 +4,7 @@ import { requestJson } from '../api.ts';
 import type { Bytes } from './bytes.ts';
 import { isEditing } from './editor-state.ts';
 import { failureOf, isStale, poll, type Failure } from './poll.ts';
+import { may } from './rights.ts';
 import { Reader, type Item } from './store.ts';
 
 /** The open key, as far as it was read. */
@@ -46,7 +47,7 @@ export function followKey(key: Bytes | null, end: AbortSignal): void {
     keyFailure.value = null;
     leaseLeftMs.value = null;
   });
-  if (key === null) return;
+  if (key === null || !may('read', key)) return;
   void poll(
     {
       probe: (reader) => reader.key(key, { keysOnly: true }),
@@ -97,7 +98,7 @@ export function readPast(key: Bytes | null, revision: number | null, end: AbortS
   pastFailure.value = null;
   // The version before stays until this one is read, so the buttons keep the focus.
   if (revision === null || pastItem.value?.key !== key) pastItem.value = undefined;
-  if (key === null || revision === null) return;
+  if (key === null || revision === null || !may('read', key)) return;
   new Reader(end, isStale.value).key(key, { revision }).then(
     (item) => (pastItem.value = item),
     (error: unknown) => {

@@ -1,7 +1,8 @@
 import { clip } from '@seaworthy/porcupine/page';
-import { computed, effect, untracked } from '@preact/signals';
+import { computed, effect, signal, untracked } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { identity, refreshIdentity } from '../access/identity.ts';
 import { h } from '../element.ts';
 import { emptyState, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
@@ -15,6 +16,7 @@ import { listCard } from './list-card.ts';
 import { followList } from './list-state.ts';
 import { isStale } from './poll.ts';
 import { promptView } from './prompt-view.ts';
+import { allowed } from './rights.ts';
 import { resetSearch } from './search-field.ts';
 import { resetValueText } from './value-text.ts';
 
@@ -59,15 +61,27 @@ function subject(): string | null {
   return clip(keyText(key ?? prefix)) || null;
 }
 
+/** How long the first read waits for the user's rights. Without a majority they cannot be read. */
+const RIGHTS_MS = 1_000;
+
 function watch(end: AbortSignal): void {
-  /** Runs `start` anew whenever one of these parts of the route changes. */
+  const hasWaited = signal(false);
+  const timer = window.setTimeout(() => (hasWaited.value = true), RIGHTS_MS);
+  end.addEventListener('abort', () => window.clearTimeout(timer));
+  // The roles may have changed since the last visit.
+  if (identity.value?.isRoot === false && !isStale.value) refreshIdentity(end).catch(() => undefined);
+  const rights = computed(() =>
+    identity.value === null && !hasWaited.value ? null : JSON.stringify(allowed('read')),
+  );
+  /** Runs `start` anew whenever the user's rights or one of these parts of the route change. */
   const follow = (
     parts: readonly (keyof KeysRoute)[],
     start: (route: KeysRoute, end: AbortSignal) => void,
   ): void => {
-    const identity = computed(() => JSON.stringify(parts.map((part) => keysRoute.value[part])));
+    const wanted = computed(() => JSON.stringify(parts.map((part) => keysRoute.value[part])));
     const stop = effect(() => {
-      void identity.value;
+      void wanted.value;
+      if (rights.value === null) return undefined;
       const running = new AbortController();
       untracked(() => start(keysRoute.value, running.signal));
       return () => running.abort();

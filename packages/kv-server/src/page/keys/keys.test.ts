@@ -7,6 +7,7 @@ import { converted, draftOf, valueOf } from './draft.ts';
 import { keyText, readKeyText, spell } from './escapes.ts';
 import { PAGE_ROWS, readListing, type ListRequest, type Listing } from './listing.ts';
 import { readLine, typed } from './prompt-line.ts';
+import { within, type RangeReader } from './readable.ts';
 import { Sizes } from './sizes.ts';
 import type { Item, Reader } from './store.ts';
 import { describeValue, indentedJson } from './value-forms.ts';
@@ -79,7 +80,7 @@ describe('a value', () => {
   it('shows what cannot be seen', () => {
     const pieces = spell(`${encode('\ufeffa\u00a0é\t\\r')}\r\n\0\xff`, 'value');
     expect(pieces).toEqual(['', '\\ufeff', 'a', '\\u00a0', 'é\t\\r', '\\r', '\n', '\\x00\\xff', '']);
-    expect(describeValue('a\r\nb\n')).toBe('UTF-8, LF and CRLF line ends, ends with a line end');
+    expect(describeValue('a\r\nb\n')).toBe('UTF-8 text, LF and CRLF line ends, ends with a line end');
   });
 
   it('is decoded as Node decodes it', () => {
@@ -145,10 +146,11 @@ const itemOf = (key: Bytes, value = ''): Item => ({
 });
 
 /** A store of these keys, which counts the keys that it sends. */
-function storeOf(keys: readonly Bytes[], value = ''): Pick<Reader, 'range'> & { sent: number } {
+function storeOf(keys: readonly Bytes[], value = ''): RangeReader & { sent: number } {
   const sorted = keys.toSorted();
   return {
     sent: 0,
+    count: ({ from, to }) => Promise.resolve(sorted.filter((key) => key >= from && key < to).length),
     range({ from, to }, { limit = Infinity, reverse = false } = {}) {
       const found = sorted.filter((key) => key >= from && (to === '' || key < to));
       const items = (reverse ? found.reverse() : found).slice(0, limit).map((key) => itemOf(key, value));
@@ -187,6 +189,19 @@ describe('the list', () => {
       }),
       { numRuns: 10 },
     );
+  });
+
+  it('has only the keys that the user may read', async () => {
+    const allowed = [
+      { from: 'a/1', to: 'a/1\0' },
+      { from: 'b', to: 'c' },
+      { from: 'x/', to: null },
+    ];
+    const store = within(storeOf(['a/1', 'a/2', 'b', 'c', 'x/1', 'z']), allowed);
+    expect(namesOf(await readListing(store, FIRST))).toEqual(['a/', 'b', 'x/', 'z']);
+    const { items, hasMore } = await store.range({ from: '', to: '' }, { limit: 3, reverse: true });
+    expect([items.map(({ key }) => key), hasMore]).toEqual([['z', 'x/1', 'b'], true]);
+    expect(await store.count({ from: 'a/', to: 'y' })).toBe(3);
   });
 
   it('jumps over a large folder', async () => {

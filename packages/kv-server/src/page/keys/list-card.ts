@@ -2,16 +2,17 @@ import { count, plural, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { covers } from '../access/permissions.ts';
 import { h, type Child } from '../element.ts';
 import { size } from '../format.ts';
 import { hrefOf } from '../router.ts';
 import { button, card, emptyState, notice, table } from '../ui/index.ts';
 import type { Bytes } from './bytes.ts';
 import { FIRST_PAGE, folderOf, goTo, hrefWith, keysRoute, NO_KEY, type KeysRoute } from './keys-route.ts';
-import { counts, listFailure, listPage, readable, type ListPage } from './list-state.ts';
-import type { Row } from './listing.ts';
+import { counts, listFailure, listPage, type ListPage } from './list-state.ts';
+import { rangeOf, type Row } from './listing.ts';
 import { nameText } from './marked-text.ts';
-import { whyNoWrites } from './poll.ts';
+import { allowed, whyNoWrites } from './rights.ts';
 import { searchField } from './search-field.ts';
 
 const ROW_NAME_BYTES = 80;
@@ -62,16 +63,24 @@ export function listCard(): VNode {
     breadcrumbs(folderOf(prefix)),
     failure === null || isDenied
       ? null
-      : notice('bad', `The list is out of date. ${visible(failure.message)}`),
-    isDenied ? denied(prefix) : null,
-    page === null
-      ? failure === null
-        ? emptyState('Reading…')
-        : null
-      : page.rows.length === 0
-        ? empty(page)
-        : rows(page),
+      : notice(
+          'bad',
+          `${page === null ? 'The keys cannot be read' : 'The list is out of date'}: ${visible(failure.message)}`,
+        ),
+    isDenied || isWhole(prefix)
+      ? null
+      : h('p', { class: 'hint' }, 'Only the keys that your roles let you read are listed.'),
+    isDenied ? denied(prefix) : content(page),
   );
+}
+
+function isWhole(prefix: Bytes): boolean {
+  return covers(allowed('read'), { from: prefix, to: rangeOf(prefix).to || null });
+}
+
+function content(page: ListPage | null): VNode | null {
+  if (page === null) return listFailure.value === null ? emptyState('Reading…') : null;
+  return page.rows.length === 0 ? empty(page) : rows(page);
 }
 
 function countText(prefix: Bytes, { revision }: ListPage): string {
@@ -91,25 +100,22 @@ function breadcrumbs(folder: Bytes): VNode | null {
 }
 
 function denied(prefix: Bytes): VNode {
-  const guesses = prefix === '' || prefix.endsWith('/') ? [] : [`${prefix}/`];
-  const offers = [...new Set([...readable.value, ...guesses])].filter((each) => !prefix.startsWith(each));
+  if (allowed('read').length === 0)
+    return emptyState(
+      'You may not read any keys',
+      'A user with the role root can give you a role that allows it.',
+    );
+  if (prefix === '')
+    return emptyState('You may not list all keys', 'Search for a prefix that your roles let you read.');
   return emptyState(
-    prefix === '' ? 'You may not list all keys' : 'You may not list all keys with this prefix',
-    'Search for a prefix that your roles let you read, or for the full name of a key.',
-    h(
-      'div',
-      { class: 'bar' },
-      ...offers.map((each) =>
-        prefixLink(each, h('span', null, 'List ', nameText(each, 40)), { class: 'button' }),
-      ),
-      guesses.length === 0
-        ? null
-        : h('a', { class: 'button', href: hrefWith({ ...NO_KEY, key: prefix }) }, 'Open it as a key'),
-    ),
+    'You may not read these keys',
+    undefined,
+    prefixLink('', 'List the keys that you may read', { class: 'button' }),
   );
 }
 
 function empty({ request: { prefix } }: ListPage): VNode {
+  if (!isWhole(prefix)) return emptyState('No keys to show');
   if (prefix === '')
     return emptyState(
       'Nothing stored yet',

@@ -4,6 +4,8 @@ import type { Bytes } from './bytes.ts';
 import { Counts } from './counts.ts';
 import { rangeOf, readListing, type Listing, type ListRequest } from './listing.ts';
 import { poll, type Failure } from './poll.ts';
+import { partsOf, within } from './readable.ts';
+import { allowed } from './rights.ts';
 import { Sizes } from './sizes.ts';
 
 /** A page as it is shown. */
@@ -14,33 +16,31 @@ export interface ListPage extends Listing {
   readonly sizes: ReadonlyMap<Bytes, number>;
 }
 
-const MAX_READABLE = 8;
-
 /** The page that was read last. It stays until the next one is there, so the list does not flicker. */
 export const listPage = signal<ListPage | null>(null);
 export const listFailure = signal<Failure | null>(null);
 export const counts: Counts = new Counts();
-/** The widest prefixes that this user could list: the API does not tell users their own rights. */
-export const readable = signal<readonly Bytes[]>([]);
-
-function noteReadable(prefix: Bytes): void {
-  const known = readable.value;
-  if (!known.some((each) => prefix.startsWith(each)))
-    readable.value = [...known.filter((each) => !each.startsWith(prefix)), prefix].slice(-MAX_READABLE);
-}
 
 /** Keeps {@link listPage} and the counts up to date until `end`. */
 export function followList(request: ListRequest, end: AbortSignal): void {
   const reading = new Sizes();
   let page: ListPage | null = null;
   let isCounting = false;
-  listFailure.value = null;
+  const readable = allowed('read');
+  const [first] = partsOf(rangeOf(request.prefix), readable);
+  batch(() => {
+    listFailure.value = first === undefined ? { code: 'permission_denied', message: '' } : null;
+    if (first === undefined) listPage.value = null;
+  });
+  if (first === undefined) return;
   void poll(
     {
-      probe: (reader) => reader.range(rangeOf(request.prefix), { limit: 1, keysOnly: true }),
-      update: async (reader, { revision }) => {
+      probe: (reader) => reader.range(first, { limit: 1, keysOnly: true }),
+      update: async (unfiltered, { revision }) => {
+        const reader = within(unfiltered, readable);
         const listing = page?.revision === revision ? page : await readListing(reader, request);
-        await reading.read(reader, listing.rows, Date.now());
+        // The rows are of use without their sizes.
+        await reading.read(reader, listing.rows, Date.now()).catch(() => undefined);
         end.throwIfAborted();
         const sizes = new Map<Bytes, number>();
         for (const { name, item } of listing.rows) {
@@ -51,7 +51,6 @@ export function followList(request: ListRequest, end: AbortSignal): void {
         batch(() => {
           listPage.value = page;
           listFailure.value = null;
-          noteReadable(request.prefix);
         });
         if (isCounting) return;
         isCounting = true;

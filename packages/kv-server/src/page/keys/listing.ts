@@ -55,7 +55,8 @@ async function scan(
     }
     const last = rows.at(-1);
     if (!hasMore || last === undefined) break;
-    const after = last.item === null ? endOf(last.name) : `${last.name}\0`;
+    // A bound may not be longer than the longest key, so the last key is read again unless it came alone.
+    const after = last.item === null ? endOf(last.name) : items.length > 1 ? last.name : `${last.name}\0`;
     range = reverse ? { ...range, to: last.name } : { ...range, from: after };
     limit = BATCH_KEYS;
   }

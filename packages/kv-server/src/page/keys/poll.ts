@@ -23,11 +23,6 @@ const isMajorityLost = computed(() => {
 /** Whether keys come from the server's own copy, because no majority confirms them. */
 export const isStale: ReadonlySignal<boolean> = computed(() => hasProbeFailed.value || isMajorityLost.value);
 
-/** Why nothing can be written now; null if it can. */
-export function whyNoWrites(): string | null {
-  return isStale.value ? 'Writing needs a majority of the nodes' : null;
-}
-
 export interface Failure {
   /** Empty if the server did not answer. */
   readonly code: string;

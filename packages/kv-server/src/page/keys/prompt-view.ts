@@ -2,7 +2,6 @@ import { count, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { ApiError } from '../api.ts';
 import { h, type Child } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
 import { size } from '../format.ts';
@@ -10,8 +9,10 @@ import { askToDelete } from './attempt.ts';
 import { headOf, type Bytes } from './bytes.ts';
 import { rangeOf } from './listing.ts';
 import { markedText, nameText } from './marked-text.ts';
-import { failureOf, refresh, whyNoWrites, isStale } from './poll.ts';
+import { failureOf, isStale, refresh } from './poll.ts';
 import { COMMANDS, isCommand, readLine, typed } from './prompt-line.ts';
+import { within } from './readable.ts';
+import { allowed, may, whyNoWrites } from './rights.ts';
 import { VERBATIM } from './search-field.ts';
 import { Reader, removeAny, replace, write, type Batch } from './store.ts';
 
@@ -31,7 +32,7 @@ function reader(): Reader {
 }
 
 async function keysWith(prefix: Bytes, limit: number): Promise<Batch> {
-  return await reader().range(rangeOf(prefix), { keysOnly: true, limit });
+  return await within(reader(), allowed('read')).range(rangeOf(prefix), { keysOnly: true, limit });
 }
 
 async function run(line: string): Promise<readonly Child[]> {
@@ -43,7 +44,7 @@ async function run(line: string): Promise<readonly Child[]> {
     const names = items.map((item) => h('div', null, nameText(item.key)));
     return [...names, hasMore ? `(only the first ${items.length})` : null];
   }
-  const obstacle = whyNoWrites();
+  const obstacle = whyNoWrites(key);
   if (obstacle !== null) return [`${obstacle}.`];
   const result =
     command === 'put'
@@ -67,12 +68,7 @@ async function get(key: Bytes, revision: string): Promise<readonly Child[]> {
 
 /** Writes a value and keeps the key's lease, unless the user may not read the key. */
 async function put(key: Bytes, value: Bytes): Promise<string> {
-  const before = await reader()
-    .key(key, { keysOnly: true })
-    .catch((error: unknown) => {
-      if (error instanceof ApiError && error.code === 'permission_denied') return null;
-      throw error;
-    });
+  const before = may('read', key) ? await reader().key(key, { keysOnly: true }) : null;
   if (before === null || before.lease === 0) return report(await write('put', key, value));
   const revision = await replace(key, value, before);
   if (revision === null) return 'Another client has just changed this key. Nothing was written.';

@@ -1,4 +1,4 @@
-import type { Bytes } from './bytes.ts';
+import { endOf, type Bytes } from './bytes.ts';
 import type { Row } from './listing.ts';
 import type { Item, Reader } from './store.ts';
 
@@ -31,7 +31,7 @@ export class Sizes {
       if (!isMissing(first)) continue;
       let end = at + 1;
       while (isMissing(rows[end])) end++;
-      const range = { from: first.name, to: `${(rows[end - 1] as Row).name}\0` };
+      const range = { from: first.name, to: endOf((rows[end - 1] as Row).name) };
       for (const { key, modRevision, value } of (await reader.range(range, { limit: end - at })).items) {
         this.#known.set(key, { modRevision, size: value.length });
         this.#budget -= value.length;

@@ -1,4 +1,4 @@
-import { requestJson } from '../api.ts';
+import { ApiError, requestJson } from '../api.ts';
 import { encode, percentEncoded, type Bytes } from './bytes.ts';
 
 /** A version of a key. */
@@ -100,8 +100,14 @@ export class Reader {
   /** A key; null if it does not exist. */
   async key(key: Bytes, options: Pick<ReadOptions, 'keysOnly' | 'revision'> = {}): Promise<Item | null> {
     const range = { from: key, to: `${key}\0` };
-    const isLong = queryOf(range).length > MAX_QUERY_LENGTH;
-    const { items } = await (isLong ? this.#inBody(btoa(key), options) : this.range(range, options));
+    const inBody = (): Promise<Batch> => this.#inBody(btoa(key), options);
+    const { items } = await (queryOf(range).length > MAX_QUERY_LENGTH
+      ? inBody()
+      : this.range(range, options).catch((error: unknown) => {
+          // The end of the range is a byte too long if the key has the maximum length.
+          if (error instanceof ApiError && error.code === 'key_too_long') return inBody();
+          throw error;
+        }));
     return items[0] ?? null;
   }
 
@@ -121,6 +127,7 @@ export class Reader {
   }
 
   async #inBody(get: unknown, { keysOnly = false, ...options }: ReadOptions): Promise<Batch> {
+    if (this.isLocal) throw new Error('A key of this length can be read only with a majority.');
     this.requests++;
     const plan = { then: [{ get, ...options, want: keysOnly ? 'keys' : 'values' }] };
     const { revision, results } = await transact(plan, this.#signal);

@@ -47,7 +47,7 @@ export function describeValue(value: Bytes): string {
   const ends = Object.entries({ LF: /(?<!\r)\n/, CRLF: /\r\n/, CR: /\r(?!\n)/ })
     .filter(([, pattern]) => pattern.test(value))
     .map(([name]) => name);
-  const facts = [value.startsWith('\xef\xbb\xbf') ? 'UTF-8 with a byte order mark' : 'UTF-8'];
+  const facts = [value.startsWith('\xef\xbb\xbf') ? 'UTF-8 with a byte order mark' : 'UTF-8 text'];
   if (ends.length > 0) facts.push(`${ends.join(' and ')} line ends`);
   if (/[\r\n]$/.test(value)) facts.push('ends with a line end');
   else if (/[ \t]$/.test(value)) facts.push('ends with white space');

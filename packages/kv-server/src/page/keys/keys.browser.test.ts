@@ -1,0 +1,184 @@
+import { until } from '@seaworthy/test-support';
+import type { Locator } from 'playwright-core';
+import { expect, it } from 'vitest';
+
+import { describeLivePage } from '../../testing/describe-live-page.ts';
+
+const HOSTILE = '<img src=x onerror="window.pwned=1">';
+
+interface Stored {
+  readonly value: string;
+  readonly lease: number | undefined;
+}
+
+describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live) => {
+  const post = async <Answer>(path: string, body: unknown): Promise<Answer> => {
+    const headers = { 'content-type': 'application/json', 'seaworthy-pass-on': 'true' };
+    const response = await fetch(`${live.url}${path}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(body),
+    });
+    expect(response.status).toBeLessThan(300);
+    return (await response.json()) as Answer;
+  };
+  /** Keys and values have a character for each byte. */
+  const transact = <Answer>(...then: readonly unknown[]): Promise<Answer> =>
+    post('/v1/txn', { encoding: 'base64', keyEncoding: 'base64', then });
+  const put = (key: string, value: string, lease?: number): unknown => ({
+    put: btoa(key),
+    value: btoa(value),
+    lease,
+  });
+  const stored = async (key: string): Promise<Stored | null> => {
+    const { results } = await transact<{ results: [{ items: Stored[] }] }>({ get: btoa(key) });
+    const [item] = results[0].items;
+    return item === undefined ? null : { value: atob(item.value), lease: item.lease };
+  };
+  const go = (query: string): Promise<unknown> =>
+    live.page.evaluate(`location.hash = ${JSON.stringify(`#/keys?${query}`)}`);
+  const see = (text: string | RegExp): Promise<void> => live.page.getByText(text).first().waitFor();
+  const value = (): Locator => live.page.getByRole('group', { name: 'Value' });
+  const link = (name: string | RegExp): Locator => live.page.getByRole('link', { name, exact: true });
+  const command = async (line: string): Promise<void> => {
+    await live.page.getByLabel('Command', { exact: true }).fill(line);
+    await live.page.keyboard.press('Enter');
+  };
+  /** Types at the start of the value, and saves. */
+  const prepend = async (text: string): Promise<void> => {
+    await live.press('Edit');
+    await live.page.getByLabel('New value').press('Control+Home');
+    await live.page.keyboard.insertText(text);
+    await live.press('Save');
+    await value().waitFor();
+  };
+
+  it('writes, changes, compares, restores and deletes a key, whatever it holds', async () => {
+    const { page } = live;
+    const key = `app/${HOSTILE}`;
+    await until('the feature level of transactions', () =>
+      transact({ delete: btoa(key) }).catch(() => false),
+    );
+    await live.open('#/keys');
+    await live.press('Write the first key');
+    await page.getByLabel('Key', { exact: true }).fill(key);
+    await page.getByLabel('Value', { exact: true }).fill(HOSTILE);
+    await live.press('Create');
+    await value().getByText(HOSTILE).waitFor();
+    await live.press('Edit');
+    await page.getByLabel('New value').fill('{"id":9007199254740993}');
+    // Another client writes first.
+    await transact(put(key, 'theirs'));
+    await live.press('Save');
+    await see('Another client has changed this key');
+    await live.press('Show the newest');
+    await page.locator('.added').getByText('theirs').waitFor();
+    await live.press(/^Overwrite revision/);
+    await live.press('JSON');
+    await see('"id": 9007199254740993');
+    await live.press('Older');
+    await live.press('Compare with the newest');
+    await page.locator('.removed').getByText('theirs').waitFor();
+    await live.press('Newer');
+    await live.press('Delete…');
+    await live.press('Cancel');
+    expect(await stored(key)).not.toBeNull();
+    await live.press('Delete…');
+    await live.press('Delete');
+    await link('Show its last value').click();
+    expect(await stored(key)).toBeNull();
+    await live.press('Restore…');
+    await live.press('Restore');
+    await page.getByRole('button', { name: 'Edit' }).waitFor();
+    expect((await stored(key))?.value).toBe('{"id":9007199254740993}');
+    expect(await page.evaluate('window.pwned')).toBeUndefined();
+  });
+
+  it('saves only what was typed, under any key, and keeps the lease', async () => {
+    const { lease } = await post<{ lease: number }>('/v1/leases', { ttlMs: 600_000 });
+    const cases = [
+      ['..', /^\.\.$/, 'one\r\ntwo\r\n'],
+      ['odd%2F#?+ \n\xff', /^odd%2F#\?\+ /, 'a\r\nb\nc\r\0\xff\\n'],
+      ['\xc3\xa9'.repeat(32_768), /^éé/, 'long\n'],
+    ] as const;
+    await transact(...cases.map(([key, , text]) => put(key, text, lease)));
+    await go('flat=1');
+    for (const [key, name, text] of cases) {
+      await link(name).click();
+      await prepend('ü');
+      expect(await stored(key)).toEqual({ value: `\xc3\xbc${text}`, lease });
+    }
+    expect(await link(`Lease ${lease}`).first().getAttribute('href')).toBe(`#/leases?lease=${lease}`);
+    await command(String.raw`put .. "\xff\r"`);
+    await see(`The key keeps lease ${lease}`);
+    expect(await stored('..')).toEqual({ value: '\xff\r', lease });
+    await command('get ..');
+    await live.page
+      .getByRole('log')
+      .locator('.escape', { hasText: String.raw`\xff\r` })
+      .waitFor();
+    await command('del ..');
+    await live.press('Delete');
+    await until('the deletion', async () => (await stored('..')) === null);
+    await live.page.getByLabel('Command', { exact: true }).fill('get ap');
+    await live.page.locator('datalist option[value*="app/"]').waitFor({ state: 'attached' });
+  });
+
+  it('searches, counts, pages and follows changes, with a URL for each place', async () => {
+    const { page } = live;
+    await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));
+    await page.getByRole('searchbox').fill('shop/');
+    await see('120 keys');
+    await live.press('Next');
+    await page.getByRole('row', { name: /^150 3 B \d+/ }).waitFor();
+    await live.press('Last');
+    await link('219').waitFor();
+    await live.press('Previous');
+    await link('120').waitFor();
+    await page.goBack();
+    await link('219').click();
+    await page.reload();
+    await value().getByText('abc').waitFor();
+    await page.mouse.move(0, 0);
+    await transact(put('shop/219', 'changed'), put('shop/220', ''));
+    await Promise.all([link('220').waitFor(), value().getByText('changed').waitFor(), see('121 keys')]);
+  });
+
+  it('shows a tapped key on the screen of a phone', async () => {
+    await live.page.setViewportSize({ width: 390, height: 844 });
+    await go('prefix=shop/');
+    await link('149').click();
+    await until('the value on the screen', async () => {
+      const { y = -1 } = (await value().boundingBox()) ?? {};
+      return y > 0 && y < 700;
+    });
+    await link(/Back to the list/).click();
+    await link('149').waitFor();
+    await live.page.setViewportSize({ width: 1440, height: 900 });
+  });
+
+  it('lists only what the roles of a user allow', async () => {
+    live.browser.allow(/status of 401/);
+    await post('/v1/roles', { name: 'shop', permissions: [{ prefix: 'shop/', access: 'read' }] });
+    await post('/v1/users', { name: 'root', password: 'correct horse', roles: ['root'] });
+    await post('/v1/users', { name: 'ada', password: 'correct horse', roles: ['shop'] });
+    await post('/v1/access', { enabled: true });
+    await live.open('#/keys');
+    await live.page.getByLabel('User', { exact: true }).fill('ada');
+    await live.page.getByLabel('Password', { exact: true }).fill('correct horse');
+    await live.page.keyboard.press('Enter');
+    await link('shop/').click();
+    await link('100').click();
+    await value().getByText('abc').waitFor();
+    expect(await live.page.getByRole('button', { name: 'Edit' }).isDisabled()).toBe(true);
+  });
+
+  it('reads the copy of its server when there is no majority, and says so', async () => {
+    live.browser.allow(/status of 503/);
+    await Promise.all(['n2', 'n3'].map(async (name) => await live.cluster.servers.get(name)?.stop()));
+    await see('this server’s own copy');
+    await link('101').click();
+    await live.page.getByRole('heading', { name: 'shop/101' }).waitFor();
+    await value().getByText('abc').waitFor();
+  });
+});
