@@ -16,12 +16,18 @@ interface Count {
   readonly at: number;
 }
 
+export interface KeyCount {
+  readonly keys: number;
+  /** Whether it may be well out of date. */
+  readonly isRough: boolean;
+}
+
 /** The numbers of keys with a prefix. */
 export class Counts {
   readonly #known = signal<ReadonlyMap<Bytes, Count>>(new Map());
 
-  /** The number, and whether it may be well out of date at `revision`; null if it is not known. */
-  of(prefix: Bytes, revision: number): { readonly keys: number; readonly isRough: boolean } | null {
+  /** The number for a page at `revision`; null if it is not known. */
+  of(prefix: Bytes, revision: number): KeyCount | null {
     const known = this.#known.value.get(prefix);
     if (known?.keys == null) return null;
     return { keys: known.keys, isRough: known.revision < revision && known.keys > KEYS_PER_MS * 1_000 };

@@ -86,6 +86,11 @@ function buttons(action: string, draft: Draft, change: (draft: Draft) => void, c
 /** The form that changes a value. It replaces only the version that the user has seen. */
 export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
   const change = (next: Draft): void => setEdit(key, { base, draft: next });
+  const close = (): void => {
+    // The focus would be lost with the form.
+    document.querySelector<HTMLElement>('.key-card:focus-within')?.focus({ preventScroll: true });
+    setEdit(key, null);
+  };
   const isRebased = newest?.modRevision !== base.modRevision;
   const save = async (): Promise<void> => {
     const value = valueOf(draft);
@@ -97,7 +102,7 @@ export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
       );
     }
     await showNewest();
-    setEdit(key, null);
+    close();
     refresh();
   };
   const action = !isRebased
@@ -120,7 +125,7 @@ export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
           ),
     valueField('New value', draft, change),
     mistakeNotice(),
-    buttons(action, draft, change, () => setEdit(key, null)),
+    buttons(action, draft, change, close),
   );
 }
 

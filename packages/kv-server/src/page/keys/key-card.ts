@@ -8,7 +8,7 @@ import { askToConfirm, button, emptyState, notice } from '../ui/index.ts';
 import { askToDelete, attempt, mistakeNotice } from './attempt.ts';
 import { arrayOf, decode, type Bytes } from './bytes.ts';
 import { draftOf } from './draft.ts';
-import { edits, setEdit } from './editor-state.ts';
+import { edits, isEditing, setEdit } from './editor-state.ts';
 import { editor } from './editor.ts';
 import {
   keyFailure,
@@ -68,7 +68,7 @@ function content(open: OpenKey): readonly Child[] {
     : null;
   const edit = revision === null ? edits.value.get(key) : undefined;
   if (edit !== undefined) return [newest && facts(newest, true), outdated, editor(open, edit)];
-  const toNewest = h('a', { class: 'button', href: hrefWith({ revision: null }) }, 'Go to the newest');
+  const toNewest = h('a', { href: hrefWith({ revision: null }) }, 'Go to the newest');
   const failure = pastFailure.value;
   if (failure?.code === 'compacted')
     return [emptyState('This version is no longer kept', 'The store has compacted its history.', toNewest)];
@@ -98,7 +98,7 @@ function content(open: OpenKey): readonly Child[] {
       ? null
       : notice(
           'info',
-          newest === null ? 'The key was deleted after this version.' : 'This is not the newest version.',
+          newest === null ? 'The key was deleted after this version. ' : 'This is an older version. ',
           toNewest,
         ),
     mistakeNotice(),
@@ -123,10 +123,15 @@ function facts({ value, modRevision, createRevision, version, lease }: Item, isN
     fact('Size', h('span', { title: plural(value.length, 'byte') }, size(value.length))),
     fact('Revision', count(modRevision)),
     fact('Version', count(version)),
-    fact('Created', `revision ${count(createRevision)}`),
+    h(
+      'div',
+      { class: 'wide-only' },
+      h('dt', null, 'Created'),
+      h('dd', null, `revision ${count(createRevision)}`),
+    ),
     lease === 0
       ? fact('Lease', 'none')
-      : fact('Lease', leaseLink(lease), leftMs === null ? '' : `, ${ago(leftMs)} left`),
+      : fact('Lease', leaseLink(lease), leftMs === null ? '' : ` (${ago(leftMs)} left)`),
   );
 }
 
@@ -160,7 +165,7 @@ function actions(item: Item, newest: Item | null): readonly VNode[] {
   if (item.modRevision !== newest?.modRevision)
     return [button('Restore…', () => attempt(() => restore(item, newest)), { disabledBecause })];
   const edit = (): void => {
-    setEdit(item.key, { base: item, draft: draftOf(item.value) });
+    if (!isEditing(item.key)) setEdit(item.key, { base: item, draft: draftOf(item.value) });
     goTo({ revision: null });
   };
   return [

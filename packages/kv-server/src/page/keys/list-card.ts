@@ -8,8 +8,9 @@ import { size } from '../format.ts';
 import { hrefOf } from '../router.ts';
 import { button, card, emptyState, notice, table } from '../ui/index.ts';
 import type { Bytes } from './bytes.ts';
+import type { KeyCount } from './counts.ts';
 import { FIRST_PAGE, folderOf, goTo, hrefWith, keysRoute, NO_KEY, type KeysRoute } from './keys-route.ts';
-import { counts, listFailure, listPage, type ListPage } from './list-state.ts';
+import { counts, listFailure, listPage, totalOf, type ListPage } from './list-state.ts';
 import { rangeOf, type Row } from './listing.ts';
 import { nameText } from './marked-text.ts';
 import { allowed, whyNoWrites } from './rights.ts';
@@ -46,7 +47,7 @@ export function listCard(): VNode {
     {
       title: 'Keys',
       class: 'keys-list',
-      hint: page === null ? '' : countText(page.request.prefix, page),
+      hint: page === null ? '' : countText(totalOf(page)),
       actions: [newKeyButton('New key')],
     },
     h(
@@ -83,8 +84,7 @@ function content(page: ListPage | null): VNode | null {
   return page.rows.length === 0 ? empty(page) : rows(page);
 }
 
-function countText(prefix: Bytes, { revision }: ListPage): string {
-  const known = counts.of(prefix, revision);
+function countText(known: KeyCount | null): string {
   return known === null ? '' : `${known.isRough ? 'about ' : ''}${plural(known.keys, 'key')}`;
 }
 
@@ -131,15 +131,13 @@ function rows(page: ListPage): VNode {
   const hasMoved = layout.rows.length !== current.size || layout.rows.some(({ name }) => !current.has(name));
   const { prefix, from, before, isFlat } = page.request;
   const nameCell = ({ name, item }: Row): VNode => {
-    const text = nameText(
-      name.slice(name === prefix ? folderOf(name.slice(0, -1)).length : folderOf(prefix).length),
-      ROW_NAME_BYTES,
-    );
+    const rest = name.slice(folderOf(prefix).length);
+    const text = rest === '' ? h('i', null, 'empty name') : nameText(rest, ROW_NAME_BYTES);
     if (item === null) return prefixLink(name, text, { class: 'folder' });
     return h('a', { href: hrefWith({ ...NO_KEY, key: name }) }, text);
   };
   const sizeCell = ({ name, item }: Row): Child => {
-    if (item === null) return countText(name, page) || '…';
+    if (item === null) return countText(counts.of(name, page.revision)) || '…';
     const bytes = page.sizes.get(name) ?? layout.sizes.get(name);
     return bytes === undefined ? '…' : size(bytes);
   };

@@ -1,7 +1,7 @@
 import { batch, signal } from '@preact/signals';
 
 import type { Bytes } from './bytes.ts';
-import { Counts } from './counts.ts';
+import { Counts, type KeyCount } from './counts.ts';
 import { rangeOf, readListing, type Listing, type ListRequest } from './listing.ts';
 import { poll, type Failure } from './poll.ts';
 import { partsOf, within } from './readable.ts';
@@ -20,6 +20,23 @@ export interface ListPage extends Listing {
 export const listPage = signal<ListPage | null>(null);
 export const listFailure = signal<Failure | null>(null);
 export const counts: Counts = new Counts();
+
+function isComplete({ hasPrevious, next }: Listing): boolean {
+  return !hasPrevious && next === null;
+}
+
+/** The number of keys with the page's prefix. That of a single page is the sum of its rows, which saves a count. */
+export function totalOf(page: ListPage): KeyCount | null {
+  if (!isComplete(page)) return counts.of(page.request.prefix, page.revision);
+  const total = { keys: 0, isRough: false };
+  for (const { name, item } of page.rows) {
+    const part = item === null ? counts.of(name, page.revision) : { keys: 1, isRough: false };
+    if (part === null) return null;
+    total.keys += part.keys;
+    total.isRough ||= part.isRough;
+  }
+  return total;
+}
 
 /** Keeps {@link listPage} and the counts up to date until `end`. */
 export function followList(request: ListRequest, end: AbortSignal): void {
@@ -57,7 +74,7 @@ export function followList(request: ListRequest, end: AbortSignal): void {
         const folders = listing.rows.flatMap(({ name, item }) => (item === null ? [name] : []));
         // The rows do not wait for the counts. A count that fails is tried again in the next round.
         void counts
-          .read(reader, [request.prefix, ...folders], revision)
+          .read(reader, isComplete(listing) ? folders : [request.prefix, ...folders], revision)
           .catch(() => undefined)
           .finally(() => (isCounting = false));
       },

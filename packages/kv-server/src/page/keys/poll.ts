@@ -1,8 +1,7 @@
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import { ApiError, messageOf } from '../api.ts';
-import { summaryOf } from '../headline.ts';
-import { isFile, shown } from '../state.ts';
+import { outage } from '../poller.ts';
 import { Reader } from './store.ts';
 
 const INTERVAL_MS = 1_000;
@@ -13,12 +12,7 @@ const PROBE_MS = 2_500;
 
 const hasProbeFailed = signal(false);
 
-/** Whether the feed says that the cluster has lost its majority. */
-const isMajorityLost = computed(() => {
-  const { recording } = shown.value;
-  const frame = isFile.value ? null : recording.frameAt(recording.to);
-  return frame !== null && summaryOf(frame).voters.length > 0 && summaryOf(frame).spare < 0;
-});
+const isMajorityLost = computed(() => outage.value === 'majority');
 
 /** Whether keys come from the server's own copy, because no majority confirms them. */
 export const isStale: ReadonlySignal<boolean> = computed(() => hasProbeFailed.value || isMajorityLost.value);

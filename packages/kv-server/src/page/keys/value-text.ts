@@ -94,12 +94,20 @@ export function valueText({ value }: Item): VNode {
   );
 }
 
-const linesOf = memoized((before: Bytes, after: Bytes) => folded(compareLines(before, after)));
+/** Two JSON values are compared as they are shown, unless only their white space differs. */
+const linesOf = memoized((before: Bytes, after: Bytes, form: Form) => {
+  const shown = (value: Bytes): Bytes | null =>
+    form === 'JSON' ? indentedJson(value) : form === 'Bytes' ? hexDump(value, 8) : null;
+  const [a, b] = [shown(before), shown(after)];
+  return folded(a === null || b === null || a === b ? compareLines(before, after) : compareLines(a, b));
+});
 
 /** The differences between two versions. */
-export const comparison = (before: Item, after: Item): VNode => compared(before, after, shownBytes.value);
+export function comparison(before: Item, after: Item): VNode {
+  return compared(before, after, formOf(before.value), shownBytes.value);
+}
 
-const compared = memoized((before: Item, after: Item, most: number): VNode => {
+const compared = memoized((before: Item, after: Item, form: Form, most: number): VNode => {
   const caption = `From revision ${count(before.modRevision)} (-) to ${count(after.modRevision)} (+).`;
   if (before.value === after.value) return h('p', { class: 'hint' }, 'Both versions have the same value.');
   let left = most;
@@ -111,7 +119,7 @@ const compared = memoized((before: Item, after: Item, most: number): VNode => {
     left -= line.text.length;
     return h('div', { class: line.kind }, `${SIGNS[line.kind]} `, ...markedText(text));
   };
-  const lines = linesOf(before.value, after.value);
+  const lines = linesOf(before.value, after.value, form);
   for (const line of lines) {
     if (left <= 0) break;
     rows.push(row(line));
