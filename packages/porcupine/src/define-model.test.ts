@@ -22,8 +22,12 @@ describe('defineModel', () => {
     ['this release', async () => (vi.resetModules(), (await import('./model.ts')).ILLEGAL)],
     ['release 0.1.0', () => Promise.resolve(Symbol('illegal'))],
   ])('understands ILLEGAL from another copy of the package, of %s', async (_, load) => {
-    const illegal = (await load()) as typeof ILLEGAL;
-    const model: Model<number, null, number> = { name: 'never', init: () => 0, step: () => illegal };
+    const illegal: unknown = await load();
+    const model: Model<number, null, number> = {
+      name: 'never',
+      init: () => 0,
+      step: () => illegal as typeof ILLEGAL,
+    };
     const operation = { id: 0, process: 0, input: null, output: 1, call: 0, return: 1 };
     expect(check([operation], model).verdict).toBe('invalid');
   });
