@@ -25,7 +25,7 @@ export interface DataDirectoryOptions {
 
 const IDENTITY = 'identity';
 const NOTE = 'note';
-/** What may lie in a directory that is being made; the last is the file system's own, at the top of a volume. */
+/** What may lie in a directory that is being made. */
 const EXPECTED: ReadonlySet<string> = new Set([
   IDENTITY,
   `${IDENTITY}${TEMPORARY}`,
@@ -34,7 +34,10 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'lock',
   'wal',
   'snapshots',
+  // The file system's own, at the top of a volume.
   'lost+found',
+  // The directory may be the home of a service's user, where the commands keep their compile cache.
+  '.cache',
 ]);
 
 /** The folders in which a node keeps its earlier data when it joins again without them. */

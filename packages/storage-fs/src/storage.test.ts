@@ -91,11 +91,14 @@ describe('openStorage', () => {
     expect(fileSystem.files()).toEqual([`${DIRECTORY}/photos.zip`]);
   });
 
-  it('accepts an empty directory, and the top of a volume', async () => {
+  it.each([
+    ['the top of a volume', 'lost+found'],
+    ['the home of a user who has run a command', '.cache'],
+  ])('accepts %s as an empty directory', async (_, name) => {
     const fileSystem = new SimulatedFileSystem();
     await fileSystem.makeDirectory('/data');
     await fileSystem.makeDirectory(DIRECTORY);
-    await fileSystem.makeDirectory(`${DIRECTORY}/lost+found`);
+    await fileSystem.makeDirectory(`${DIRECTORY}/${name}`);
     await (await load(fileSystem)).close();
     expect(fileSystem.files()).toContain(IDENTITY);
   });

@@ -22,7 +22,8 @@ const MAX_FLOOR = 2 ** 53 - 2 ** 50;
 
 /** The folder in a data directory that holds a restore until it is complete. */
 export const UNFINISHED = 'restoring';
-const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
+/** What the storage accepts in an empty directory too: that of a volume, or the home of a service's user. */
+const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found', '.cache']);
 
 /** Options that contradict each other, the file or the directory. */
 export class RestoreMistake extends Error {}

@@ -90,7 +90,8 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   });
 
   expect(await run(file, '--verify')).toMatchObject({ code: EXIT.ok });
-  await mkdir(join(directory, 'volume/lost+found'), { recursive: true });
+  for (const name of ['lost+found', '.cache'])
+    await mkdir(join(directory, 'volume', name), { recursive: true });
   await symlink('volume', join(directory, 'new'));
   const earliest = Date.now() * 1_000;
   const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
