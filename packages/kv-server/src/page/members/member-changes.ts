@@ -1,10 +1,11 @@
 import { signal } from '@preact/signals';
 
+import { refreshIdentity, type Identity } from '../access/identity.ts';
 import { messageOf, requestJson } from '../api.ts';
 import { summaryOf } from '../headline.ts';
 import { isOutdated } from '../overview/is-outdated.ts';
 import type { Frame } from '../recording.ts';
-import { isFile, lostSince, moment } from '../state.ts';
+import { isFile, lostSince, moment, shown } from '../state.ts';
 import type { Member } from './member-rows.ts';
 
 const POLL_MS = 3_000;
@@ -15,11 +16,28 @@ export const lastChange = signal<{ readonly tone: 'info' | 'good' | 'bad'; reado
   null,
 );
 
+/** Whether access control is on, and the user is known not to have the role root. */
+const lacksRoot = signal(false);
+
 /** A failure leaves the last list in place; the feed shows what is wrong. */
 async function refresh(): Promise<void> {
   if (isFile.peek() || lostSince.peek() !== null) return;
-  const answer = await requestJson<{ members: readonly Member[] }>('v1/members').catch(() => null);
-  if (answer !== null) members.value = answer.members;
+  await Promise.allSettled([refreshMembers(), refreshRights()]);
+}
+
+async function refreshMembers(): Promise<void> {
+  ({ members: members.value } = await requestJson<{ members: readonly Member[] }>('v1/members'));
+}
+
+async function refreshRights(): Promise<void> {
+  // `refreshIdentity` would replace the view with the login form, but the members can be read without a login.
+  const { enabled, user } = await requestJson<Pick<Identity, 'enabled' | 'user'>>('v1/access');
+  const { recording } = shown.peek();
+  const now = recording.frameAt(recording.to);
+  if (!enabled || user === null) lacksRoot.value = enabled;
+  // Reading a user's roles needs a leader.
+  else if (now !== null && summaryOf(now).leader !== null)
+    lacksRoot.value = (await refreshIdentity())?.isRoot !== true;
 }
 
 /** Polls the list of members until `end`. */
@@ -34,7 +52,8 @@ export function watchMembers(end: AbortSignal): void {
 export function obstacleOf(frame: Frame): string | null {
   if (moment.value !== null) return 'Members cannot be changed while you view the past.';
   if (isOutdated()) return 'Members cannot be changed while this page’s server does not respond.';
-  return summaryOf(frame).leader === null ? 'Members cannot be changed without a leader.' : null;
+  if (summaryOf(frame).leader === null) return 'Members cannot be changed without a leader.';
+  return lacksRoot.value ? 'To change the members, log in as a user with the role root.' : null;
 }
 
 /** Requests a change, and reports it as `what`. Resolves with whether it succeeded. */

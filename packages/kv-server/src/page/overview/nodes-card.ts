@@ -1,6 +1,7 @@
 import { count, visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
+import type { State } from '../../api/live/live-feed.ts';
 import { h } from '../element.ts';
 import { ago, size } from '../format.ts';
 import type { Frame, Recording } from '../recording.ts';
@@ -11,7 +12,7 @@ import { milliseconds, perSecond } from './units.ts';
 /** The figures of each node. A node that does not respond has none, as its last ones would pass for current. */
 export function nodesCard(frame: Frame, recording: Recording): VNode {
   const before = recording.frameAt(frame.at - WINDOW_MS) ?? frame;
-  const reportOf = (node: string) => currentReport(frame.nodes.get(node), frame.at);
+  const reportOf = (node: string): State | null => currentReport(frame.nodes.get(node), frame.at);
   const ofNode = (metric: Metric) => (node: string) =>
     metric({ at: frame.at, nodes: new Map([...frame.nodes].filter(([each]) => each === node)) }, before);
   const figure = (

@@ -1,6 +1,6 @@
-import { isSilent } from '../headline.ts';
 import type { State } from '../../api/live/live-feed.ts';
-import type { Frame, NodeSample, Recording } from '../recording.ts';
+import { isSilent } from '../headline.ts';
+import type { Frame, NodeSample } from '../recording.ts';
 
 /** The shortest window over which rates are computed. */
 export const WINDOW_MS = 2_000;
@@ -69,14 +69,3 @@ export function diskMs(frame: Frame): number | null {
   const all = currentReports(frame).flatMap(({ status }) => status.syncMs ?? []);
   return all.length === 0 ? null : Math.max(...all);
 }
-
-function atMoment(metric: Metric): (recording: Recording, moment: number) => number {
-  return (recording, moment) => {
-    const now = recording.frameAt(moment);
-    return (now && metric(now, recording.frameAt(now.at - WINDOW_MS) ?? now)) ?? 0;
-  };
-}
-
-export const rateAt: ReturnType<typeof atMoment> = atMoment(requestRate);
-export const writeMsAt: typeof rateAt = atMoment(writeMs);
-export const diskMsAt: typeof rateAt = atMoment(diskMs);

@@ -57,7 +57,7 @@ function leadership({ leader, spare }: ClusterSummary): readonly Problem[] {
       {
         tone: 'bad',
         title: 'No quorum: writes and linearizable reads wait',
-        text: `Start or reconnect ${plural(-spare, 'more voter')}. If a majority is gone for good, see “seaworthy-server recover --help”.`,
+        text: `Start or reconnect ${plural(-spare, 'more voter')}. If a majority is gone for good, and not just cut off, see “seaworthy-server recover --help”.`,
       },
     ];
   return [
