@@ -43,7 +43,8 @@ function row(draft: PermissionDraft, number: number, set: (next: PermissionDraft
       scope === 'all'
         ? null
         : input('first', 'Key', { prefix: 'app/', key: 'app/port', range: 'from' }[scope]),
-      scope === 'range' ? input('to', 'End', 'up to, excluded') : null,
+      scope === 'range' ? h('span', { class: 'hint' }, 'up\u00a0to') : null,
+      scope === 'range' ? input('to', 'End', 'excluded') : null,
       scope !== 'all' && keyEncoding === 'base64' ? h('span', { class: 'hint' }, 'base64') : null,
     ),
     button('Remove', () => set(null), { kind: 'quiet', label: `Remove permission ${number}` }),

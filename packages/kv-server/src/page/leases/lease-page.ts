@@ -19,7 +19,7 @@ function placeIn(queue: Queue | UnreadQueue, id: number): Child {
   if ('why' in queue) return WHY_UNREAD[queue.why];
   if (queue.holders.some(({ lease }) => lease === id)) return badge('good', 'holds');
   const place = queue.waiters.findIndex(({ lease }) => lease === id) + 1;
-  return place === 0 ? null : badge('neutral', `waits, ${count(place)} of ${count(queue.waiters.length)}`);
+  return place === 0 ? null : badge('neutral', `waits #${count(place)} of ${count(queue.waiters.length)}`);
 }
 
 function keysCard(keys: readonly Bytes[], seesAllKeys: boolean): VNode {

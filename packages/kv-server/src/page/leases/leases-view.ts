@@ -73,7 +73,7 @@ function render(): VNode {
       (outage.value === 'majority'
         ? emptyState(
             'Leases and locks wait for a majority',
-            'No lease expires and no lock changes hands until then.',
+            'They appear as soon as most nodes are reachable again.',
           )
         : emptyState(trouble === null ? 'Loading…' : 'Trying again…')),
   );

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { describeLivePage } from '../../testing/describe-live-page.ts';
 
 const HOSTILE = '<img src=x onerror="window.pwned=1">';
-const LONG_ID = 7_587_869_753_155_676_431n;
+const LONG_ID = 0x694d_77aa_9e38_260fn;
 const ttlMs = 3_600_000;
 
 describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600 }, (live) => {
@@ -44,7 +44,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await row(/exports Semaphore, 2 of 2 permits taken leases \d+ ?, \d+ nobody/).waitFor();
     await follow(HOSTILE);
     await row(/^holds \d{16} .*694d77aa9e38260f 1 (2 h|1 h 5\d min)/).waitFor();
-    await row(/^waits, 1 \d /).waitFor();
+    await row(/^waits #1 \d /).waitFor();
     await follow('All leases and locks');
     await lookUp('ID of a lease', LONG_ID.toString(16));
     await see(String(LONG_ID));

@@ -175,7 +175,7 @@ function leasesCard({ survey, leases, keys, lifetimes, seesAllKeys, onRefresh }:
         survey.isPartial ? button('Refresh', onRefresh, { disabledBecause: whyUnavailable() }) : null,
         lookup('lease', 'ID of a lease'),
       ],
-      class: 'lease-card',
+      class: 'lease-card lease-list',
     },
     leases.length === 0
       ? emptyState(

@@ -39,7 +39,7 @@ export async function readLockPage(
     {
       name: 'Place',
       cell: ({ place }) =>
-        place === 0 ? badge('good', 'holds') : badge('neutral', `waits, ${count(place)}`),
+        place === 0 ? badge('good', 'holds') : badge('neutral', `waits #${count(place)}`),
     },
     { name: 'Lease', cell: ({ lease }) => leaseLink(lease) },
     hasValues ? { name: 'Value', cell: publishedValue, isOptional: true } : null,
