@@ -43,6 +43,10 @@ export function logIn(user: string, password: string): void {
   logInWith(basicAuthorization(user, password), user);
 }
 
+export function isLoggedInByPassword(): boolean {
+  return authorization?.startsWith('Basic ') === true;
+}
+
 /** Reloads the page, so that nothing that the user was allowed to read stays in it. */
 export function logOut(): void {
   location.reload();

@@ -1,7 +1,7 @@
 import { visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { loggedInAs } from '../api.ts';
+import { isLoggedInByPassword } from '../api.ts';
 import { h, type Child } from '../element.ts';
 import { outage, whyUnavailable } from '../poller.ts';
 import { badge, button, card, emptyState, notice, table } from '../ui/index.ts';
@@ -38,7 +38,8 @@ function statusCard(me: Identity, accounts: Accounts | null): VNode {
   if (accounts === null)
     return status(
       `${you}. Only a user with the role root may see and change users, roles and tokens.`,
-      loggedInAs.value === null
+      // The server refuses the change to a token or a certificate.
+      !isLoggedInByPassword()
         ? null
         : button('Change password', () => openForm(ownPasswordForm(me.user ?? '')), { disabledBecause }),
     );

@@ -82,7 +82,10 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     await see('Only a user with the role root may see');
     await see('Read the prefix shop/');
     await live.show('Leases and locks');
-    await live.page.getByRole('row', { name: /shop\/job Lock lease 1/ }).getByRole('link', { name: '1' }).click();
+    await live.page
+      .getByRole('row', { name: /shop\/job Lock lease 1/ })
+      .getByRole('link', { name: '1' })
+      .click();
     await see('the lease may have others');
     expect(await live.page.getByText('secret').count()).toBe(0);
     expect(await live.page.getByRole('button', { name: 'Revoke lease 1' }).isDisabled()).toBe(true);

@@ -1,5 +1,4 @@
-import { logIn, messageOf, requestJson } from '../api.ts';
-import { encode } from '../keys/bytes.ts';
+import { basicAuthorization, logIn, messageOf, requestJson } from '../api.ts';
 import { h } from '../element.ts';
 import { field } from '../ui/index.ts';
 import { post, remove } from './changes.ts';
@@ -15,7 +14,7 @@ const RESCUE = { ttlMs: 600_000, note: 'lets the page undo turning access contro
 async function turnOn(user: string, password: string): Promise<void> {
   const { id, token } = await post<{ id: string; token: string }>('v1/tokens', { user, ...RESCUE });
   const byToken = { headers: { authorization: `Bearer ${token}` } };
-  const byPassword = { headers: { authorization: `Basic ${btoa(encode(`${user}:${password}`))}` } };
+  const byPassword = { headers: { authorization: basicAuthorization(user, password) } };
   try {
     await post('v1/access', { enabled: true }, byToken);
     // Unlike the next read, this one waits until the node has applied the change.
