@@ -60,7 +60,7 @@ async function load(browser, url) {
   const page = await browser.newPage();
   await page.addInitScript(() => {
     const seen = new MutationObserver(() => {
-      if (document.querySelector('.ring') === null) return;
+      if (document.querySelector('[data-node]') === null) return;
       seen.disconnect();
       requestAnimationFrame(() =>
         setTimeout(() => (document.documentElement.dataset.drawn = performance.now())),
@@ -119,7 +119,7 @@ try {
   );
   const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
   await page.goto(served.url);
-  await page.locator('.ring').waitFor();
+  await page.locator('[data-node]').first().waitFor();
   const seconds = Number(flags.seconds);
   // What is shown again must have been seen before.
   await page.waitForTimeout(3_000);

@@ -65,7 +65,10 @@ async function openFresh(url) {
     /<meta name="storm" content="([^"]+)">/.exec(await (await fetch(url)).text()) ?? [];
   const source = token === undefined ? 'kv-server/src/page' : 'chaos/src/scenarios/live/page';
   const { html, headers } = livePage(await bundleParts(inRepository(`packages/${source}`)), meta);
-  const page = await browser.open('about:blank', { permissions: ['local-network-access'] });
+  const page = await browser.open('about:blank', {
+    permissions: ['local-network-access'],
+    reducedMotion: 'reduce',
+  });
   await page.route(`${url}/`, (route) => route.fulfill({ body: html, headers }));
   await page.goto(url);
   return { page, token };

@@ -36,9 +36,11 @@ export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   const votersUp = voters.filter((name) => names.includes(name) && !cutOff.includes(name)).length;
   // The voters are unknown until a node has responded.
   const majority = Math.floor((voters.length || nodes.size) / 2) + 1;
+  const leader = votersUp >= majority ? leading : undefined;
   return {
-    leader: leading !== undefined && votersUp >= majority ? leading.node : null,
-    term: Math.max(0, ...statuses.map(({ term }) => term)),
+    leader: leader?.node ?? null,
+    // A candidate may be in a later term, which this leader does not lead.
+    term: leader?.term ?? Math.max(0, ...statuses.map(({ term }) => term)),
     voters,
     up: names,
     cutOff,

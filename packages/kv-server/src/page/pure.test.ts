@@ -49,6 +49,13 @@ describe('a recording', () => {
     expect(headlineOf(recording.frameAt(1) as never)).toMatch(/^n2 leads term 2/);
   });
 
+  it('names the term of the leader, and not the later one of a candidate', () => {
+    const recording = new Recording();
+    for (const line of [lineOf('n1', 1, 'n1'), lineOf('n2', 1, 'n1'), lineOf('n3', 1, null, 2), tick(1)])
+      recording.add(line);
+    expect(headlineOf(recording.frameAt(1) as never)).toMatch(/^n1 leads term 1/);
+  });
+
   it('is equal to the one that is made of its lines', () => {
     const recording = new Recording();
     const role = { type: 'role', role: 'candidate', term: 2, leader: null } as const;

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { axeViolations } from '@seaworthy/test-support/browser';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { hostileRun } from '../hostile.test.support.ts';
@@ -82,6 +83,8 @@ describe.skipIf(!found)(
       expect(await painted()).toBeGreaterThan(100_000);
       expect(await page.locator('#violations').count()).toBe(0);
       expect(await page.locator('#faults tbody tr').count()).toBe(10);
+      expect(await page.getByRole('banner').textContent()).toMatch(/^SeaworthyChaos report/);
+      expect(await axeViolations(page)).toEqual([]);
       expect(trouble).toEqual([]);
     });
 

@@ -82,12 +82,14 @@ function link({ name, path }: View, isCurrent: boolean): VNode {
 }
 
 /** On a phone the links scroll sideways, and the current one must be in sight. */
-function centre(link: HTMLElement | null): void {
-  if (link === null) return;
-  window.requestAnimationFrame(() => {
+function centre(link: HTMLElement | null): (() => void) | undefined {
+  if (link === null) return undefined;
+  const observer = new ResizeObserver(() => {
     const list = link.parentElement;
     list?.scrollTo({ left: link.offsetLeft - (list.clientWidth - link.clientWidth) / 2 });
   });
+  observer.observe(link.closest('header') ?? link);
+  return () => observer.disconnect();
 }
 
 function commandsButton(): VNode {

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { axeViolations } from '@seaworthy/test-support/browser';
 import { chromium } from 'playwright-core';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -97,6 +98,8 @@ describe.skipIf(!found)(
       expect(await view()).toMatchObject({ whole: true });
       expect(await painted()).toBeGreaterThan(50_000);
       expect(await page.locator('#violations').count()).toBe(0);
+      expect(await page.getByRole('banner').textContent()).toMatch(/^SeaworthyHistory checker/);
+      expect(await axeViolations(page)).toEqual([]);
       expect(trouble).toEqual([]);
     });
 
