@@ -1,8 +1,7 @@
 import { clip } from '@seaworthy/porcupine/page';
-import { computed, effect, signal, untracked } from '@preact/signals';
+import { computed, effect, untracked } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { identity, refreshIdentity } from '../access/identity.ts';
 import { h } from '../element.ts';
 import { emptyState, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
@@ -13,10 +12,10 @@ import { keyCard } from './key-card.ts';
 import { followKey, readPast } from './key-state.ts';
 import { keysRoute, type KeysRoute } from './keys-route.ts';
 import { listCard } from './list-card.ts';
-import { followList } from './list-state.ts';
+import { followList, listFailure } from './list-state.ts';
 import { isStale } from './poll.ts';
 import { promptView } from './prompt-view.ts';
-import { allowed } from './rights.ts';
+import { followRights } from './rights.ts';
 import { resetSearch } from './search-field.ts';
 import { resetValueText } from './value-text.ts';
 
@@ -61,17 +60,10 @@ function subject(): string | null {
   return clip(keyText(key ?? prefix)) || null;
 }
 
-/** How long the first read waits for the user's rights. Without a majority they cannot be read. */
-const RIGHTS_MS = 1_000;
-
 function watch(end: AbortSignal): void {
-  const hasWaited = signal(false);
-  const timer = window.setTimeout(() => (hasWaited.value = true), RIGHTS_MS);
-  end.addEventListener('abort', () => window.clearTimeout(timer));
-  // The roles may have changed since the last visit.
-  if (identity.value?.isRoot === false && !isStale.value) refreshIdentity(end).catch(() => undefined);
-  const rights = computed(() =>
-    identity.value === null && !hasWaited.value ? null : JSON.stringify(allowed('read')),
+  const rights = followRights(
+    computed(() => listFailure.value?.code === 'permission_denied'),
+    end,
   );
   /** Runs `start` anew whenever the user's rights or one of these parts of the route change. */
   const follow = (

@@ -130,7 +130,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await page.getByRole('searchbox').fill('shop/');
     await see('120 keys');
     await live.press('Next');
-    await page.getByRole('row', { name: /^150 3 B \d+/ }).waitFor();
+    await page.locator('tbody tr', { hasText: /^1503 B\d+$/ }).waitFor();
     await live.press('Last');
     await link('219').waitFor();
     await live.press('Previous');
@@ -158,7 +158,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
   });
 
   it('lists only what the roles of a user allow', async () => {
-    live.browser.allow(/status of 401/);
+    live.browser.allow(/status of (40[13]|503)/);
     await post('/v1/roles', { name: 'shop', permissions: [{ prefix: 'shop/', access: 'read' }] });
     await post('/v1/users', { name: 'root', password: 'correct horse', roles: ['root'] });
     await post('/v1/users', { name: 'ada', password: 'correct horse', roles: ['shop'] });

@@ -1,7 +1,37 @@
-import { EVERY_KEY, identity } from '../access/identity.ts';
+import { computed, effect, signal, untracked, type ReadonlySignal } from '@preact/signals';
+
+import { EVERY_KEY, identity, refreshIdentity } from '../access/identity.ts';
 import { covers, intervalOfKey, type Interval, type Right } from '../access/permissions.ts';
+import { loggedInAs } from '../api.ts';
 import type { Bytes } from './bytes.ts';
 import { isStale } from './poll.ts';
+
+/** How long the first read waits for the user's rights. */
+const RIGHTS_MS = 3_000;
+
+/**
+ * Reads the user's rights now, after a refusal, and when a lost majority is back. The result changes with the right to
+ * read, and is null while reads should wait for it.
+ */
+export function followRights(
+  isRefused: ReadonlySignal<boolean>,
+  end: AbortSignal,
+): ReadonlySignal<string | null> {
+  const hasWaited = signal(identity.value?.user === loggedInAs.value);
+  const proceed = (): void => void (hasWaited.value = true);
+  const timer = window.setTimeout(proceed, RIGHTS_MS);
+  const stop = effect(() => {
+    void isRefused.value;
+    // The roles of a user cannot be read without a majority.
+    if (isStale.value && loggedInAs.value !== null) proceed();
+    else untracked(() => refreshIdentity(end)).then(proceed, proceed);
+  });
+  end.addEventListener('abort', () => {
+    window.clearTimeout(timer);
+    stop();
+  });
+  return computed(() => (hasWaited.value ? JSON.stringify(allowed('read')) : null));
+}
 
 /** The keys on which the user has a right. While that is not known, the server decides. */
 export function allowed(right: Right): readonly Interval[] {
