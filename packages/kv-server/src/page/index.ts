@@ -17,7 +17,7 @@ export { nowView } from './overview/overview-view.ts';
 export type { Frame, NodeSample } from './recording.ts';
 export { startPage, type Panes } from './frame/start-page.ts';
 export { hrefOf, navigate, route, view, type Route } from './router.ts';
-export { shown } from './state.ts';
+export { isFile, moment, shown } from './state.ts';
 export * from './ui/index.ts';
 export type { View } from './view.ts';
 

@@ -151,8 +151,8 @@ function pathToDivider(layout: Layout, from: PlacedNode, to: PlacedNode): Path {
 function placeLabel(text: string, path: Path, area: Box, taken: readonly Box[]): Label | null {
   if (text === '') return null;
   const width = textWidth(text, LABEL_FONT) + 4;
-  // A label must leave the head of its arrow visible.
-  const obstacles = [squareAt(endOf(path), 18), ...taken];
+  // A label must leave both ends of its arrow visible.
+  const obstacles = [squareAt(path[0] as Point, 8), squareAt(endOf(path), 18), ...taken];
   const length = lengthOf(path);
   for (const share of SHARES) {
     const label = { ...endOf(truncate(path, share * length)), width, height: 16, text };

@@ -1,4 +1,4 @@
-import { requestJson, messageOf } from '@seaworthy/kv-server/live/page';
+import { isFile, messageOf, moment, requestJson } from '@seaworthy/kv-server/live/page';
 import { signal } from '@preact/signals';
 
 import type { LiveVerdict } from '../checked-load.ts';
@@ -27,6 +27,8 @@ export function pollFaultStatus(): void {
 
 /** Sends a fault command. A failure is shown in {@link failure}. */
 export async function injectFault(command: FaultCommand): Promise<void> {
+  // The effect of the command would not be seen in the past.
+  if (!isFile.value) moment.value = null;
   failure.value = '';
   pendingCommands.value++;
   try {

@@ -18,15 +18,12 @@ function judged({ operations, since }: LiveVerdict): string {
 export function verdictCard(verdict: LiveVerdict): VNode {
   const { invalid, open, perSecond, p99Ms } = verdict;
   const latency = p99Ms === null ? '' : `, p99 ${count(Math.ceil(p99Ms))} ms`;
+  const unchecked = open === 0 ? '' : `; ${count(open)} not checked yet`;
   if (invalid.length === 0)
     return card(
       { title: 'Verdict', class: 'verdict-card', hint: badge('good', 'Linearizable') },
       h('p', null, `${judged(verdict)}, linearizable.`),
-      h(
-        'p',
-        { class: 'hint' },
-        `${count(perSecond)} succeed per second${latency}; ${count(open)} not checked yet.`,
-      ),
+      h('p', { class: 'hint' }, `${count(perSecond)} succeed per second${latency}${unchecked}.`),
     );
   return card(
     {
