@@ -117,7 +117,7 @@ export const STEPS: readonly Step[] = [
   {
     title: 'Find the leader',
     text: 'Five nodes keep the same data. One of them leads: all writes go through it. Which one is it?',
-    isDone: (frame) => answer.value !== '' && answer.value === leaderOf(frame),
+    isDone: (frame: Frame): boolean => answer.value !== '' && answer.value === leaderOf(frame),
     lesson:
       'The leader sends a heartbeat ten times a second. As long as the followers receive it, none of them starts an election.',
   },
@@ -135,11 +135,11 @@ export const STEPS: readonly Step[] = [
     text: 'What will happen to the cluster? Make a guess, then stop the process of the leader.',
     action: 'Stop the leader',
     concernsLeader: true,
-    act: (frame) => {
+    act: (frame: Frame): Promise<void> => {
       leaderBefore = leaderOf(frame);
       return injectFault({ do: 'stop', node: leaderBefore });
     },
-    isDone: (frame) =>
+    isDone: (frame: Frame): boolean =>
       faultStatus.value?.stopped.includes(leaderBefore) === true &&
       !['', leaderBefore].includes(leaderOf(frame)),
     lesson:
@@ -151,7 +151,7 @@ export const STEPS: readonly Step[] = [
     text: 'The old leader comes back. Will it lead again?',
     action: 'Start it',
     act: () => injectFault({ do: 'heal' }),
-    isDone: (frame) => (faultStatus.value?.stopped.length ?? 1) === 0 && upToDate(frame),
+    isDone: (frame: Frame): boolean => (faultStatus.value?.stopped.length ?? 1) === 0 && upToDate(frame),
     lesson: 'It saw a newer term than its own, so it follows. It got all that it had missed.',
   },
   {
@@ -159,7 +159,7 @@ export const STEPS: readonly Step[] = [
     text: 'Now no node stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
     action: 'Cut them off, and write green there',
     concernsLeader: true,
-    act: async (frame) => {
+    act: async (frame: Frame): Promise<void> => {
       const leader = await cutOffWithLeader(frame);
       await exchange(
         `Write colour = green to ${leader}`,
@@ -185,11 +185,11 @@ export const STEPS: readonly Step[] = [
     follows: true,
     text: 'Two sides, two colours. Which one will it be?',
     action: 'Heal, and read the colour',
-    act: async () => {
+    act: async (): Promise<void> => {
       await injectFault({ do: 'heal' });
       await exchange('Read the colour', (signal) => get('v1/kv/colour', signal));
     },
-    isDone: (frame) => lastResponse() !== null && upToDate(frame),
+    isDone: (frame: Frame): boolean => lastResponse() !== null && upToDate(frame),
     lesson:
       'Red. The old leader saw the newer term and stepped down. The write that only the minority had was dropped; it had never been acknowledged.',
   },
@@ -197,10 +197,10 @@ export const STEPS: readonly Step[] = [
     title: 'Stop three of the five',
     text: 'One more than the cluster can tolerate. Is anything lost?',
     action: 'Stop three',
-    act: async (frame) => {
+    act: async (frame: Frame): Promise<void> => {
       for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await injectFault({ do: 'stop', node });
     },
-    isDone: (frame) => faultStatus.value?.stopped.length === 3 && leaderOf(frame) === '',
+    isDone: (frame: Frame): boolean => faultStatus.value?.stopped.length === 3 && leaderOf(frame) === '',
     lesson:
       'Two are left, and neither can win three votes. So there is no leader, and every write waits. All acknowledged writes are on the disks.',
   },
@@ -210,7 +210,7 @@ export const STEPS: readonly Step[] = [
     text: 'Three of five are a majority again.',
     action: 'Start one',
     act: () => injectFault({ do: 'start', node: faultStatus.value?.stopped[0] ?? '' }),
-    isDone: (frame) => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
+    isDone: (frame: Frame): boolean => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
     lesson:
       'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Faults starts them.',
   },
@@ -219,7 +219,7 @@ export const STEPS: readonly Step[] = [
     text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients read from whichever node they reach. The majority makes the colour yellow. What will the old leader answer?',
     action: 'Cut them off, and read from any copy',
     concernsLeader: true,
-    act: async (frame) => {
+    act: async (frame: Frame): Promise<void> => {
       await injectFault({ do: 'heal' });
       const leader = await cutOffWithLeader(frame);
       await injectFault({ do: 'read-copies', on: true });
