@@ -45,6 +45,7 @@ export function publishedValue({ value }: StoredKey): string {
 }
 
 export function kindOf({ permits, holders }: Queue): string {
+  if (holders.length === 0) return 'Free';
   if (permits !== null) return `Semaphore, ${holders.length} of ${plural(permits, 'permit')} taken`;
   return holders[0]?.value === '' ? 'Lock' : 'Election, or lock with a value';
 }
