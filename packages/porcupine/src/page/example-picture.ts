@@ -145,10 +145,14 @@ function drawArrow(edge: ExampleEdge, i: number, links: ExampleLinks): HTMLEleme
     class: 'edge-label',
     title: edge.sentence,
     attributes: {
-      'aria-label': `${i + 1}, ${label}: T${edge.from} before T${edge.to}. Show in the timeline`,
+      'aria-label': `${i + 1} ${label}: T${edge.from} before T${edge.to}. Show in the timeline`,
     },
   });
-  link.append(h('span', { class: 'edge-number' }, String(i + 1)), h('span', { class: 'edge-text' }, label));
+  link.append(
+    h('span', { class: 'edge-number' }, String(i + 1)),
+    ' ',
+    h('span', { class: 'edge-text' }, label),
+  );
   return h('div', { class: `arrow edge-${edge.type}` }, link, h('p', {}, edge.sentence));
 }
 

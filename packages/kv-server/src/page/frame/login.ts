@@ -147,7 +147,9 @@ export function loginDialog(): VNode | null {
 
 export function loginCommands(): readonly Command[] {
   if (isAnonymous()) return [{ name: 'Log in', act: openDialog }];
-  return loggedInAs.value === null ? [] : [{ name: 'Log out', act: logOut }];
+  return loggedInAs.value === null
+    ? []
+    : [{ name: `Log out ${clip(visible(loggedInAs.value))}`, act: logOut }];
 }
 
 /** Who is logged in, and the button that changes it; nothing while access control is off. */
