@@ -6,6 +6,7 @@ import { accessView } from '../access/access-view.ts';
 import { loggedInAs, needsLogin } from '../api.ts';
 import { h } from '../element.ts';
 import { keysView } from '../keys/keys-view.ts';
+import { focusSearch } from '../keys/search-field.ts';
 import { leasesView } from '../leases/leases-view.ts';
 import { membersView } from '../members/members-view.ts';
 import { overviewView } from '../overview/overview-view.ts';
@@ -78,6 +79,7 @@ export function startPage(
   const current = (): View => views.find(({ name }) => name === view.value) ?? overviewView;
   const commands = (): readonly Command[] => [
     ...commandsFor(views, current()),
+    { name: 'Search keys', key: '/', act: focusSearch },
     { name: 'Show keyboard shortcuts', key: '?', act: () => open('keys') },
     ...loginCommands(),
     ...alsoDo(),

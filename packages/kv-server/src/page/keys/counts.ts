@@ -29,7 +29,7 @@ export class Counts {
   /** The number for a page at `revision`; null if it is not known. */
   of(prefix: Bytes, revision: number): KeyCount | null {
     const known = this.#known.value.get(prefix);
-    if (known?.keys == null) return null;
+    if (known === undefined || known.keys === null) return null;
     return { keys: known.keys, isRough: known.revision < revision && known.keys > KEYS_PER_MS * 1_000 };
   }
 

@@ -63,7 +63,7 @@ function content(open: OpenKey): readonly Child[] {
     ? notice(
         'warn',
         'This key has changed.',
-        button('Show the newest', () => void showNewest()),
+        button('Show the newest', () => attempt(showNewest)),
       )
     : null;
   const edit = revision === null ? edits.value.get(key) : undefined;

@@ -127,7 +127,8 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
   it('searches, counts, pages and follows changes, with a URL for each place', async () => {
     const { page } = live;
     await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));
-    await page.getByRole('searchbox').fill('shop/');
+    await page.getByRole('heading', { name: 'Keys', level: 2 }).click();
+    await page.keyboard.type('/shop/');
     await see('120 keys');
     await live.press('Next');
     await page.locator('tbody tr', { hasText: /^1503 B\d+$/ }).waitFor();

@@ -188,11 +188,7 @@ function pager({ rows: [first], hasPrevious, next, revision }: ListPage, hasMove
   return h(
     'div',
     { class: 'bar keys-pager' },
-    h(
-      'p',
-      { class: 'hint' },
-      hasMoved ? 'Rows come and go when the mouse leaves.' : `At revision ${count(revision)}`,
-    ),
+    h('p', { class: 'hint' }, hasMoved ? 'Held still under the mouse' : `At revision ${count(revision)}`),
     !hasPrevious && next === null
       ? null
       : h(

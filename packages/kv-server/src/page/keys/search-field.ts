@@ -3,9 +3,10 @@ import type { VNode } from 'preact';
 
 import { messageOf } from '../api.ts';
 import { h } from '../element.ts';
+import { view } from '../router.ts';
 import type { Bytes } from './bytes.ts';
 import { keyText, readKeyText } from './escapes.ts';
-import { FIRST_PAGE, goTo, keysRoute } from './keys-route.ts';
+import { FIRST_PAGE, goTo, keysRoute, NO_KEY } from './keys-route.ts';
 
 /** Properties of a field whose text no browser or phone may correct. */
 export const VERBATIM = {
@@ -45,6 +46,15 @@ export function resetSearch(): void {
   window.clearTimeout(timer);
   typing.value = null;
   mistake.value = '';
+}
+
+/** Puts the focus into the field, from any view. */
+export function focusSearch(): void {
+  const field = (): HTMLInputElement | null => document.querySelector('.keys-search input');
+  if (view.value !== 'Keys') view.value = 'Keys';
+  // On a narrow screen an open key hides the list.
+  else if (field()?.checkVisibility() === false) goTo(NO_KEY);
+  field()?.focus();
 }
 
 export function searchField(): VNode {

@@ -25,7 +25,8 @@ export class Sizes {
     this.#budget = Math.min(BURST_BYTES, this.#budget + (now - this.#filledAt) * BYTES_PER_MS);
     this.#filledAt = now;
     this.#known = new Map([...this.#known].filter(([key]) => rows.some(({ name }) => name === key)));
-    const isMissing = (row: Row | undefined): boolean => row?.item != null && this.of(row.item) === null;
+    const isMissing = (row: Row | undefined): boolean =>
+      row !== undefined && row.item !== null && this.of(row.item) === null;
     for (const [at, first] of rows.entries()) {
       if (this.#budget <= 0) return;
       if (!isMissing(first)) continue;
