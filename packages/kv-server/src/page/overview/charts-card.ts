@@ -40,7 +40,7 @@ export function chartsCard(): VNode {
     ...SPANS.map((each) => button(each.name, () => (span.value = each), { isPressed: each === span.value })),
   );
   return card(
-    { title: 'Activity', actions: [choice] },
+    { title: 'Activity', class: 'charts-card', actions: [choice] },
     h(
       'div',
       { class: 'charts' },

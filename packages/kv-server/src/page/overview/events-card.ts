@@ -37,7 +37,7 @@ export function eventsCard(): VNode {
   const end = firstAfter(recording.formatted, at);
   const events = recording.formatted.slice(Math.max(0, end - SHOWN_EVENTS), end);
   return card(
-    { title: 'What happened' },
+    { title: 'What happened', class: 'events-card' },
     events.length === 0
       ? emptyState('No events yet', 'Elections, snapshots and changes of the members appear here.')
       : h(

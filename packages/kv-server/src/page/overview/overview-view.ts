@@ -21,15 +21,13 @@ export function nowView(): VNode {
   if (frame === null) return emptyState('Connecting to the cluster…');
   return h(
     'div',
-    { class: 'stack cluster-overview' },
-    h('div', { class: 'card-pair' }, statusCard(frame, isOutdated()), problemsCard(frame, isOutdated())),
+    { class: 'cluster-overview' },
+    statusCard(frame, isOutdated()),
+    problemsCard(frame, isOutdated()),
+    eventsCard(),
+    clusterCard(),
     chartsCard(),
-    h(
-      'div',
-      { class: 'card-pair' },
-      clusterCard(),
-      h('div', { class: 'logs-and-events' }, logsCard(), eventsCard()),
-    ),
+    logsCard(),
     nodesCard(frame, recording),
   );
 }

@@ -21,7 +21,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await see('Status', 'Healthy');
     await see('To do', 'Nothing to do');
     const box = await region('Activity').boundingBox();
-    expect((box?.y ?? 0) + (box?.height ?? Infinity)).toBeLessThan(800);
+    expect((box?.y ?? 0) + (box?.height ?? Infinity)).toBeLessThan(900);
     const chart = live.page.getByRole('figure', { name: 'Size' });
     const current = (text: string): Promise<void> =>
       chart.locator('dd').getByText(text, { exact: true }).waitFor();
