@@ -20,25 +20,31 @@ export interface ClusterSummary {
   readonly spare: number;
 }
 
-/** Finds the leader and the remaining fault tolerance. */
+/** A member's name in a frame. A chaos run keeps a node's name when it joins again with a new id. */
+function nameIn(nodes: Frame['nodes'], id: string): string {
+  const named = [...nodes].find(([, { look }]) => look?.status.node === id)?.[0];
+  return named ?? (nodes.get(id)?.look ? `former ${id}` : id);
+}
+
+/** Finds the leader and the remaining fault tolerance. Nodes go by their names in the frame. */
 export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   const up = [...nodes].filter(([, sample]) => sample.look !== null && !isSilent(sample, at));
   const statuses = up.flatMap(([, { look }]) => (look === null ? [] : [look.status]));
   // A partitioned node may still claim to be the leader of an older term.
   const leading = statuses.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
   const newest = leading ?? [...statuses].sort((a, b) => b.last - a.last)[0];
-  const voters = newest?.voters ?? [];
+  const voters = (newest?.voters ?? []).map((id) => nameIn(nodes, id));
   const names = up.map(([name]) => name);
   const peers = leading?.peers ?? [];
   const cutOff = names.filter((name) =>
-    peers.some(({ id, recentlyActive }) => id === name && !recentlyActive),
+    peers.some(({ id, recentlyActive }) => !recentlyActive && nameIn(nodes, id) === name),
   );
   const votersUp = voters.filter((name) => names.includes(name) && !cutOff.includes(name)).length;
   // The voters are unknown until a node has responded.
   const majority = Math.floor((voters.length || nodes.size) / 2) + 1;
   const leader = votersUp >= majority ? leading : undefined;
   return {
-    leader: leader?.node ?? null,
+    leader: leader === undefined ? null : nameIn(nodes, leader.node),
     // A candidate may be in a later term, which this leader does not lead.
     term: leader?.term ?? Math.max(0, ...statuses.map(({ term }) => term)),
     voters,

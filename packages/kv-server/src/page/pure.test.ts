@@ -56,6 +56,24 @@ describe('a recording', () => {
     expect(headlineOf(recording.frameAt(1) as never)).toMatch(/^n1 leads term 1/);
   });
 
+  it('counts a node that joined again under the name that a chaos run gives it', () => {
+    const recording = new Recording();
+    const voters = ['n1..a', 'n2..b', 'n3'];
+    for (const [node, id] of [
+      ['n1', 'n1..a'],
+      ['n2', 'n2..b'],
+      ['n3', 'n3..c'],
+    ] as const) {
+      const status = { node: id, role: node === 'n1' ? 'leader' : 'follower', term: 1, voters, peers: [] };
+      recording.add({ kind: 'node', node, at: 1, look: { status } as unknown as State });
+    }
+    recording.add(tick(1));
+    // The new n3 has no vote yet, and its predecessor is gone.
+    expect(headlineOf(recording.frameAt(1) as never)).toBe(
+      'n1 leads term 1. All 3 nodes up; no other may fail.',
+    );
+  });
+
   it('is equal to the one that is made of its lines', () => {
     const recording = new Recording();
     const role = { type: 'role', role: 'candidate', term: 2, leader: null } as const;

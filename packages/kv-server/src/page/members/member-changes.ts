@@ -50,7 +50,7 @@ export function watchMembers(end: AbortSignal): void {
 
 /** Why the members cannot be changed now; null if they can. */
 export function obstacleOf(frame: Frame): string | null {
-  if (moment.value !== null) return 'Members cannot be changed while you view the past.';
+  if (isFile.value || moment.value !== null) return 'Members cannot be changed while you view the past.';
   if (isOutdated()) return 'Members cannot be changed while this page’s server does not respond.';
   if (summaryOf(frame).leader === null) return 'Members cannot be changed without a leader.';
   return lacksRoot.value ? 'To change the members, log in as a user with the role root.' : null;

@@ -27,7 +27,7 @@ export interface MemberRow {
 export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly MemberRow[] {
   const { leader, voters, up, cutOff } = summaryOf(frame);
   const statuses = up.flatMap((node) => frame.nodes.get(node)?.look?.status ?? []);
-  const leading = statuses.find(({ node }) => node === leader);
+  const leading = leader === null ? undefined : frame.nodes.get(leader)?.look?.status;
   const commit = leading?.commit ?? Math.max(0, ...statuses.map((status) => status.commit));
   const rows = [...frame.nodes].map(([node, sample]): MemberRow => {
     const status = sample.look?.status;
@@ -37,10 +37,10 @@ export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly 
     // The leader's own record is of the same instant as its commit index, which a member's report is not.
     const match = leading?.peers.find((peer) => peer.id === id)?.match ?? 0;
     const held = Math.max(match, status?.last ?? 0);
-    const role = voters.includes(id) || voters.length === 0 ? 'voter' : 'learner';
+    const role = voters.includes(node) || voters.length === 0 ? 'voter' : 'learner';
     return {
       id,
-      role: id === leader ? 'leader' : member?.role === 'leaving' ? 'leaving' : role,
+      role: node === leader ? 'leader' : member?.role === 'leaving' ? 'leaving' : role,
       state:
         member?.name === ''
           ? 'not started'

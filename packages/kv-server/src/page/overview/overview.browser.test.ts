@@ -61,7 +61,16 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.show('Members');
     await see('Members', 'while you view the past');
     expect(await control('Remove n2').isDisabled()).toBe(true);
-    await live.page.keyboard.press('End');
+    // The end of a file is not the present: its members may be those of another cluster.
+    const [download] = await Promise.all([live.page.waitForEvent('download'), live.press('Save recording')]);
+    const [chooser] = await Promise.all([
+      live.page.waitForEvent('filechooser'),
+      live.press('Open recording'),
+    ]);
+    await chooser.setFiles(await download.path());
+    await control('Close file').press('End');
+    expect(await control('Remove n2').isDisabled()).toBe(true);
+    await live.press('Close file');
   });
 
   it('adds a member after a refusal, and asks before it removes one', async () => {

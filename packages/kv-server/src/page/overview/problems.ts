@@ -86,7 +86,9 @@ function unresponsive({ nodes, at }: Frame, { up, leader, spare }: ClusterSummar
       text: [
         canReplace && spare === 0 ? 'The next failure of a voter stops the cluster.' : '',
         `Start ${them} or check the network${canReplace ? `; if gone for good, replace ${them}` : ''}.`,
-        first[1].why === '' ? '' : `Last error${isOne ? '' : ` of ${first[0]}`}: ${first[1].why}`,
+        first[1].why === ''
+          ? ''
+          : `Last error${isOne ? '' : ` of ${first[0]}`}: ${first[1].why.replace(/\.$/, '')}.`,
       ]
         .join(' ')
         .trim(),
@@ -126,7 +128,10 @@ function conditions({ nodes }: Frame, up: readonly string[]): readonly Problem[]
 }
 
 function replication(frame: Frame, summary: ClusterSummary): readonly Problem[] {
-  const statuses = currentReports(frame).map(({ status }) => status);
+  const statuses = summary.up.flatMap((node) => {
+    const status = frame.nodes.get(node)?.look?.status;
+    return status === undefined ? [] : [{ ...status, node }];
+  });
   const commit = Math.max(0, ...statuses.map((status) => status.commit));
   const late = statuses.filter(
     ({ node, applied }) => commit - applied > FAR_BEHIND && !summary.cutOff.includes(node),
