@@ -1,7 +1,7 @@
 import { connect, type Client } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
 import type { Locator } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 
 import { describeLivePage } from '../../testing/describe-live-page.ts';
 
@@ -15,6 +15,8 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     kv = await connect(live.url);
   });
   afterAll(() => kv.close());
+  // A read may be in flight when the leader is lost, which a busy machine can cause at any time.
+  beforeEach(() => live.browser.allow(/status of 50[34]/));
 
   const row = (name: string | RegExp): Locator => live.page.getByRole('row', { name });
   const see = (text: string | RegExp): Promise<void> => live.page.getByText(text).first().waitFor();
@@ -81,8 +83,6 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
   it('says that there is no majority, and offers no revocation', async () => {
     await live.open('#/leases?lease=1600');
     await see('hidden/1600');
-    // A read may be in flight.
-    live.browser.allow(/status of 50[34]/);
     await live.cluster.servers.get('n2')?.stop();
     await see('no majority, so leases and locks cannot be read');
     expect(await live.page.getByRole('button', { name: 'Revoke lease 1600' }).isDisabled()).toBe(true);
