@@ -175,7 +175,10 @@ function rows(page: ListPage): VNode {
   );
 }
 
-function pager({ rows: [first], hasPrevious, next, revision }: ListPage, hasMoved: boolean): VNode {
+function pager({ rows: all, hasPrevious, next, revision }: ListPage, hasMoved: boolean): VNode {
+  const [first] = all;
+  // The rows are read after the revision, and so may be newer.
+  const newest = Math.max(revision, ...all.map(({ item }) => item?.modRevision ?? 0));
   const step = (text: string, change: Partial<KeysRoute>, isPossible: boolean): VNode => {
     const act = (): void => {
       goTo({ ...FIRST_PAGE, ...change });
@@ -188,7 +191,7 @@ function pager({ rows: [first], hasPrevious, next, revision }: ListPage, hasMove
   return h(
     'div',
     { class: 'bar keys-pager' },
-    h('p', { class: 'hint' }, hasMoved ? 'Held still under the mouse' : `At revision ${count(revision)}`),
+    h('p', { class: 'hint' }, hasMoved ? 'Held still under the mouse' : `At revision ${count(newest)}`),
     !hasPrevious && next === null
       ? null
       : h(
