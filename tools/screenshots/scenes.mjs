@@ -52,7 +52,7 @@ async function addExamples(url) {
   await put('config/flags/new-checkout', 'true');
   await put('motd', 'Maintenance on Sunday, 02:00 to 03:00 UTC');
   for (const number of [1, 2, 3]) {
-    await put(`services/web/${number}`, `10.0.0.${number}:8080`, await grant(number * 600_000));
+    await put(`services/web/host-${number}`, `10.0.0.${number}:8080`, await grant(number * 600_000));
     const lease = await grant(900_000);
     await put(`nightly-report/${lease.toString(16)}`, '', lease);
   }
