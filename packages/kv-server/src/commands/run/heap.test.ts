@@ -2,7 +2,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-import { collectUnderPressure, giveMemoryBack } from './heap.ts';
+import { collectUnderPressure, giveMemoryBack, shrinkYoungGeneration, type HeapSizes } from './heap.ts';
 
 const MIB = 1_048_576;
 
@@ -32,6 +32,23 @@ it('collects garbage once it is quiet after a rush, and not again', () => {
   pass(200);
   pass(200);
   expect(collected).toHaveLength(1);
+});
+
+it('shrinks a large young generation once it is idle, unless the pause would be long', () => {
+  const collections = (young: number, objects: number, mibPerCheck: number): number => {
+    const clock = new VirtualClock();
+    let count = 0;
+    const sizes = (): HeapSizes => ({
+      young: young * MIB,
+      youngUsed: (((clock.monotonicNow() / 2_000) * mibPerCheck) % 16) * MIB,
+      objects: objects * MIB,
+    });
+    shrinkYoungGeneration(clock, sizes, () => count++);
+    clock.advance(60_000);
+    return count;
+  };
+  expect(collections(29, 20, 0.2)).toBe(1);
+  expect([collections(29, 20, 5), collections(2, 20, 0.2), collections(29, 200, 0.2)]).toEqual([0, 0, 0]);
 });
 
 it('collects garbage the sooner the less memory is left, and not while nothing grows', () => {

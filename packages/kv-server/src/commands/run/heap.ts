@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
@@ -45,6 +45,42 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
     collect();
     kept = before = used();
   });
+}
+
+/** V8 shrinks its young generation only in a collection that follows five seconds of less than 1 MB a second. */
+const IDLE_CHECKS = 4;
+const IDLE_ALLOCATION_BYTES = MIB;
+const WORTHWHILE_YOUNG_BYTES = 12 * MIB;
+/** A collection takes up to 2 ms per MiB of objects, and must stay far below an election timeout. */
+const MAX_OBJECT_BYTES = 48 * MIB;
+
+/** What {@link shrinkYoungGeneration} reads of V8's heap, in bytes. Keys and values are not among the objects. */
+export interface HeapSizes {
+  readonly young: number;
+  readonly youngUsed: number;
+  readonly objects: number;
+}
+
+/**
+ * Collects garbage once in each idle period if a burst has enlarged V8's young generation, which would otherwise stay
+ * resident. Tests replace `sizes` and `collect`.
+ */
+export function shrinkYoungGeneration(clock: Clock, sizes = heapSizes, collect = releaseMemory): Cancel {
+  let [before, idleChecks] = [0, 0];
+  return every(clock, CHECK_MS, () => {
+    const { young, youngUsed, objects } = sizes();
+    idleChecks = Math.abs(youngUsed - before) < IDLE_ALLOCATION_BYTES ? idleChecks + 1 : 0;
+    before = youngUsed;
+    if (idleChecks !== IDLE_CHECKS || young < WORTHWHILE_YOUNG_BYTES || objects > MAX_OBJECT_BYTES) return;
+    collect();
+  });
+}
+
+function heapSizes(): HeapSizes {
+  const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const youngUsed = young?.space_used_size ?? 0;
+  const objects = getHeapStatistics().used_heap_size - youngUsed;
+  return { young: young?.physical_space_size ?? 0, youngUsed, objects };
 }
 
 const PRESSURE_CHECK_MS = 20;
@@ -96,6 +132,20 @@ let collector: (() => void) | undefined;
 function collectGarbage(): void {
   collector ??= exposeCollector();
   collector();
+}
+
+/**
+ * After `gc()`, Node 24 keeps the freed pages; only the inspector asks V8 to return them. A session within the process
+ * opens no port. Node.js may be built or started without the inspector.
+ */
+function releaseMemory(): void {
+  import('node:inspector')
+    .then(({ Session }) => {
+      const session = new Session();
+      session.connect();
+      session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
+    })
+    .catch(collectGarbage);
 }
 
 /** V8 exposes `gc` only to contexts created while this flag is set. */

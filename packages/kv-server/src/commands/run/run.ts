@@ -23,7 +23,7 @@ import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
-import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
+import { collectUnderPressure, giveMemoryBack, shrinkYoungGeneration, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
 import { optimizeEarly } from './optimize-early.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
@@ -64,6 +64,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   }
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
   giveMemoryBack(systemClock);
+  shrinkYoungGeneration(systemClock);
   collectUnderPressure(systemClock, result.configuration.memoryBytes ?? Infinity);
   return await new Daemon(result.configuration, result.warnings).run();
 }
