@@ -16,7 +16,7 @@ export interface TransportLimits {
   readonly snapshotWindowBytes: number;
   /** Connecting, TLS and introduction together must be over after this time. */
   readonly handshakeTimeoutMs: number;
-  /** A ping leaves this often on every connection. */
+  /** A ping leaves this often on every connection, from the side that dialled. */
   readonly pingIntervalMs: number;
   /** A connection is given up when nothing at all arrived during this many pings in a row. */
   readonly maxSilentPings: number;

@@ -10,6 +10,8 @@ import { closeCodeOf, closeReason, errorCodeOf } from './close-codes.ts';
 import type { Pipe } from './pipe.ts';
 
 const OPEN = 1;
+/** A side that only answers pings waits so many intervals for the next one, and then sends its own. */
+const PATIENCE_INTERVALS = 1.5;
 
 /** The answer to a frame that was not to come. */
 export function refuseFrame(): never {
@@ -116,6 +118,16 @@ export class Connection implements Pipe {
     this.#schedulePing();
   }
 
+  /** Like {@link keepAlive}, but sends pings only while those of the other side fail to come: one exchange serves both. */
+  keepAlivePassively(): void {
+    this.keepAlive();
+    this.#socket.on('ping', () => {
+      if (!this.open) return;
+      this.#cancelPing();
+      this.#schedulePing(Math.min(MAX_TIME_MS, PATIENCE_INTERVALS * this.#limits.pingIntervalMs));
+    });
+  }
+
   fail(reason: TransportError): void {
     if (this.#reason === null) this.#close(reason);
     else if (!this.#isPatient) return;
@@ -162,8 +174,8 @@ export class Connection implements Pipe {
     }
   }
 
-  #schedulePing(): void {
-    this.#cancelPing = this.#clock.schedule(this.#limits.pingIntervalMs, () => {
+  #schedulePing(delayMs = this.#limits.pingIntervalMs): void {
+    this.#cancelPing = this.#clock.schedule(delayMs, () => {
       if (this.#drains()) this.#silentPings = 0;
       // Counting pings instead of reading a clock forgives this process its own pauses.
       if (this.#silentPings >= this.#limits.maxSilentPings) {

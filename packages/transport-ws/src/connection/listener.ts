@@ -214,7 +214,7 @@ export class Listener {
         return;
       }
       leaveQueue();
-      connection.keepAlive();
+      connection.keepAlivePassively();
       this.#options.onPeer(connection, done);
     };
   }
