@@ -22,10 +22,10 @@ const NS_PER_MS = 1e6;
 export class Metrics {
   readonly #registry = new MetricRegistry();
   readonly #loop: IntervalHistogram;
+  #isClosed = false;
 
   constructor(sources: MetricSources) {
     this.#loop = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION_MS });
-    this.#loop.enable();
     observeRaft(this.#registry, sources);
     observeScrubber(this.#registry, sources);
     observeDigests(this.#registry, sources);
@@ -41,12 +41,15 @@ export class Metrics {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#loop.disable();
   }
 
   #observeProcess(): void {
     const delay = 'seaworthy_event_loop_delay_seconds';
     add(this.#registry, 'summary', delay, 'Event loop delay since the last scrape', (observe) => {
+      // Sampling wakes an idle process fifty times a second, so it begins with the first scrape, which has no values.
+      if (this.#isClosed || this.#loop.enable()) return;
       for (const quantile of [0.5, 0.99, 1])
         observe(this.#lateness(quantile), { quantile: String(quantile) });
       this.#loop.reset();
