@@ -218,8 +218,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/node/raft-node.ts',
-        find: "this.#step({ type: 'tick', now });",
-        replace: "this.#step({ type: 'tick', now: clock.wallNow() });",
+        find: "this.#process({ type: 'tick', now });",
+        replace: "this.#process({ type: 'tick', now: this.#options.clock.wallNow() });",
       },
       {
         file: 'core/src/node/raft-node.ts',

@@ -53,6 +53,7 @@ interface Member {
 /** The time of a process that is busy with something else, so that its timers come late. */
 class LateClock implements Clock {
   lateMs = 0;
+  fired = 0;
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -68,7 +69,10 @@ class LateClock implements Clock {
   }
 
   schedule(delayMs: number, run: () => void): Cancel {
-    return this.#clock.schedule(delayMs + this.lateMs, run);
+    return this.#clock.schedule(delayMs + this.lateMs, () => {
+      this.fired++;
+      run();
+    });
   }
 
   defer(run: () => void): void {
@@ -203,6 +207,64 @@ describe('a running node', () => {
     const end = cluster.clock.monotonicNow() + 20_000;
     await cluster.until(() => cluster.clock.monotonicNow() >= end);
     expect(leader.node.status()).toMatchObject({ role: 'leader', term: elected });
+  });
+
+  describe('that is idle', () => {
+    const idle = async (options: Partial<NodeOptions<string>> = {}): Promise<Member> => {
+      cluster = await new Cluster(3, options).start();
+      const leader = await cluster.elected();
+      await cluster.propose(leader, 'a');
+      cluster.clock.advance(2_000);
+      return leader;
+    };
+    const timersInASecond = (): number => {
+      const clocks = [...cluster.clocks.values()];
+      for (const clock of clocks) clock.fired = 0;
+      cluster.clock.advance(1_000);
+      return clocks.reduce((sum, { fired }) => sum + fired, 0);
+    };
+
+    it('wakes only to send heartbeats', async () => {
+      await idle();
+      expect(timersInASecond()).toBe(10);
+    });
+
+    it('wakes for every tick where leases are used', async () => {
+      await idle({ leases: { maxClockDrift: 0.1 } });
+      expect(timersInASecond()).toBe(150);
+    });
+
+    it.each([0, 30, 70])('takes each input after as many ticks as were due, cut after %i ms', async (ms) => {
+      const offsets = new Map<NodeId, Set<number>>();
+      let isWatched = false;
+      const watchSteps: NodeOptions<string>['watchSteps'] = ({ view: { id } }) => {
+        let ticks = 0;
+        offsets.set(id, new Set());
+        return (input, effects) => {
+          if (input.type === 'tick') ticks++;
+          if (isWatched && (input.type !== 'tick' || effects.length > 0))
+            offsets.get(id)?.add(Math.floor(cluster.clock.monotonicNow() / 20) - ticks);
+        };
+      };
+      const leader = await idle({ watchSteps });
+      isWatched = true;
+      cluster.clock.advance(300 + ms);
+      cluster.hub.cut.add(leader.id);
+      await cluster.until(() => cluster.leader !== undefined && leader.node.status().role !== 'leader');
+      expect([...offsets.values()].flatMap((seen) => [...seen])).toEqual([0, 0, 0]);
+    });
+
+    it('counts a stall as one tick', async () => {
+      const leader = await idle();
+      const { id, node } = cluster.members.find((member) => member !== leader) as Member;
+      const clock = cluster.clocks.get(id) as LateClock;
+      clock.lateMs = 5_000;
+      cluster.clock.advance(100);
+      cluster.hub.cut.add(id);
+      clock.fired = 0;
+      await cluster.until(() => clock.fired > 0);
+      expect(node.inspect().view.impatience).toBeLessThanOrEqual(1 / 10);
+    });
   });
 
   it('keeps the order of many proposals of one turn and gives each its own answer', async () => {

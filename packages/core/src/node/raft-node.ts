@@ -1,5 +1,4 @@
 import { RaftError } from '../errors.ts';
-import type { Cancel } from '../ports/clock.ts';
 import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
@@ -21,10 +20,11 @@ import type { Recovered } from './recovery.ts';
 import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { withCheckedRestore } from './restore.ts';
-import { raftConfigOf, tickMsOf, ticksDue } from './settings.ts';
+import { raftConfigOf, tickMsOf } from './settings.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { Snapshots } from './snapshots.ts';
+import { Ticker } from './ticker.ts';
 import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
 import { asError } from './values.ts';
@@ -50,12 +50,11 @@ export class RaftNode<Result> {
   readonly #guard: DataLossGuard;
   readonly #schedule: SnapshotSchedule;
   readonly #maxUnappliedBytes: number;
-  readonly #tickMs: number;
+  readonly #ticker: Ticker;
   readonly #intake: Intake<Result>;
   #readIds = 0;
   /** Messages and events that wait for the disk. */
   readonly #held = new DurableQueue();
-  #cancelTick: Cancel = () => undefined;
   #stopped: Promise<void> | null = null;
   #halted = false;
 
@@ -67,7 +66,11 @@ export class RaftNode<Result> {
     if (typeof options.onEvent === 'function') this.#listeners.add(options.onEvent);
     this.#schedule = new SnapshotSchedule(options, restored.snapshotBytes);
     this.#maxUnappliedBytes = options.maxUnappliedBytes ?? DEFAULT_MAX_UNAPPLIED_BYTES;
-    this.#tickMs = tickMsOf(options);
+    this.#ticker = new Ticker(options.clock, tickMsOf(options), {
+      role: () => this.#raft.view().role,
+      idleTicks: () => this.#raft.idleTicks,
+      tick: (count, now) => this.#tick(count, now),
+    });
     this.#raft = new Raft(config, restored);
     this.#removal = new RemovalWatch(this.id, this.#raft.view().configuration);
     this.#intake = new Intake(options, this.#listeners, ({ commands, proposals, reads }) => {
@@ -75,7 +78,7 @@ export class RaftNode<Result> {
       if (reads.length > 0) this.#takeReads(reads);
     });
     const warn = (warning: NodeWarning): void => this.#emit(warning);
-    this.#guard = new DataLossGuard(this.#raft, options, warn, config.electionTicks * this.#tickMs);
+    this.#guard = new DataLossGuard(this.#raft, options, warn, config.electionTicks * tickMsOf(options));
     this.#applier = new Applier(
       withCheckedRestore(options.stateMachine, warn),
       options.clock,
@@ -131,7 +134,7 @@ export class RaftNode<Result> {
       // A transport may notice while it is being handed the messages of a step that is not over.
       onUnreachable: (peer) => this.#options.clock.defer(() => this.#step({ type: 'unreachable', peer })),
     });
-    this.#scheduleTick();
+    this.#ticker.start();
   }
 
   /** Replicates a copy of `command`. Resolves with the state machine's answer once it was applied here; rejects with a `RaftError`. */
@@ -255,7 +258,7 @@ export class RaftNode<Result> {
     if (this.#halted) return;
     this.#transfers.ended();
     this.#halted = true;
-    this.#cancelTick();
+    this.#ticker.stop();
     this.#snapshots.end();
     this.#held.clear();
     this.#proposals.abandon(error.message);
@@ -275,18 +278,10 @@ export class RaftNode<Result> {
     if (!this.#halted) this.#listeners.emit(event);
   }
 
-  #scheduleTick(): void {
-    if (this.#halted) return;
-    const { clock } = this.#options;
-    const since = clock.monotonicNow();
-    this.#cancelTick = clock.schedule(this.#tickMs, () => {
-      const now = clock.monotonicNow();
-      const ticks = ticksDue(this.#raft.view().role, now - since, this.#tickMs);
-      for (let due = ticks; due > 0; due--) this.#step({ type: 'tick', now });
-      this.#proposals.tick(this.#raft.view().leader !== null);
-      this.#showProgress();
-      this.#scheduleTick();
-    });
+  #tick(count: number, now: number): void {
+    for (let due = count; due > 0; due--) this.#process({ type: 'tick', now });
+    this.#proposals.tick(this.#raft.view().leader !== null);
+    this.#showProgress();
   }
 
   #showProgress(): void {
@@ -309,6 +304,13 @@ export class RaftNode<Result> {
   }
 
   #step(input: Input): readonly Effect[] {
+    this.#ticker.beforeInput();
+    const effects = this.#process(input);
+    this.#ticker.afterInput(input);
+    return effects;
+  }
+
+  #process(input: Input): readonly Effect[] {
     if (this.#halted) return [];
     try {
       const effects = this.#raft.step(input);

@@ -4,6 +4,7 @@ import type { Effect } from './effect.ts';
 import { campaign, countOwnVote, preCampaign } from './election.ts';
 import { handleSnapshotOffer, handleSnapshotReceived } from './follower.ts';
 import { forwardProposal, forwardRead, tickRequests } from './forwarding.ts';
+import { idleTicks } from './idle-ticks.ts';
 import type { Input } from './input.ts';
 import { advanceCommit, propose, stepDown, tickLeader } from './leader.ts';
 import type { Leadership } from './leadership.ts';
@@ -62,6 +63,11 @@ export class Raft {
   /** The index of the newest snapshot, 0 without one. */
   get snapshotIndex(): LogIndex {
     return this.#state.snapshot?.index ?? logIndex(0);
+  }
+
+  /** How many of the next ticks only count: they may be taken late, as long as it is before any other input. */
+  get idleTicks(): number {
+    return idleTicks(this.#state);
   }
 
   /** The configuration that was in effect at `index`, for a snapshot there. */

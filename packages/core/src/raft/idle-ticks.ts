@@ -1,0 +1,31 @@
+import { isJoint } from './configuration.ts';
+import type { Leadership } from './leadership.ts';
+import type { RaftState } from './state.ts';
+
+/**
+ * How many of the next ticks only count, so that they may be taken late, as long as it is before any other input. None where
+ * leases are used: their bound is derived from single ticks.
+ */
+export function idleTicks(state: RaftState): number {
+  if (state.config.leaseMs !== null) return 0;
+  const { current } = state;
+  const untilDue = current.role === 'leader' ? dueForLeader(state, current) : dueForFollower(state);
+  return Math.max(0, untilDue - 1);
+}
+
+/** Ticks until the next heartbeat, or until a peer counts as silent. */
+function dueForLeader({ config, configuration }: RaftState, leadership: Leadership): number {
+  if (leadership.transfer !== null || configuration.target !== null || isJoint(configuration)) return 0;
+  let due = config.heartbeatTicks - leadership.ticksSinceHeartbeat;
+  for (const { silentTicks, leavingTicks } of leadership.progress.values()) {
+    if (leavingTicks !== null) return 0;
+    if (silentTicks < config.electionTicks) due = Math.min(due, config.electionTicks - silentTicks);
+  }
+  return due;
+}
+
+/** Ticks until the leader has missed a heartbeat, which is before any election timeout. */
+function dueForFollower({ config, leader, requests, timer }: RaftState): number {
+  if (leader === null || !requests.isEmpty) return 0;
+  return Math.min(2 * config.heartbeatTicks, config.electionTicks) - timer.elapsed;
+}
