@@ -21,7 +21,7 @@ export interface ClusterSummary {
 }
 
 /** A member's name in a frame. A chaos run keeps a node's name when it joins again with a new id. */
-function nameIn(nodes: Frame['nodes'], id: string): string {
+export function nameIn(nodes: Frame['nodes'], id: string): string {
   const named = [...nodes].find(([, { look }]) => look?.status.node === id)?.[0];
   return named ?? (nodes.get(id)?.look ? `former ${id}` : id);
 }

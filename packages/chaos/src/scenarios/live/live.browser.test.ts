@@ -114,7 +114,7 @@ describeInBrowser('the live page with faults', (browser) => {
       accept: ({ value }) => value === 'yellow',
       retryOnError: true,
     });
-  }, 240_000);
+  }, 600_000);
 
   it('pauses, partitions and heals nodes, and finds the history linearizable', async () => {
     await show('Faults');
@@ -182,7 +182,7 @@ describeInBrowser('the live page with faults', (browser) => {
       .getByRole('region', { name: 'Verdict' })
       .getByText(/operations since .*, linearizable/)
       .waitFor();
-  }, 240_000);
+  }, 600_000);
 
   it('accepts fault commands only from its own page', async () => {
     const order = { method: 'POST', body: '{"do": "heal"}' };

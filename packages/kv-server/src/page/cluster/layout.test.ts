@@ -114,8 +114,10 @@ describe('the picture of a cluster', () => {
 
   it('tells a cut only where the feed does', () => {
     const recording = new Recording();
-    const look = { status: { role: 'follower', term: 1, voters: FIVE, peers: [] } } as unknown as State;
-    for (const node of FIVE) recording.add({ kind: 'node', node, at: 0, look });
+    for (const node of FIVE) {
+      const status = { node, role: 'follower', term: 1, voters: FIVE, peers: [] };
+      recording.add({ kind: 'node', node, at: 0, look: { status } as unknown as State });
+    }
     recording.add({ kind: 'silent', node: 'n1', at: 0, why: 'no answer' });
     recording.add({ kind: 'tick', at: 2_000, nodes: FIVE });
     const cut = between(['n1', 'n2'], ['n3', 'n4', 'n5']);

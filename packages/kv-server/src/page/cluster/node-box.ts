@@ -23,7 +23,7 @@ export function roleOf(frame: Frame, name: string, faults: Faults | null): strin
   if (faults?.paused.includes(name) === true) return 'paused';
   const sample = frame.nodes.get(name) as NodeSample;
   if (sample.look === null || isSilent(sample, frame.at)) return 'unresponsive';
-  return sample.look.learners.includes(name) ? 'learner' : sample.look.status.role;
+  return sample.look.learners.includes(sample.look.status.node) ? 'learner' : sample.look.status.role;
 }
 
 export function isDown(role: string): boolean {

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import type { Faults } from '../../api/live/live-feed.ts';
 import { isOfElection } from '../../health/message-ring.ts';
 import { h } from '../element.ts';
-import { inWords } from '../headline.ts';
+import { inWords, nameIn } from '../headline.ts';
 import type { Sent } from '../message-log.ts';
 import type { Frame, NodeSample } from '../recording.ts';
 import type { Path, Point } from './geometry.ts';
@@ -31,7 +31,12 @@ export function picture({ frame, faults, messages, width, height }: PictureOptio
   const sides = sidesOf(frame, faults);
   const layout = layOut(sides, width, height);
   const broken = routeCuts(layout, faults?.cut ?? []);
-  const arrows = routeMessages(layout, broken, messages, labelOf);
+  const arrows = routeMessages(
+    layout,
+    broken,
+    messages.map((each) => ({ ...each, to: nameIn(frame.nodes, each.to) })),
+    labelOf,
+  );
   // A new key fades the lines in, while the nodes move to their new places.
   const arrangement = sides.map(({ nodes }) => nodes.join(' ')).join('|');
   return h(
@@ -120,7 +125,8 @@ function leaderLinks(
 ): VNode[] {
   return [...layout.nodes].flatMap(([name, from]) => {
     if (roleOf(frame, name, faults) !== 'leader') return [];
-    return (frame.nodes.get(name)?.look?.status.peers ?? []).flatMap(({ id, recentlyActive }) => {
+    return (frame.nodes.get(name)?.look?.status.peers ?? []).flatMap(({ id: member, recentlyActive }) => {
+      const id = nameIn(frame.nodes, member);
       const to = layout.nodes.get(id);
       if (to === undefined || to === from || to.area !== from.area) return [];
       if (broken.some(({ link }) => joins(link, { from: name, to: id }))) return [];
