@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 
 import { messageOf } from './api.ts';
 import { summaryOf } from './headline.ts';
+import { poll } from './poll.ts';
 import { route } from './router.ts';
 import { isFile, lostSince, shown } from './state.ts';
 import { notice } from './ui/index.ts';
@@ -42,7 +43,7 @@ export class Poller {
       void [route.value, this.#round.value];
       if (outage.value !== null || this.#pauses.value > 0) return undefined;
       const round = new AbortController();
-      untracked(() => void this.#repeat(round.signal));
+      untracked(() => void poll(() => this.#readOnce(round.signal), round.signal));
       return () => round.abort();
     });
     end.addEventListener('abort', stop);
@@ -73,19 +74,14 @@ export class Poller {
     return error === null ? null : notice('warn', `Could not read ${what}: ${error}.${stale}`);
   }
 
-  async #repeat(end: AbortSignal): Promise<void> {
-    for (let isFirst = true; !end.aborted; isFirst = false) {
-      if (isFirst || !document.hidden) await this.#readOnce(end);
-      await new Promise((resolve) => window.setTimeout(resolve, POLL_MS));
-    }
-  }
-
-  async #readOnce(end: AbortSignal): Promise<void> {
+  /** Resolves with the pause that follows. */
+  async #readOnce(end: AbortSignal): Promise<number> {
     try {
       await this.#read(end);
       this.#error.value = null;
     } catch (error) {
       if (!end.aborted) this.#error.value = messageOf(error);
     }
+    return POLL_MS;
   }
 }

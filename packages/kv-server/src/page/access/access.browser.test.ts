@@ -44,6 +44,18 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     expect(await live.page.content()).not.toContain(token.split('.')[1]);
   });
 
+  it('deletes a user and a role whose names no URL can hold', async () => {
+    await call('roles', { name: '.', permissions: [] });
+    await call('users', { name: '..', roles: [] });
+    await live.open('#/access');
+    for (const what of ['user ..', 'role .']) {
+      await live.press(`Delete ${what}`);
+      await live.press('Delete');
+      await see(`Deleted the ${what}.`);
+      await live.page.getByRole('button', { name: `Delete ${what}` }).waitFor({ state: 'detached' });
+    }
+  });
+
   it('turns access control on only with a password that works, and keeps the last root', async () => {
     await live.press('Turn on…');
     await input('Password').fill('wrong horse');

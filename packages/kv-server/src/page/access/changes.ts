@@ -47,6 +47,11 @@ export function post<Answer>(path: string, body: object, options: RequestInit = 
 }
 
 export function remove(list: keyof Accounts, name: string, options: RequestInit = {}): Promise<unknown> {
+  // A URL cannot name `.` or `..`, and etcd's API takes the name in the body.
+  if (name === '.' || name === '..')
+    return list === 'users'
+      ? post('v3/auth/user/delete', { name }, options)
+      : post('v3/auth/role/delete', { role: name }, options);
   return requestJson(`v1/${list}/${encodeURIComponent(name)}`, { ...options, method: 'DELETE' });
 }
 

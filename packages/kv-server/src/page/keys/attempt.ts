@@ -1,12 +1,14 @@
-import { visible } from '@seaworthy/porcupine/page';
+import { clip, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import { h } from '../element.ts';
 import { askToConfirm, notice } from '../ui/index.ts';
 import type { Bytes } from './bytes.ts';
+import { keyText } from './escapes.ts';
+import { keysRoute } from './keys-route.ts';
 import { nameText } from './marked-text.ts';
-import { failureOf } from './poll.ts';
+import { failureOf } from './poll-keys.ts';
 
 /** Whether an action on the open key is under way. */
 export const isBusy = signal(false);
@@ -18,8 +20,14 @@ export function attempt(action: () => Promise<void> | void): void {
   if (isBusy.value) return;
   isBusy.value = true;
   mistake.value = '';
+  const { key } = keysRoute.value;
+  const report = (error: unknown): void => {
+    // The user may have opened another key meanwhile, which the failure is not about.
+    const subject = key === null ? 'New key' : clip(keyText(key));
+    mistake.value = (keysRoute.value.key === key ? '' : `${subject}: `) + failureOf(error).message;
+  };
   void (async () => await action())()
-    .catch((error: unknown) => (mistake.value = failureOf(error).message))
+    .catch(report)
     .finally(() => (isBusy.value = false));
 }
 

@@ -3,6 +3,7 @@ import { batch, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import { h } from '../element.ts';
+import { refresh } from '../poll.ts';
 import { button, card, field, notice } from '../ui/index.ts';
 import { attempt, isBusy, mistake, mistakeNotice } from './attempt.ts';
 import { converted, draftOf, valueOf, type Draft, type Notation } from './draft.ts';
@@ -10,7 +11,6 @@ import { setEdit, type Edit } from './editor-state.ts';
 import { keyText, readKeyText } from './escapes.ts';
 import { showNewest, type OpenKey } from './key-state.ts';
 import { FIRST_PAGE, folderOf, goTo, keysRoute, NO_KEY } from './keys-route.ts';
-import { refresh } from './poll.ts';
 import { whyNoWrites } from './rights.ts';
 import { VERBATIM } from './search-field.ts';
 import { replace } from './store.ts';

@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 
 import { h, type Child } from '../element.ts';
 import { ago, size } from '../format.ts';
+import { refresh } from '../poll.ts';
 import { askToConfirm, button, emptyState, notice } from '../ui/index.ts';
 import { askToDelete, attempt, mistakeNotice } from './attempt.ts';
 import { arrayOf, decode, type Bytes } from './bytes.ts';
@@ -22,7 +23,7 @@ import {
 import { folderOf, goTo, hrefWith, keysRoute, NO_KEY } from './keys-route.ts';
 import { leaseLink } from './list-card.ts';
 import { nameText } from './marked-text.ts';
-import { isStale, refresh } from './poll.ts';
+import { isStale } from './poll-keys.ts';
 import { may, whyNoWrites } from './rights.ts';
 import { Reader, remove, replace, type Item } from './store.ts';
 import { comparison, formButtons, valueText } from './value-text.ts';

@@ -3,7 +3,7 @@ import { batch, signal } from '@preact/signals';
 import { requestJson } from '../api.ts';
 import type { Bytes } from './bytes.ts';
 import { isEditing } from './editor-state.ts';
-import { failureOf, isStale, poll, type Failure } from './poll.ts';
+import { failureOf, isStale, pollKeys, type Failure } from './poll-keys.ts';
 import { may } from './rights.ts';
 import { Reader, type Item } from './store.ts';
 
@@ -48,7 +48,7 @@ export function followKey(key: Bytes | null, end: AbortSignal): void {
     leaseLeftMs.value = null;
   });
   if (key === null || !may('read', key)) return;
-  void poll(
+  void pollKeys(
     {
       probe: (reader) => reader.key(key, { keysOnly: true }),
       update: async (reader, now) => {

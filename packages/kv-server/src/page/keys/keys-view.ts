@@ -13,7 +13,7 @@ import { followKey, readPast } from './key-state.ts';
 import { keysRoute, type KeysRoute } from './keys-route.ts';
 import { listCard } from './list-card.ts';
 import { followList, listFailure } from './list-state.ts';
-import { isStale } from './poll.ts';
+import { isStale } from './poll-keys.ts';
 import { promptView } from './prompt-view.ts';
 import { followRights } from './rights.ts';
 import { resetSearch } from './search-field.ts';

@@ -124,6 +124,26 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await live.page.locator('datalist option[value*="app/"]').waitFor({ state: 'attached' });
   });
 
+  it('names the key of an action that fails after another key was opened', async () => {
+    await transact(put('slow/a', 'a'), put('slow/b', 'b'));
+    await go('key=slow/a');
+    await value().getByText('a', { exact: true }).waitFor();
+    await live.press('Edit');
+    await live.page.getByLabel('New value').fill('mine');
+    await transact(put('slow/a', 'theirs'));
+    let release = (): void => undefined;
+    const held = new Promise<void>((resolve) => (release = resolve));
+    await live.page.route('**/v1/txn', (route) => held.then(() => route.continue()), { times: 1 });
+    await live.press('Save');
+    await link('b').click();
+    await value().getByText('b', { exact: true }).waitFor();
+    release();
+    await see('slow/a: Another client has changed this key');
+    await link('a').click();
+    await live.press('Cancel');
+    await go('flat=1');
+  });
+
   it('searches, counts, pages and follows changes, with a URL for each place', async () => {
     const { page } = live;
     await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));

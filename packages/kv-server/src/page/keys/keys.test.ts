@@ -210,6 +210,17 @@ describe('the list', () => {
     expect(store.sent).toBeLessThan(2 * PAGE_ROWS);
   });
 
+  it.each(['', null])('jumps to the very end of a folder, with before: %j', async (before) => {
+    const folder = ['', '\xff', '\xff\xff'].flatMap((start) =>
+      Array.from({ length: 300 }, (_, at) => `big/${start}${at}`),
+    );
+    const rest = Array.from({ length: 2 * PAGE_ROWS }, (_, at) => `a/${at}`);
+    const neighbours = ['big', 'big.', 'big.\xff', 'big/', 'big0', 'big0\0'];
+    const store = storeOf([...rest, ...folder, ...neighbours]);
+    expect(namesOf(await readListing(store, { ...FIRST, before }))).toEqual(['a/', ...neighbours]);
+    expect(store.sent).toBeLessThan(folder.length * 0.75);
+  });
+
   it('reads the size of a version once, and large values slowly', async () => {
     const store = storeOf(['a', 'b/1', 'c'], 'x'.repeat(3_000_000));
     const { rows } = await readListing(store, FIRST);

@@ -3,7 +3,7 @@ import { batch, signal } from '@preact/signals';
 import type { Bytes } from './bytes.ts';
 import { Counts, type KeyCount } from './counts.ts';
 import { rangeOf, readListing, type Listing, type ListRequest } from './listing.ts';
-import { poll, type Failure } from './poll.ts';
+import { pollKeys, type Failure } from './poll-keys.ts';
 import { partsOf, within } from './readable.ts';
 import { allowed } from './rights.ts';
 import { Sizes } from './sizes.ts';
@@ -50,7 +50,7 @@ export function followList(request: ListRequest, end: AbortSignal): void {
     if (first === undefined) listPage.value = null;
   });
   if (first === undefined) return;
-  void poll(
+  void pollKeys(
     {
       probe: (reader) => reader.range(first, { limit: 1, keysOnly: true }),
       update: async (unfiltered, { revision }) => {

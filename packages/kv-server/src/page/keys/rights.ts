@@ -4,7 +4,7 @@ import { EVERY_KEY, identity, refreshIdentity } from '../access/identity.ts';
 import { covers, intervalOfKey, type Interval, type Right } from '../access/permissions.ts';
 import { loggedInAs } from '../api.ts';
 import type { Bytes } from './bytes.ts';
-import { isStale } from './poll.ts';
+import { isStale } from './poll-keys.ts';
 
 /** How long the first read waits for the user's rights. */
 const RIGHTS_MS = 3_000;

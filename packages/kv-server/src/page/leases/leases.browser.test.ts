@@ -80,6 +80,32 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await row(/hidden Lock lease 1600/).waitFor();
   });
 
+  it('asks only about the lease that was chosen last', async () => {
+    const { page } = live;
+    await live.open('#/leases?lease=1000');
+    const revoke = page.getByRole('button', { name: /^Revoke lease/ });
+    await revoke.waitFor();
+    // The keys of the first lease arrive only when the question about the second is open.
+    await page.evaluate(`{
+      const original = fetch;
+      const held = new Promise((resolve) => (window.release = resolve));
+      window.fetch = async (...request) => {
+        window.fetch = original;
+        const response = await original(...request);
+        const body = await response.json();
+        await held;
+        return Object.assign(response, { json: async () => body });
+      };
+      document.querySelector('[aria-label="Revoke lease 1000"]').click();
+      location.hash = '#/leases?lease=1001';
+    }`);
+    await live.press('Revoke lease 1001');
+    await page.getByRole('dialog', { name: 'Revoke lease 1001?' }).waitFor();
+    await page.evaluate('release(), new Promise(requestAnimationFrame)');
+    expect(await page.getByRole('dialog').getAttribute('aria-label')).toBe('Revoke lease 1001?');
+    await live.press('Cancel');
+  });
+
   it('says that there is no majority, and offers no revocation', async () => {
     await live.open('#/leases?lease=1600');
     await see('hidden/1600');

@@ -8,6 +8,7 @@ import { ApiError, messageOf, requestJson } from '../api.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import { h } from '../element.ts';
 import { whyUnavailable } from '../poller.ts';
+import { route } from '../router.ts';
 import { askToConfirm, button, type Tone } from '../ui/index.ts';
 import { nameOf } from './cells.ts';
 import { LeaseReader, lockNamesIn } from './lease-reader.ts';
@@ -48,11 +49,17 @@ function consequences(lease: number, keys: readonly Bytes[]): VNode {
   );
 }
 
+/** The number of revocations that the user has begun. */
+let begun = 0;
+
 async function revoke(lease: number, user: Identity, onChange: () => void): Promise<void> {
   outcome.value = null;
+  const [turn, place] = [++begun, route.value];
   try {
     const reader = new LeaseReader(user);
     const keys = (await reader.allKeys([lease])).get(lease) ?? [];
+    // A late question would take the place of the one that the user is about to answer.
+    if (turn !== begun || route.value !== place) return;
     const text = consequences(lease, keys);
     if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;
     const { deleted } = await requestJson<{ deleted: number }>(`v1/leases/${lease}`, { method: 'DELETE' });

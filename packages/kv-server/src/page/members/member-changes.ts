@@ -4,6 +4,7 @@ import { refreshIdentity, type Identity } from '../access/identity.ts';
 import { messageOf, requestJson } from '../api.ts';
 import { summaryOf } from '../headline.ts';
 import { isOutdated } from '../overview/is-outdated.ts';
+import { poll, refresh } from '../poll.ts';
 import type { Frame } from '../recording.ts';
 import { isFile, lostSince, moment, shown } from '../state.ts';
 import type { Member } from './member-rows.ts';
@@ -20,9 +21,10 @@ export const lastChange = signal<{ readonly tone: 'info' | 'good' | 'bad'; reado
 const lacksRoot = signal(false);
 
 /** A failure leaves the last list in place; the feed shows what is wrong. */
-async function refresh(): Promise<void> {
-  if (isFile.peek() || lostSince.peek() !== null) return;
-  await Promise.allSettled([refreshMembers(), refreshRights()]);
+async function readRound(): Promise<number> {
+  if (!isFile.peek() && lostSince.peek() === null)
+    await Promise.allSettled([refreshMembers(), refreshRights()]);
+  return POLL_MS;
 }
 
 async function refreshMembers(): Promise<void> {
@@ -43,9 +45,7 @@ async function refreshRights(): Promise<void> {
 /** Polls the list of members until `end`. */
 export function watchMembers(end: AbortSignal): void {
   if (lastChange.peek()?.tone !== 'info') lastChange.value = null;
-  void refresh();
-  const timer = window.setInterval(() => void refresh(), POLL_MS);
-  end.addEventListener('abort', () => window.clearInterval(timer));
+  void poll(readRound, end);
 }
 
 /** Why the members cannot be changed now; null if they can. */
@@ -67,6 +67,6 @@ export async function change(what: string, method: string, path: string, body?: 
     lastChange.value = { tone: 'bad', text: `${what}: ${messageOf(error)}` };
     return false;
   } finally {
-    void refresh();
+    refresh();
   }
 }

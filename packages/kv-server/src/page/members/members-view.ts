@@ -13,7 +13,8 @@ import { shown } from '../state.ts';
 import { card, emptyState } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import { closeAddDialog } from './add-dialog.ts';
-import { watchMembers } from './member-changes.ts';
+import { endpointsOf } from './endpoints.ts';
+import { members, watchMembers } from './member-changes.ts';
 import { membersCard } from './members-card.ts';
 
 export const membersView: View = {
@@ -73,7 +74,7 @@ function storageCard(frame: Frame): VNode {
 }
 
 function backupsCard(frame: Frame): VNode {
-  const endpoint = location.protocol === 'https:' ? location.origin : location.host;
+  const endpoint = endpointsOf(location, members.value);
   const hasLeader = summaryOf(frame).leader !== null;
   return card(
     { title: 'Backups' },

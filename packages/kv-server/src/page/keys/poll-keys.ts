@@ -1,6 +1,7 @@
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import { ApiError, messageOf } from '../api.ts';
+import { poll } from '../poll.ts';
 import { outage } from '../poller.ts';
 import { Reader } from './store.ts';
 
@@ -28,49 +29,32 @@ export function failureOf(error: unknown): Failure {
   return { code: '', message: error instanceof TypeError ? 'The server does not answer.' : messageOf(error) };
 }
 
-export interface Poller<Probe> {
+export interface KeyReads<Probe> {
   /** A cheap read that tells whether anything has changed. */
   readonly probe: (reader: Reader) => Promise<Probe>;
   readonly update: (reader: Reader, probe: Probe) => Promise<void>;
   readonly fail: (failure: Failure) => void;
 }
 
-const wakers = new Set<() => void>();
-
-/** Makes all pollers read at once, as after a write. */
-export function refresh(): void {
-  for (const wake of [...wakers]) wake();
-}
-
 /**
  * Polls until `end`, or until a request is refused for good. A watch would send every change with its value, so its
  * cost would grow with the rate of writes; that of polling does not.
  */
-export async function poll<Probe>(poller: Poller<Probe>, end: AbortSignal): Promise<void> {
-  let resume = (): void => undefined;
-  const wake = (): void => resume();
-  wakers.add(wake);
-  end.addEventListener('abort', wake);
-  for (let isFirst = true; !end.aborted; isFirst = false) {
-    const pause = new Promise<void>((resolve) => (resume = resolve));
-    let requests = 0;
+export function pollKeys<Probe>(poller: KeyReads<Probe>, end: AbortSignal): Promise<void> {
+  return poll(async (isFirst) => {
     try {
-      if (isFirst || !document.hidden) requests = await round(poller, end, isFirst);
+      return Math.max(INTERVAL_MS, (await round(poller, end, isFirst)) * PAUSE_PER_REQUEST_MS);
     } catch (error) {
-      if (end.aborted) break;
+      if (end.aborted) return null;
       poller.fail(failureOf(error));
-      if (error instanceof ApiError && error.status < 500) break;
+      return error instanceof ApiError && error.status < 500 ? null : INTERVAL_MS;
     }
-    const timer = window.setTimeout(wake, Math.max(INTERVAL_MS, requests * PAUSE_PER_REQUEST_MS));
-    await pause;
-    window.clearTimeout(timer);
-  }
-  wakers.delete(wake);
+  }, end);
 }
 
 /** Resolves with the number of its requests. */
 async function round<Probe>(
-  { probe, update }: Poller<Probe>,
+  { probe, update }: KeyReads<Probe>,
   end: AbortSignal,
   isFirst: boolean,
 ): Promise<number> {
@@ -86,7 +70,7 @@ async function round<Probe>(
 
 /** Probes with a linearizable read; null if no majority confirms it in time. */
 async function confirm<Probe>(
-  probe: Poller<Probe>['probe'],
+  probe: KeyReads<Probe>['probe'],
   end: AbortSignal,
 ): Promise<{ readonly result: Probe } | null> {
   const timeout = AbortSignal.timeout(PROBE_MS);

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+
+import { endpointsOf } from './endpoints.ts';
+
+const MEMBERS = ['http://a:1', null, 'http://b:1;ls', 'https://[::1]:2'].map((clientUrl) => ({ clientUrl }));
+
+it.each([
+  ['http://localhost:7400/#/members', 'localhost:7400'],
+  ['http://kv.example/', 'kv.example:80'],
+  ['https://kv.example/', 'https://kv.example:443'],
+  ['https://proxy.example/kv/', 'http://a:1,https://[::1]:2'],
+])('gives a command on the page %s the endpoints %s', (page, expected) => {
+  expect(endpointsOf(new URL(page), MEMBERS)).toBe(expected);
+});
