@@ -144,6 +144,27 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await go('flat=1');
   });
 
+  it('writes in the order in which the lines were entered', async () => {
+    await live.open('#/keys');
+    const answers = live.page.getByRole('form', { name: 'Prompt' }).getByRole('log');
+    const enter = async (line: string): Promise<void> => {
+      await live.page.getByLabel('Command', { exact: true }).fill(line);
+      await live.page.keyboard.press('Enter');
+    };
+    let release = (): void => undefined;
+    const held = new Promise<void>((resolve) => (release = resolve));
+    await live.page.route('**/v1/txn', (route) => held.then(() => route.continue()), { times: 1 });
+    await Promise.all([live.page.waitForRequest('**/v1/txn'), enter('put slow/c first')]);
+    await enter('append slow/c +second');
+    await enter('list slow/c');
+    await answers.getByText('> list slow/c').waitFor();
+    release();
+    for (const line of ['> put slow/c', '> append slow/c']) await answers.getByText(line).waitFor();
+    await go('key=slow/c');
+    expect(await value().textContent()).toBe('first+second');
+    await go('flat=1');
+  });
+
   it('searches, counts, pages and follows changes, with a URL for each place', async () => {
     const { page } = live;
     await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));

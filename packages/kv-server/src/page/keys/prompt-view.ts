@@ -36,6 +36,15 @@ async function keysWith(prefix: Bytes, limit: number): Promise<Batch> {
   return await within(reader(), allowed('read')).range(rangeOf(prefix), { keysOnly: true, limit });
 }
 
+let lastWrite: Promise<unknown> = Promise.resolve();
+
+/** Writes wait for each other, so that one that is slow cannot undo one that was entered after it. */
+function inTurn<Result>(send: () => Promise<Result>): Promise<Result> {
+  const result = lastWrite.then(send);
+  lastWrite = result.catch(() => undefined);
+  return result;
+}
+
 async function run(line: string): Promise<readonly Child[]> {
   const [command, key = '', value = ''] = readLine(line);
   if (command === 'get') return await get(key, value);
@@ -49,10 +58,10 @@ async function run(line: string): Promise<readonly Child[]> {
   if (obstacle !== null) return [`${obstacle}.`];
   const result =
     command === 'put'
-      ? await put(key, value)
+      ? await inTurn(() => put(key, value))
       : command === 'del'
         ? await del(key)
-        : report(await write(command, key, value));
+        : report(await inTurn(() => write(command, key, value)));
   refresh();
   return [result];
 }
@@ -78,7 +87,7 @@ async function put(key: Bytes, value: Bytes): Promise<string> {
 
 async function del(key: Bytes): Promise<string> {
   if (!(await askToDelete(key))) return 'Not deleted.';
-  const revision = await removeAny(key);
+  const revision = await inTurn(() => removeAny(key));
   return revision === null ? 'No such key.' : report(revision);
 }
 
