@@ -51,7 +51,7 @@ export class EventFormatter {
         return `starts an election in term ${term}`;
       case 'leader':
         this.#leading.add(node);
-        return `is the LEADER of term ${term}`;
+        return `is the leader of term ${term}`;
       case 'follower':
         if (leader !== null) return `follows ${leader} in term ${term}`;
         return hasLed ? 'is not the leader any more' : null;
@@ -63,5 +63,5 @@ function formatMembers({ voters, learners, outgoing }: Configuration): string {
   if (outgoing.length > 0)
     return `changes the members from ${outgoing.join(', ')} to ${[...voters, ...learners].join(', ')}`;
   const learning = learners.length === 0 ? '' : `, and without a vote ${learners.join(', ')}`;
-  return `the members are ${voters.join(', ')}${learning}`;
+  return `says that the members are ${voters.join(', ')}${learning}`;
 }

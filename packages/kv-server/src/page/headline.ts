@@ -16,7 +16,7 @@ export interface ClusterSummary {
   readonly up: readonly string[];
   /** Nodes that are up but that the leader cannot reach. */
   readonly cutOff: readonly string[];
-  /** How many more voters may fail before the quorum is lost; negative if it is lost. */
+  /** How many more voters may fail before the majority is lost; negative if it is lost. */
   readonly spare: number;
 }
 
@@ -62,7 +62,7 @@ export function headlineOf(frame: Frame): string {
   const reached = `${up.length === all ? `All ${plural(all, 'node')}` : `${up.length} of ${plural(all, 'node')}`} up${apart}`;
   if (leader === null)
     return spare < 0
-      ? `${reached}. No quorum, so writes and linearizable reads wait: start ${plural(-spare, 'more node')}.`
+      ? `${reached}. No majority, so writes and linearizable reads wait: start ${plural(-spare, 'more node')}.`
       : `No leader. ${reached}; an election usually takes under two seconds.`;
   if (voters.length === 1)
     return `${leader} leads term ${term}. A single voter tolerates no failure; add two more.`;

@@ -33,7 +33,7 @@ describe('a recording', () => {
       // A node counts as down only after a while without a response.
       'n1 leads term 1. All 3 nodes up; 1 more may fail.',
       'n1 leads term 1. 2 of 3 nodes up; no other may fail.',
-      '1 of 3 nodes up. No quorum, so writes and linearizable reads wait: start 1 more node.',
+      '1 of 3 nodes up. No majority, so writes and linearizable reads wait: start 1 more node.',
     ]);
   });
 

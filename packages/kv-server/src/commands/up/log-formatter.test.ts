@@ -44,9 +44,9 @@ describe('LogFormatter', () => {
       'n1 has no leader and asks for pre-votes',
       'n1 starts an election in term 2',
       'n2 votes for n1 in term 2',
-      'n1 is the LEADER of term 2',
+      'n1 is the leader of term 2',
       'n2 follows n1 in term 2',
-      'n1 the members are n1, n2, n3',
+      'n1 says that the members are n1, n2, n3',
       'n1 is not the leader any more',
     ]);
   });
@@ -64,7 +64,7 @@ describe('LogFormatter', () => {
         change({ voters: ['n1', 'n2', 'n3', 'n4'], outgoing: ['n1', 'n2', 'n3'] }),
       ).slice(1),
     ).toEqual([
-      'n1 the members are n1, n2, n3, and without a vote n4',
+      'n1 says that the members are n1, n2, n3, and without a vote n4',
       'n1 changes the members from n1, n2, n3 to n1, n2, n3, n4',
     ]);
   });

@@ -50,7 +50,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     expect(await live.page.getByRole('img', { name: /3 nodes: .*leader/ }).count()).toBe(1);
     await live.page
       .getByRole('log')
-      .getByText(/is the LEADER of term/)
+      .getByText(/is the leader of term/)
       .first()
       .waitFor();
     await timeline()

@@ -5,7 +5,7 @@ import type { VNode } from 'preact';
 import { h } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
 import { button, dialog, field, notice } from '../ui/index.ts';
-import { change, lastChange, members } from './member-changes.ts';
+import { change, changeMember, lastChange, members } from './member-changes.ts';
 
 /** Null while the dialog is closed. */
 const adding = signal<{ readonly replaces: string | null } | null>(null);
@@ -33,11 +33,16 @@ export function addDialog(disabledBecause: string | null): VNode | null {
     event.preventDefault();
     const valueOf = fieldsOf(event);
     const address = valueOf('address').trim();
-    const [what, body] =
+    const addition = { address, role: valueOf('role'), unstarted: valueOf('unstarted') !== '' };
+    const what = `Adding ${address}`;
+    const changing =
       replaces === null
-        ? [`Adding ${address}`, { address, role: valueOf('role'), unstarted: valueOf('unstarted') !== '' }]
-        : [`Adding ${address} in place of ${replaces}`, { address, replaces }];
-    void change(what, 'POST', 'v1/members', body).then((isDone) => {
+        ? change(what, 'POST', 'v1/members', addition)
+        : changeMember(replaces, `${what} in place of ${replaces}`, 'POST', 'v1/members', {
+            address,
+            replaces,
+          });
+    void changing.then((isDone) => {
       if (isDone && adding.value === opened) closeAddDialog();
     });
   };

@@ -57,10 +57,36 @@ export function obstacleOf(frame: Frame): string | null {
 }
 
 /** Requests a change, and reports it as `what`. Resolves with whether it succeeded. */
-export async function change(what: string, method: string, path: string, body?: unknown): Promise<boolean> {
+export function change(what: string, method: string, path: string, body?: unknown): Promise<boolean> {
+  return report(what, () => request(method, path, body));
+}
+
+/**
+ * A {@link change} of the member `id`, unless it has left. The API takes an id that no member has for a name, and so
+ * would change the node that has since joined under that name.
+ */
+export function changeMember(
+  id: string,
+  what: string,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<boolean> {
+  return report(what, async () => {
+    await refreshMembers();
+    if (!members.peek().some((member) => member.id === id)) throw new Error('it is not a member any more');
+    await request(method, path, body);
+  });
+}
+
+async function request(method: string, path: string, body: unknown): Promise<void> {
+  await requestJson(path, { method, body: body === undefined ? null : JSON.stringify(body) });
+}
+
+async function report(what: string, make: () => Promise<void>): Promise<boolean> {
   lastChange.value = { tone: 'info', text: `${what}…` };
   try {
-    await requestJson(path, { method, body: body === undefined ? null : JSON.stringify(body) });
+    await make();
     lastChange.value = { tone: 'good', text: `${what}: done.` };
     return true;
   } catch (error) {

@@ -51,7 +51,7 @@ export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly 
               : 'up',
       peerAddress: member?.peerAddress ?? null,
       clientUrl: member?.clientUrl ?? null,
-      lag: status === undefined && match === 0 ? null : Math.max(0, commit - held),
+      lag: isUp ? Math.max(0, commit - held) : null,
       release: status?.version ?? null,
       syncMs: isUp ? (status.syncMs ?? null) : null,
     };
@@ -61,7 +61,7 @@ export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly 
 
 /** What removing a member does to the cluster's tolerance of failures. */
 export function effectOfRemoving(removed: MemberRow, rows: readonly MemberRow[]): string {
-  if (removed.role === 'learner') return 'It has no vote, so the quorum stays as it is.';
+  if (removed.role === 'learner') return 'It has no vote, so the majority stays as it is.';
   const voters = rows.filter(({ id, role }) => id !== removed.id && (role === 'voter' || role === 'leader'));
   const spare = voters.filter(({ state }) => state === 'up').length - Math.floor(voters.length / 2) - 1;
   if (spare < 0) return 'Too few of the other voters respond, so the cluster will refuse this.';

@@ -7,7 +7,7 @@ import type { Frame } from '../recording.ts';
 import { isFile } from '../state.ts';
 import { askToConfirm, badge, button, card, notice, table, type Column } from '../ui/index.ts';
 import { addDialog, isAdding, openAddDialog } from './add-dialog.ts';
-import { change, lastChange, members, obstacleOf } from './member-changes.ts';
+import { changeMember, lastChange, members, obstacleOf } from './member-changes.ts';
 import { effectOfRemoving, memberRowsOf, type MemberRow } from './member-rows.ts';
 
 const STATES = {
@@ -85,13 +85,14 @@ function actions(row: MemberRow, rows: readonly MemberRow[], obstacle: string | 
   const unreachable = obstacle ?? (state === 'up' ? null : `The leader cannot reach ${name}.`);
   const leaving = obstacle ?? (role === 'leaving' ? `${name} is being removed.` : null);
   const isLastVoter = role === 'leader' && !rows.some((other) => other.role === 'voter');
-  const lead = (): void => void change(`Transferring leadership to ${id}`, 'POST', 'v1/leader', { to: id });
-  const promote = (): void => void change(`Promoting ${id}`, 'POST', `${path}/promote`);
+  const lead = (): void =>
+    void changeMember(id, `Transferring leadership to ${id}`, 'POST', 'v1/leader', { to: id });
+  const promote = (): void => void changeMember(id, `Promoting ${id}`, 'POST', `${path}/promote`);
   const remove = async (): Promise<void> => {
     const stops = `${name} ${role === 'leader' ? 'hands over its leadership and stops' : 'stops'}, and can only join again with an empty data directory.`;
     const text = `${state === 'not started' ? '' : stops} ${effectOfRemoving(row, rows)}`;
     if (await askToConfirm({ title: `Remove ${name}?`, text, action: 'Remove' }))
-      await change(`Removing ${id}`, 'DELETE', path);
+      await changeMember(id, `Removing ${id}`, 'DELETE', path);
   };
   return h(
     'div',
@@ -102,8 +103,8 @@ function actions(row: MemberRow, rows: readonly MemberRow[], obstacle: string | 
     role === 'learner'
       ? button('Promote', promote, { disabledBecause: unreachable, label: `Promote ${name}` })
       : null,
-    button('Replace', () => openAddDialog(id), { disabledBecause: leaving, label: `Replace ${name}` }),
-    button('Remove', () => void remove(), {
+    button('Replace…', () => openAddDialog(id), { disabledBecause: leaving, label: `Replace ${name}` }),
+    button('Remove…', () => void remove(), {
       kind: 'danger',
       disabledBecause: leaving ?? (isLastVoter ? 'The only voter cannot be removed.' : null),
       label: `Remove ${name}`,

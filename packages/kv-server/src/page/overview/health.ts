@@ -10,7 +10,7 @@ export interface Health {
 /** The state of a cluster in a word or two. Advice does not count against it. */
 export function healthOf(frame: Frame): Health {
   const { leader, spare } = summaryOf(frame);
-  if (leader === null) return { tone: 'bad', label: spare < 0 ? 'No quorum' : 'No leader' };
+  if (leader === null) return { tone: 'bad', label: spare < 0 ? 'No majority' : 'No leader' };
   const worst = problemsOf(frame)[0]?.tone;
   if (worst === 'bad') return { tone: 'bad', label: 'Critical' };
   return worst === 'warn' ? { tone: 'warn', label: 'Degraded' } : { tone: 'good', label: 'Healthy' };

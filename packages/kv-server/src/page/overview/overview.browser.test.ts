@@ -92,6 +92,19 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await control('Remove unstarted').waitFor({ state: 'detached' });
   });
 
+  it('sends no removal for a member that left while the question was open', async () => {
+    await live.open('#/members');
+    await post('members', { address: `127.0.0.1:${await freePort()}`, unstarted: true });
+    const remove = control('Remove unstarted');
+    const id = (await remove.getAttribute('aria-label'))?.replace('Remove ', '') ?? '';
+    await remove.click();
+    const url = `${live.url}/v1/members/${encodeURIComponent(id)}`;
+    await until('the removal', async () => (await fetch(url, { method: 'DELETE' })).ok);
+    await live.page.locator('button[aria-label^="Remove unstarted"]').waitFor({ state: 'detached' });
+    await live.press('Remove');
+    await see('Members', 'it is not a member any more');
+  });
+
   it('shows when a node dies, and replaces it', async () => {
     await live.show('Overview');
     await live.cluster.servers.get('n3')?.stop();
@@ -140,7 +153,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     // A request for the user's roles may be under way when the majority goes.
     live.browser.allow(/status of 5\d\d.*v3\/auth/);
     await Promise.all(['n2', 'n4'].map(async (name) => await live.cluster.servers.get(name)?.stop()));
-    await see('To do', /No quorum/);
+    await see('To do', /No majority/);
     await see('Members', 'without a leader');
     await see('Backups', '--serializable');
     await live.show('Overview');

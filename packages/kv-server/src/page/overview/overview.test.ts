@@ -78,8 +78,8 @@ describe('what needs doing', () => {
     [
       { n1: {}, n2: 'down', n3: 'down' },
       [
-        'No quorum',
-        'No quorum: writes and linearizable reads wait',
+        'No majority',
+        'No majority: writes and linearizable reads wait',
         'n2 and n3: no response for at least 10 s',
       ],
     ],
@@ -167,7 +167,7 @@ describe('the rows of the members', () => {
       'n1 leader up 0',
       'n2 voter cut off 8',
       'n3 voter up 0',
-      'n4 learner no response 0',
+      'n4 learner no response null',
     ]);
   });
 
@@ -175,7 +175,7 @@ describe('the rows of the members', () => {
     expect(rows.slice(1).map((row) => effectOfRemoving(row, rows))).toEqual([
       '2 voters remain, and the next failure stops the cluster.',
       'Too few of the other voters respond, so the cluster will refuse this.',
-      'It has no vote, so the quorum stays as it is.',
+      'It has no vote, so the majority stays as it is.',
     ]);
   });
 });

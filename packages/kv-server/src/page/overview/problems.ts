@@ -56,7 +56,7 @@ function leadership({ leader, spare }: ClusterSummary): readonly Problem[] {
     return [
       {
         tone: 'bad',
-        title: 'No quorum: writes and linearizable reads wait',
+        title: 'No majority: writes and linearizable reads wait',
         text: `Start or reconnect ${plural(-spare, 'more voter')}. If a majority is gone for good, and not just cut off, see “seaworthy-server recover --help”.`,
       },
     ];

@@ -17,7 +17,7 @@ export function statusCard(frame: Frame, isOutdated: boolean): VNode {
     spare < 0
       ? `needs ${plural(-spare, 'more voter')}`
       : `tolerates ${spare === 0 ? 'no failure' : plural(spare, 'failure')}`;
-  const quorum = voters.length === 0 ? '' : `quorum is ${Math.floor(voters.length / 2) + 1}`;
+  const majority = voters.length === 0 ? '' : `majority is ${Math.floor(voters.length / 2) + 1}`;
   return card(
     { title: 'Status', hint: isOutdated ? 'as last seen' : undefined },
     h(
@@ -30,7 +30,7 @@ export function statusCard(frame: Frame, isOutdated: boolean): VNode {
       stat(
         'Nodes up',
         `${up.length} of ${frame.nodes.size}`,
-        cutOff.length > 0 ? `${cutOff.length} cut off` : quorum,
+        cutOff.length > 0 ? `${cutOff.length} cut off` : majority,
       ),
       stat('Keys', status ? count(status.keys) : '–', status ? `revision ${count(status.revision)}` : ''),
     ),
