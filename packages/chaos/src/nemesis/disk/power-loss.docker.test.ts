@@ -23,8 +23,9 @@ describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       const system = seaworthyServer({ flags: ['--sync', sync] });
       const { results } = await runExperiment(
         {
-          ...{ name: 'power', nodes: ['n1', 'n2', 'n3'], workload: 'kv', seed: 1, timeLimitSeconds: 8 },
-          ...{ concurrency: 3, ratePerSecond: 40, minOperations: 1, quietMs: 1000 },
+          // The nodes are down for half of the run, so a workload with a rare operation could end as `unknown`.
+          ...{ name: 'power', nodes: ['n1', 'n2', 'n3'], workload: 'register', seed: 1, timeLimitSeconds: 8 },
+          ...{ concurrency: 3, ratePerSecond: 40, minOperations: 1 },
           makeEnvironment: (options) => createDockerEnvironment({ ...options, system }),
           makeClient: () => new HttpClient(),
           nemesis: nemesis({ faults: ['power-loss-all'] }),

@@ -47,8 +47,8 @@ describeInBrowser('the live page with faults', (browser) => {
       'document.documentElement.scrollHeight <= innerHeight && document.documentElement.scrollWidth <= innerWidth',
     );
   /** The left and right edges of the elements that match a selector. */
-  const spansOf = (selector: string): Promise<[left: number, right: number][]> =>
-    page.evaluate(
+  const spansOf = (selector: string, within: Page = page): Promise<[left: number, right: number][]> =>
+    within.evaluate(
       `[...document.querySelectorAll('${selector}')].map((each) => each.getBoundingClientRect()).map((box) => [box.left, box.right])`,
     );
   const learned = async (): Promise<void> => {
@@ -136,11 +136,13 @@ describeInBrowser('the live page with faults', (browser) => {
     );
     expect(await fitsTheScreen()).toBe(true);
     expect(await axeViolations(page)).toEqual([]);
-    await page.setViewportSize(SCREENS.phone);
-    await until('the nodes to fit a phone at their full size', () => spansOf('.node-box'), {
-      accept: (boxes) => boxes.every(([left, right]) => right - left > 90 && right < SCREENS.phone.width),
+    const phone = await browser.open(page.url(), { viewport: SCREENS.phone, reducedMotion: 'reduce' });
+    await until('the nodes to fit a phone at their full size', () => spansOf('.node-box', phone), {
+      accept: (boxes) =>
+        boxes.length === 5 &&
+        boxes.every(([left, right]) => right - left > 90 && right < SCREENS.phone.width),
     });
-    await page.setViewportSize(SCREENS.desktop);
+    await phone.close();
     await press('Pause process');
     await headline(/4 of 5 nodes up/);
     await page.locator('[data-node=n1]').getByText('paused', { exact: true }).waitFor();

@@ -48,9 +48,14 @@ it('--restore-from starts a new cluster, and never replaces a living one', async
   await mkdir(join(n1.directory, 'snapshots'));
   n1.start(...flags);
   await untilVoters(n2, 'n1', 'n2');
-  const kv = await connect({ endpoints: [n1.url, n2.url], timeoutMs: 60_000 });
+  const kv = await connect({ endpoints: [n2.url], timeoutMs: 60_000 });
   try {
     expect((await kv.get('a'))?.text).toBe('of the backup');
+    // A node names the members only once it knows that they are committed, and n1 asks n2 for them below.
+    await kv.put('b', 'after the promotion');
+    await until('n2 to apply a write that follows its promotion', () =>
+      fetch(`${n2.url}/v1/kv/b?consistency=serializable`).then(({ ok }) => ok),
+    );
   } finally {
     await kv.close();
   }
