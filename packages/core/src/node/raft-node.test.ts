@@ -355,6 +355,32 @@ describe('a running node', () => {
     expect(latest).toHaveBeenCalledTimes(failures);
   });
 
+  it.each([0, 2])('replaces a lost snapshot that a follower needs, %i entries after it', async (later) => {
+    cluster = await new Cluster(3, { snapshotEveryEntries: 1_000, keepEntries: 2 }).start();
+    const leader = await cluster.elected();
+    const behind = cluster.members.find((member) => member !== leader) as Member;
+    cluster.hub.cut.add(behind.id);
+    cluster.clock.advance(1_000);
+    for (let count = 0; count < 12; count++) await cluster.propose(leader, `${count},`);
+    await leader.node.takeSnapshot();
+    for (let count = 0; count < later; count++) await cluster.propose(leader, 'later,');
+    await leader.snapshots.prune(0);
+    cluster.hub.cut.clear();
+    await cluster.until(() => behind.machine.text === leader.machine.text);
+    expect(leader.events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(2);
+  });
+
+  it('replaces a lost snapshot when asked for one, also if nothing was applied since', async () => {
+    cluster = await new Cluster(1, { snapshotEveryEntries: 1_000, keepEntries: 2 }).start();
+    const leader = await cluster.elected();
+    for (let count = 0; count < 5; count++) await cluster.propose(leader, `${count},`);
+    await leader.node.takeSnapshot();
+    await leader.snapshots.prune(0);
+    expect(await leader.node.takeSnapshot()).toBe(true);
+    await cluster.restart(leader);
+    expect(leader.machine.text).toBe('0,1,2,3,4,');
+  });
+
   it('hands leadership over', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();

@@ -64,11 +64,16 @@ export class Snapshots {
   async take(): Promise<boolean> {
     const wanted = this.#host.applied()?.index ?? 0;
     if (this.#taking !== null) await this.#taking;
-    if (!this.#host.isHalted() && this.#newestIndex < wanted) {
-      this.#taking ??= this.#take().finally(() => (this.#taking = null));
-      await this.#taking;
+    else if (!this.#host.isHalted() && this.#newestIndex >= wanted) {
+      const stored = await this.#replaceIfLost().catch(() => null);
+      return (stored?.index ?? 0) >= wanted;
     }
+    if (!this.#host.isHalted() && this.#newestIndex < wanted) await this.#takeOrJoin();
     return this.#newestIndex >= wanted;
+  }
+
+  #takeOrJoin(): Promise<void> {
+    return (this.#taking ??= this.#take().finally(() => (this.#taking = null)));
   }
 
   get #newestIndex(): number {
@@ -171,7 +176,20 @@ export class Snapshots {
    */
   async #snapshotToSend(): Promise<SnapshotMeta | null> {
     const known = this.#lastSendFailed ? null : this.#host.newestSnapshot();
-    return known ?? (await this.#options.snapshotStore.latest());
+    return known ?? (await this.#replaceIfLost());
+  }
+
+  /**
+   * The newest snapshot in the store. If the store has set it aside as damaged, a new one is made first: the log is compacted, so
+   * neither a follower that is behind nor this node after a restart could do without it.
+   */
+  async #replaceIfLost(): Promise<SnapshotMeta | null> {
+    const { snapshotStore } = this.#options;
+    const expected = this.#newestIndex;
+    const stored = await snapshotStore.latest();
+    if ((stored?.index ?? 0) >= expected || this.isBusy || this.#host.isHalted()) return stored;
+    await this.#takeOrJoin();
+    return await snapshotStore.latest();
   }
 
   /** Says how much of an offered snapshot is here already. */
