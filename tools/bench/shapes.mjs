@@ -22,10 +22,10 @@ const SETS = {
     ...flights('linearizable get', 1, 64, 1000),
     ...flights('serializable get', 1000),
   ],
-  // The first tables of docs/benchmarks.md.
+  // The loads of the throughput and latency tables of docs/benchmarks.md.
   summary: [
     ...flights('put', ...IN_FLIGHT),
-    ...flights('linearizable get', 1000),
+    ...flights('linearizable get', 1, 64, 1000),
     'put 256 B at half of the maximum rate',
     'put 256 B, 1000 in flight, 100 connections',
     'linearizable get 256 B, 1000 in flight, 100 connections',
