@@ -381,6 +381,19 @@ describe('a running node', () => {
     expect(leader.machine.text).toBe('0,1,2,3,4,');
   });
 
+  it('warns of a snapshot that the store cannot verify, and replaces it', async () => {
+    cluster = await new Cluster(1).start();
+    const leader = await cluster.elected();
+    await cluster.propose(leader, 'a');
+    await leader.node.takeSnapshot();
+    vi.spyOn(leader.snapshots, 'latest').mockRejectedValueOnce(new Error('wrong checksum'));
+    expect(await leader.node.takeSnapshot()).toBe(true);
+    expect(leader.events.slice(-2)).toMatchObject([
+      { code: 'unreadable_snapshot', error: { message: 'wrong checksum' } },
+      { type: 'snapshot-taken' },
+    ]);
+  });
+
   it('hands leadership over', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();

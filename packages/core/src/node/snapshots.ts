@@ -180,13 +180,19 @@ export class Snapshots {
   }
 
   /**
-   * The newest snapshot in the store. If the store has set it aside as damaged, a new one is made first: the log is compacted, so
+   * The newest snapshot in the store. If it is damaged or gone, a new one is made first: the log is compacted, so
    * neither a follower that is behind nor this node after a restart could do without it.
    */
   async #replaceIfLost(): Promise<SnapshotMeta | null> {
     const { snapshotStore } = this.#options;
     const expected = this.#newestIndex;
-    const stored = await snapshotStore.latest();
+    const stored = await snapshotStore.latest().catch((cause: unknown) => {
+      if (isRetryable(cause) || this.#host.isHalted()) throw cause;
+      const error = asError(cause);
+      const message = `the newest snapshot is unreadable, so the node takes a new one; check the disk: ${error.message}`;
+      this.#host.emit({ type: 'warning', code: 'unreadable_snapshot', message, error });
+      return null;
+    });
     if ((stored?.index ?? 0) >= expected || this.isBusy || this.#host.isHalted()) return stored;
     await this.#takeOrJoin();
     return await snapshotStore.latest();

@@ -60,6 +60,7 @@ export type StepWatch = (input: Input, effects: readonly Effect[], view: RaftVie
  * - `empty_voter`: this node has an empty log and was asked to vote in a cluster with a history.
  * - `history_conflict`: the leader `node` contradicts what is committed here.
  * - `empty_snapshot`: a snapshot of 0 bytes was found.
+ * - `unreadable_snapshot`: the store failed to verify the newest snapshot with `error`, so the node takes a new one.
  * - `callback_threw`: a callback of `propose` or `read` threw `error`.
  * - `suspicious_option`: an option seems misspelt, or the state machine lacks `snapshot` or `restore`.
  */
@@ -70,6 +71,7 @@ export interface NodeWarning {
     | 'empty_voter'
     | 'history_conflict'
     | 'empty_snapshot'
+    | 'unreadable_snapshot'
     | 'callback_threw'
     | 'suspicious_option';
   readonly message: string;

@@ -264,7 +264,9 @@ export class Member<Result> {
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
       onEvent: (event) => {
-        // These advise callers of `startNode`; a member has its own checks of lost and stale data.
+        if (event.type === 'warning' && event.code === 'unreadable_snapshot')
+          this.#options.onWarning({ component: 'storage', code: event.code, message: event.message });
+        // The other warnings advise callers of `startNode`; a member has its own checks of lost and stale data.
         if (event.type === 'warning') return;
         this.#program.onEvent(event);
         if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
