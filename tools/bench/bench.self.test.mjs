@@ -58,7 +58,7 @@ it('measures real clusters in turn, and leaves nothing behind', async () => {
 it.each([
   ['targets', 5],
   ['basic', 7],
-  ['summary', 14],
+  ['summary', 16],
 ])('selects the set %s, of %d loads', (set, count) => {
   const groups = wantedGroups(selector(readFlags(['--only', set])));
   expect(groups.flatMap(({ shapes }) => shapes)).toHaveLength(count);
