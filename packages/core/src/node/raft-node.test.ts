@@ -337,13 +337,21 @@ describe('a running node', () => {
     await cluster.until(() => behind.machine.text === leader.machine.text);
   });
 
-  it.each([0, 1])('asks the store for the snapshot to send only after a failure: %i', async (failures) => {
-    cluster = await new Cluster(3, { snapshotEveryEntries: 5, keepEntries: 2 }).start();
+  /** The follower is still cut off, and the leader no longer keeps entries for it. */
+  async function startWithFollowerBehind(
+    snapshotEveryEntries: number,
+  ): Promise<{ leader: Member; behind: Member }> {
+    cluster = await new Cluster(3, { snapshotEveryEntries, keepEntries: 2 }).start();
     const leader = await cluster.elected();
     const behind = cluster.members.find((member) => member !== leader) as Member;
     cluster.hub.cut.add(behind.id);
     cluster.clock.advance(1_000);
     for (let count = 0; count < 12; count++) await cluster.propose(leader, `${count},`);
+    return { leader, behind };
+  }
+
+  it.each([0, 1])('asks the store for the snapshot to send only after a failure: %i', async (failures) => {
+    const { leader, behind } = await startWithFollowerBehind(5);
     const latest = vi.spyOn(leader.snapshots, 'latest');
     if (failures > 0)
       vi.spyOn(leader.snapshots, 'read').mockImplementationOnce(() => {
@@ -356,12 +364,7 @@ describe('a running node', () => {
   });
 
   it.each([0, 2])('replaces a lost snapshot that a follower needs, %i entries after it', async (later) => {
-    cluster = await new Cluster(3, { snapshotEveryEntries: 1_000, keepEntries: 2 }).start();
-    const leader = await cluster.elected();
-    const behind = cluster.members.find((member) => member !== leader) as Member;
-    cluster.hub.cut.add(behind.id);
-    cluster.clock.advance(1_000);
-    for (let count = 0; count < 12; count++) await cluster.propose(leader, `${count},`);
+    const { leader, behind } = await startWithFollowerBehind(1_000);
     await leader.node.takeSnapshot();
     for (let count = 0; count < later; count++) await cluster.propose(leader, 'later,');
     await leader.snapshots.prune(0);
