@@ -9,7 +9,7 @@ import { connect } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 
 import type { Address, CertificateFiles } from '@seaworthy/replica/internal';
-import { freePort, freePorts } from '@seaworthy/test-support';
+import { freePort, freePorts, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
@@ -101,8 +101,12 @@ describe('a server with TLS', () => {
       const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
       return response.resume().statusCode;
     };
-    await post('/v1/users', { name: 'alice', roles: ['root'] }, { ca: authority.certificate });
-    await post('/v1/access', { enabled: true }, { ca: authority.certificate });
+    const trust = { ca: authority.certificate };
+    // A new cluster refuses users with 503 until it has raised its feature level.
+    await until('alice to be added', () => post('/v1/users', { name: 'alice', roles: ['root'] }, trust), {
+      accept: (status) => status !== 503,
+    });
+    expect(await post('/v1/access', { enabled: true }, trust)).toBe(200);
     const client = { agent: new Agent(), cert: certificate + intermediate.certificate, key };
     expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
   });
