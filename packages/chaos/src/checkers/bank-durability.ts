@@ -9,9 +9,9 @@ type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
 /** The generator keeps the transfers whose answer is doubtful among the first so many accounts. */
 export const PROBE_ACCOUNTS = 2;
 /** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
-export const UNKNOWN_TRANSFERS = 'possible excuses';
-/** More of them than this can explain a small loss. */
-export const FEW_UNKNOWN_TRANSFERS = 12;
+const UNKNOWN_TRANSFERS = 'possible excuses';
+/** More of them than this for each of these accounts can explain a small loss. */
+const EXCUSES_PER_ACCOUNT = 4;
 
 /** Beyond this many sums of transfers of unknown outcome, each account is only held to its own bounds. */
 const MAX_SUMS = 20_000;
@@ -52,17 +52,24 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
   }
 
   protected override doubt(): string | undefined {
-    return this.#hasOtherWrites ? undefined : super.doubt();
+    if (this.#hasOtherWrites) return undefined;
+    const excuses = this.#countExcuses();
+    const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
+    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.doubt();
+    return `${excuses} transfers of unknown outcome could explain lost ones; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
+  }
+
+  #countExcuses(): number {
+    const hasOthers = this.#expected.length > PROBE_ACCOUNTS;
+    return this.#unknown.filter((transfer) => !hasOthers || lastAccount(transfer) >= PROBE_ACCOUNTS).length;
   }
 
   #read(read: CompletedOperation): void {
     const found = this.#expected.map((_, account) => (read.result as Balances)[account] ?? NaN);
     const rest = found.map((balance, account) => balance - (this.#expected[account] ?? 0));
     if (this.#hasOtherWrites || isSumOfSome(rest, this.#unknown)) {
-      const { length } = this.#unknown.filter(
-        (transfer) => found.length <= PROBE_ACCOUNTS || lastAccount(transfer) >= PROBE_ACCOUNTS,
-      );
-      if (this.settle(read, []) && length > 0) this.findings.count(UNKNOWN_TRANSFERS, length);
+      const excuses = this.#countExcuses();
+      if (this.settle(read, []) && excuses > 0) this.findings.count(UNKNOWN_TRANSFERS, excuses);
       return;
     }
     const unknown =

@@ -185,4 +185,20 @@ describe('a bank', () => {
     ]);
     expect(result.verdict).toBe(verdict);
   });
+
+  it.each([
+    [5, 12, 'valid'],
+    [5, 13, 'unknown'],
+    [6, 13, 'valid'],
+  ])('of %i accounts with %i transfers of unknown outcome is %s', (accounts, unknown, verdict) => {
+    const initial = { ...Array.from({ length: accounts }, () => 10) } as unknown as Record<string, number>;
+    const result = judge(new BankDurabilityCheck(0), [
+      ['init', '', initial],
+      transfer(0, 1, 3),
+      ...Array.from({ length: unknown }, () => transfer(2, 3, 1, UNKNOWN)),
+      ['read', '', null, { value: { ...initial, 0: 7, 1: 13 } }, 'final'],
+    ]);
+    expect(result.verdict).toBe(verdict);
+    if (verdict === 'unknown') expect(JSON.stringify(result)).toContain('at least 6 accounts');
+  });
 });

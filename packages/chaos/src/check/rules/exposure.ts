@@ -1,4 +1,3 @@
-import { FEW_UNKNOWN_TRANSFERS, UNKNOWN_TRANSFERS } from '../../checkers/bank-durability.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import { HELD_THROUGH_FAULTS } from '../../checkers/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
@@ -61,9 +60,7 @@ export function describeExposure(
   if (isOwn && !tally.hasFinal) exposure.notExercised.push('final reads');
   else if (isOwn && asked.length === 0 && run.nodes.length > 1 && !run.waived.includes('convergence'))
     exposure.notExercised.push('convergence, as no final operation is among `reads`');
-  const durability = rules.find(({ name }) => name === 'durability');
-  const isBlind =
-    durability === undefined || (durability.counts?.[UNKNOWN_TRANSFERS] ?? 0) > FEW_UNKNOWN_TRANSFERS;
+  const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
 }
