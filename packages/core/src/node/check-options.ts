@@ -58,6 +58,10 @@ const CHECKS: Readonly<Record<keyof Options, Check>> = {
   maxUncommittedBytes: amount,
   maxUnappliedBytes: amount,
   maxCommandBytes: amount,
+  committed: optional('a position { term, index }', (value) => {
+    const { term, index } = value as Record<string, unknown>;
+    return Number.isSafeInteger(term) && Number.isSafeInteger(index);
+  }),
   forwardProposals: optional('true or false', (value) => value !== 'false'),
   leases: (value) => (value === undefined || kindOf(value) === 'object' ? null : '{ maxClockDrift }'),
   removedLeader: oneOf('hand-over', 'step-down'),

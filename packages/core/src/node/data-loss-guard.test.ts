@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
+import { logIndex, type LogPosition } from '../raft/types.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { RunningCluster, type RunningMember } from '../testing/running-cluster.ts';
 import type { NodeEvent, NodeOptions } from './types.ts';
@@ -7,7 +8,8 @@ import type { NodeEvent, NodeOptions } from './types.ts';
 /** Only the leader and `holder` have the acknowledged write "w"; `late` is cut off. */
 async function withWrite(options: Partial<NodeOptions<string>> = {}) {
   const events: NodeEvent[] = [];
-  const cluster = new RunningCluster(3, { options: { ...options, onEvent: (event) => events.push(event) } });
+  const onEvent = (event: NodeEvent): void => void events.push(event);
+  const cluster = new RunningCluster(3, { options: Object.assign(options, { onEvent }) });
   await cluster.start();
   const leader = await cluster.leader();
   await cluster.propose(leader, 'a');
@@ -79,6 +81,23 @@ describe('a member that returns under its id', () => {
     expect(warnings()).toMatchObject([{ code: 'empty_voter', node: holder.id }]);
     cluster.hub.cut.clear();
     await cluster.until(() => warnings().some(({ code }) => code === 'history_conflict'));
+  });
+
+  it.each([
+    ['keeps what it is told was committed', true],
+    ['ignores a committed position that its log does not hold', false],
+  ])('does not outvote a restarted former leader, which %s', async (_, isHeld) => {
+    const options: { committed?: LogPosition } = {};
+    const { cluster, leader, holder, late, warnings, run, loseLeader } = await withWrite(options);
+    const { term, commit } = leader.node.status();
+    await loseLeader();
+    await cluster.start(holder.id);
+    await cluster.until(() => late.node.status().role === 'leader');
+    options.committed = { term, index: logIndex(isHeld ? commit : commit + 1) };
+    await cluster.restart(leader.id);
+    await run(3_000);
+    expect(warnings().some(({ code }) => code === 'history_conflict')).toBe(isHeld);
+    expect(cluster.member(leader.id).node.inspect().termAt(commit) === term).toBe(isHeld);
   });
 
   it('abstains with an empty log where it is told to', async () => {

@@ -16,7 +16,7 @@ export async function startNode<Result>(options: NodeOptions<Result>): Promise<R
     warnings.push(warning),
   );
   checkMembership(options, restored);
-  const node = new RaftNode(options, restored);
+  const node = new RaftNode(options, { ...restored, committed: options.committed });
   await node.run(warnings);
   return node;
 }

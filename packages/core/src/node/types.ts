@@ -3,7 +3,7 @@ import type { Clock, LogStore, Random, SnapshotStore, StateMachine, Transport } 
 import type { Effect, IgnoredReason } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { RaftView } from '../raft/raft.ts';
-import type { Configuration, LogIndex, LostEntries, NodeId, Role, Term } from '../raft/types.ts';
+import type { Configuration, LogIndex, LogPosition, LostEntries, NodeId, Role, Term } from '../raft/types.ts';
 
 /** What became of a proposed command. `result` is what the state machine answered. */
 export type ProposalOutcome<Result> =
@@ -204,6 +204,12 @@ export interface NodeOptions<Result> {
    * election before a leader has reached it. Default true.
    */
   readonly voteWhenEmpty?: boolean;
+  /**
+   * An entry that this node knew to be committed before this start. Raft stores no commit index, so without it a restarted node
+   * lets a leader replace any entry after its snapshot, even one that was elected with the vote of a lost disk. With it, the node
+   * keeps its log up to there, and warns with `history_conflict`.
+   */
+  readonly committed?: LogPosition | undefined;
   /** What follows when a callback or a listener throws: a warning (the default), or the node fails. */
   readonly callbackErrors?: 'warn' | 'fail';
 }

@@ -96,6 +96,17 @@ describe('a snapshot that contradicts what is committed', () => {
   });
 });
 
+describe('entries of a later term where the compacted log is committed', () => {
+  it('are not acknowledged', () => {
+    const cluster = twoTerms(0);
+    cluster.node('n3').snapshot();
+    const request = { term: 3, previous: at(4, 3), entries: [], commit: 4, round: 0 };
+    const effects = hearRaw(cluster, 'n3', 'n1', { type: 'append-request', ...request });
+    expect(effects).toContainEqual({ type: 'ignored', from: 'n1', reason: 'conflicts_with_commit' });
+    expect(effects.map(({ type }) => type)).not.toContain('send');
+  });
+});
+
 describe('a forged term', () => {
   it('beyond all that elections can have led to moves nobody', () => {
     const cluster = ledByN1();

@@ -41,12 +41,11 @@ export function handleAppend(state: RaftState, from: NodeId, request: AppendRequ
 }
 
 /** Whether a leader has another entry where one is committed: no leader can, unless a promise was broken somewhere. */
-function contradictsCommit({ log, commit }: RaftState, { previous, entries }: AppendRequest): boolean {
-  if (previous.index > commit) return false;
-  const differs = ({ index, term }: LogPosition): boolean => {
-    const own = log.termAt(index);
-    return index <= commit && own !== undefined && own !== term;
-  };
+function contradictsCommit(state: RaftState, { previous, entries }: AppendRequest): boolean {
+  const { knownCommit } = state;
+  if (previous.index > knownCommit) return false;
+  const differs = (position: LogPosition): boolean =>
+    position.index <= knownCommit && isOfAnotherHistory(state, position);
   return differs(previous) || entries.some(differs);
 }
 
@@ -99,9 +98,9 @@ export function handleSnapshotReceived(state: RaftState, from: NodeId, meta: Sna
   state.out.promise(from, { type: 'append-accepted', term: state.term, match: meta.index, round: 0 });
 }
 
-/** Whether a snapshot was made of entries that contradict what is committed here; terms never fall along a log. */
-function isOfAnotherHistory({ log, commit }: RaftState, { index, term }: LogPosition): boolean {
-  if (index > commit) return term < (log.termAt(commit) as Term);
+/** Whether a log with an entry at this position contradicts what is committed here; terms never fall along a log. */
+function isOfAnotherHistory({ log, knownCommit }: RaftState, { index, term }: LogPosition): boolean {
+  if (index > knownCommit) return term < (log.termAt(knownCommit) as Term);
   const own = log.termAt(index);
   return own === undefined ? term > log.base.term : term !== own;
 }

@@ -44,6 +44,8 @@ export interface Restored {
   readonly lost?: LostEntries;
   /** Entries that were saved from behind the damage; see `StoredLog`. */
   readonly salvaged?: readonly Entry[];
+  /** An entry that was known to be committed before this start; it counts only if the log holds it. */
+  readonly committed?: LogPosition | undefined;
 }
 
 /** The state of a node that was never started before. */
@@ -92,9 +94,10 @@ export class RaftState {
   #announcedTerm: Term;
   #lost: LostEntries | null;
   #salvaged: readonly Entry[];
+  readonly #committedBeforeStart: LogIndex;
 
   constructor(config: RaftConfig, restored: Restored) {
-    const { snapshot, entries } = restored;
+    const { snapshot, entries, committed } = restored;
     this.config = config;
     this.log = new RaftLog(restored.base, entries, restored.omitted);
     this.hardState = restored.hardState;
@@ -103,6 +106,7 @@ export class RaftState {
     this.#lost = stillLost(restored.lost ?? null, this.log.last);
     this.#salvaged = restored.salvaged ?? [];
     this.commit = snapshot?.index ?? logIndex(0);
+    this.#committedBeforeStart = committed && this.log.contains(committed) ? committed.index : this.commit;
     invariant(
       this.log.lastOutOfMemory <= this.commit,
       `entries up to ${this.log.lastOutOfMemory} were not loaded, the snapshot is at ${this.commit}`,
@@ -139,6 +143,14 @@ export class RaftState {
 
   get term(): Term {
     return this.hardState.term;
+  }
+
+  /**
+   * The last entry that this node knows to be committed, and therefore never removes. After a start it can be beyond
+   * `commit`, which only a leader advances.
+   */
+  get knownCommit(): LogIndex {
+    return this.commit > this.#committedBeforeStart ? this.commit : this.#committedBeforeStart;
   }
 
   /** The configuration in effect. */
@@ -212,7 +224,7 @@ export class RaftState {
 
   /** Removes what a leader's log does not hold. */
   truncateLog(from: LogIndex): void {
-    invariant(from > this.commit, `entry ${from} is committed, it cannot be removed`);
+    invariant(from > this.knownCommit, `entry ${from} is committed, it cannot be removed`);
     const through = this.log.last.index;
     this.log.truncateFrom(from);
     this.durability.truncated(from);
