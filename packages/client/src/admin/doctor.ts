@@ -37,6 +37,7 @@ interface Status {
   readonly last: number;
   readonly syncMs?: number | null;
   readonly clock?: { readonly wallMs: number };
+  readonly quota?: { readonly bytes: number; readonly usedBytes: number; readonly setBy: readonly string[] };
 }
 
 interface Condition {
@@ -80,6 +81,7 @@ export async function examine(
     findVersions(reports),
     findClocks(reports),
     findDisks(reports),
+    ...findQuota(reports),
     ...findConditions(reports),
     ...findUnencrypted(reports),
   ];
@@ -307,10 +309,30 @@ function findDisks(reports: readonly MemberReport[]): Finding {
   return slowest < SLOW_SYNC_MS ? note('disks', text) : bad('disks', text);
 }
 
+/** The leader chooses the quota, so its view of the members counts. */
+function findQuota(reports: readonly MemberReport[]): Finding[] {
+  const quota = reports.find(({ status }) => status !== null && status.leader === status.node)?.status?.quota;
+  if (quota === undefined || quota.bytes === 0) return [];
+  const { bytes, usedBytes, setBy } = quota;
+  const used = `${Math.floor((100 * usedBytes) / bytes)} % of ${Math.round(bytes / 2 ** 20)} MiB in use`;
+  const started = reports.filter(({ member }) => member.name !== '');
+  if (setBy.length === 0 || started.every(({ member }) => setBy.includes(member.id)))
+    return [good('quota', used)];
+  return [
+    note(
+      'quota',
+      `${used}. It is set by the memory of ${setBy.join(', ')}; other members have more. To raise it, give ${setBy.length > 1 ? 'them more memory, or remove them' : 'it more memory, or remove it'}`,
+    ),
+  ];
+}
+
+/** A condition of the whole cluster is reported by every member, and listed once. */
 function findConditions(reports: readonly MemberReport[]): Finding[] {
-  return reports.flatMap(({ member, conditions }) =>
-    conditions.filter(({ ok }) => !ok).map(({ name, detail }) => bad(name, `${member.id}: ${detail}`)),
-  );
+  const found = new Map<string, { readonly name: string; readonly members: readonly string[] }>();
+  for (const { member, conditions } of reports)
+    for (const { name, detail } of conditions.filter(({ ok }) => !ok))
+      found.set(detail, { name, members: [...(found.get(detail)?.members ?? []), member.id] });
+  return [...found].map(([detail, { name, members }]) => bad(name, `${members.join(', ')}: ${detail}`));
 }
 
 /** Loopback addresses are exempt: a trial on one computer needs no warning about TLS. */

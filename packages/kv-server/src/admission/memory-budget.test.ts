@@ -2,7 +2,6 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS, parseSettings, type Settings } from '../machine/entries/settings.ts';
-import { fitToMembers, type MemoryView } from '../server/member-memory.ts';
 import { buffersFor, settingsWithin, stateMemoryOf, whyNotFitting } from './memory-budget.ts';
 
 const MIB = 1_048_576;
@@ -62,33 +61,5 @@ describe('the budget of a node', () => {
     expect(why(512, { quotaBytes: 0 })).toContain('sets no limit');
     expect(why(128, {})).toContain('too little memory');
     expect(why(512, { historyBytes: 200 * MIB })).toContain('lower --history-bytes');
-  });
-});
-
-describe('the limits of a cluster', () => {
-  const [small, large] = [stateOf(512), stateOf(4096)];
-  const within = (stateMemory: number): Settings => settingsWithin(stateMemory, INITIAL_SETTINGS);
-  const fit = (others: MemoryView['others'], current: Settings, stateMemory = large): Settings =>
-    fitToMembers(INITIAL_SETTINGS, { stateMemory, others, current });
-
-  it('follow the smallest member, down and up', () => {
-    expect(fit([{ stateMemory: String(small) }], within(large))).toEqual(within(small));
-    expect(fit([{ stateMemory: String(large) }], within(large), small)).toEqual(within(small));
-    expect(fit([{ stateMemory: String(large) }], within(small))).toEqual(within(large));
-  });
-
-  it('may fall, but do not rise, while a member has not been met', () => {
-    expect(fit([undefined], within(small))).toEqual(within(small));
-    expect(fit([undefined], within(large), small)).toEqual(within(small));
-    expect(fit([undefined], { ...INITIAL_SETTINGS, quotaBytes: 0 })).toEqual(within(large));
-  });
-
-  it('ignore a member that tells no number', () => {
-    expect(fit([{}, { stateMemory: '' }, { stateMemory: '-1' }], within(small))).toEqual(within(large));
-  });
-
-  it('take an explicit quota while a member has not been met', () => {
-    const view = { stateMemory: small, others: [undefined], current: within(small) };
-    expect(fitToMembers({ ...INITIAL_SETTINGS, quotaBytes: 0 }, view).quotaBytes).toBe(0);
   });
 });

@@ -25,6 +25,8 @@ function setUp() {
   };
   const memory: { used: number; limit: number } & Share = { used: 1, limit: 100 };
   const diverged = new Map<string, { index: number; agreedAt: number; isOutvoted: boolean }>();
+  const smallMembers: string[] = [];
+  const conflicts = new Map<string, number>();
   const told: string[] = [];
   const conditions = new Conditions({
     clock,
@@ -33,6 +35,8 @@ function setUp() {
     space: () => Promise.resolve({ ...space }),
     certificates: [certificate],
     digests: { diverged },
+    smallMembers: () => smallMembers,
+    conflicts: () => conflicts,
     memory: () => [memory],
     onWarning: ({ code, message }) => told.push(`${code}: ${message}`),
   });
@@ -53,6 +57,8 @@ function setUp() {
     certificate,
     memory,
     diverged,
+    smallMembers,
+    conflicts,
     told,
     conditions,
     wrong,
@@ -99,6 +105,8 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
     ({ diverged }) => diverged.set('n3', { index: 9, agreedAt: 0, isOutvoted: false }),
     /no majority.*delete nothing/,
   ],
+  ['small-member', ({ smallMembers }) => smallMembers.push('n4 has too little memory'), /n4 .*remove it/],
+  ['lost-writes', ({ conflicts }) => conflicts.set('n2', 31), /from index 31 .*n2 has them/],
 ])('%s is reported once with its remedy, and once when it ends', async (name, begin, remedy) => {
   const all = setUp();
   const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
@@ -111,6 +119,8 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   space.free = space.total;
   memory.used = 1;
   all.diverged.clear();
+  all.conflicts.clear();
+  all.smallMembers.length = 0;
   stateMachine.alarms = new Alarms();
   stateMachine.store.quotaUsedBytes = 0;
   stateMachine.liveBytes = 0;

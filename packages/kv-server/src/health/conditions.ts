@@ -40,6 +40,10 @@ export interface ConditionsOptions {
   readonly space: () => Promise<DiskSpace | null>;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly digests: Pick<DigestMonitor, 'diverged'>;
+  /** What is wrong with each member that is too small for the data. */
+  readonly smallMembers: () => readonly string[];
+  /** The members that have committed entries which the cluster has replaced, each with the first such index. */
+  readonly conflicts: () => ReadonlyMap<string, number>;
   readonly onWarning: (warning: Warning) => void;
   /** Default: those of this process and of its container. */
   readonly memory?: () => readonly Share[];
@@ -89,9 +93,11 @@ export class Conditions {
       ['disk-slow', (wasWrong) => this.#checkSyncs(wasWrong)],
       ['memory', (wasWrong) => this.#checkMemory(wasWrong)],
       ['quota', (wasWrong) => this.#checkQuota(wasWrong)],
+      ['small-member', () => this.#checkSmallMembers()],
       ['clock', () => this.#checkClock()],
       ['certificates', () => this.#checkCertificates()],
       ['diverged', () => this.#checkDigests()],
+      ['lost-writes', () => this.#checkConflicts()],
       ['alarm', () => this.#checkAlarms()],
     ]);
     this.#measureSpace();
@@ -167,6 +173,12 @@ export class Conditions {
     return `keys and values use ${inWords({ used, limit })} of --max-store-bytes. At 100 %, writes that add data are refused: delete keys, or raise the limit`;
   }
 
+  #checkSmallMembers(): string | null {
+    const problems = this.#options.smallMembers();
+    if (problems.length === 0) return null;
+    return `${problems.join('. ')}, or remove it. The quota leaves it out, so it may run out of memory`;
+  }
+
   #checkClock(): string | null {
     const { clock } = this.#options;
     const now = clock.monotonicNow();
@@ -190,6 +202,13 @@ export class Conditions {
     if (all.every(([, one]) => one.isOutvoted))
       return `the data of ${names} differs from that of the majority (${when}), so its answers may be wrong. Stop ${names}, move its --data-dir aside, and start it again: it rejoins with the data of the others`;
     return `the data of ${names} differs (${when}), and no majority agrees. Start the members that are down, and delete nothing until you know which is right`;
+  }
+
+  #checkConflicts(): string | null {
+    const conflicts = this.#options.conflicts();
+    if (conflicts.size === 0) return null;
+    const names = [...conflicts.keys()].sort().join(', ');
+    return `the cluster has lost acknowledged writes from index ${Math.min(...conflicts.values())} on, because a member voted with a disk that was rolled back. ${names} has them, and has stopped: keep a copy of its --data-dir, and see its log for the two ways to go on`;
   }
 
   #checkAlarms(): string | null {

@@ -63,6 +63,8 @@ export class NodeMonitor {
   readonly meters = new Meters();
   /** Open client connections. Set once the APIs are open. */
   connections = (): number => 0;
+  /** The members whose memory sets the quota. */
+  quotaSetBy = (): string[] => [];
   /** Whether clients are refused until the user root exists. */
   awaitsRoot = (): boolean => false;
   /** When this process started; distinguishes its restarts. */
@@ -114,6 +116,11 @@ export class NodeMonitor {
       keys: stateMachine.keys,
       sessions: stateMachine.sessions,
       syncMs: this.disk()?.syncMs ?? null,
+      quota: {
+        bytes: stateMachine.quotaBytes,
+        usedBytes: stateMachine.store.quotaUsedBytes,
+        setBy: this.quotaSetBy(),
+      },
       ...(withHash ? { stateHash: stateMachine.hash() } : {}),
       clock: { wallMs: clock.wallNow(), monotonicMs: clock.monotonicNow() },
     };

@@ -37,6 +37,16 @@ export const statusAnswer = z
       .nullable()
       .optional()
       .openapi({ description: 'Time that the disk takes lately to make a write durable.' }),
+    quota: z
+      .object({
+        bytes: z.int().openapi({ description: '0 means no limit.' }),
+        usedBytes: z.int(),
+        setBy: z.array(z.string()).openapi({
+          description:
+            'The members with the least memory, from which the quota follows. Empty if an option sets it.',
+        }),
+      })
+      .optional(),
     stateHash: z
       .string()
       .optional()

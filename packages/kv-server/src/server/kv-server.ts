@@ -36,7 +36,7 @@ import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { handshakeOf } from './handshake.ts';
-import { factsOfOthers, fitToMembers, withMemoryFact } from './member-memory.ts';
+import { MemberMemory, withMemoryFact } from './member-memory.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
@@ -51,6 +51,8 @@ const CLOSE_MS = 2000;
 export class KvServer {
   readonly #options: CompleteOptions;
   readonly #member: Member<Replies>;
+  /** Null if this node does not know its memory. */
+  readonly #memory: MemberMemory | null;
   readonly #stateMachine: KvStateMachine;
   readonly #monitor: NodeMonitor;
   readonly #service: KvService;
@@ -75,13 +77,17 @@ export class KvServer {
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
+    const members = { node: () => this.node, transport: () => this.#member.transport };
+    const memory =
+      stateMemory === null ? null : new MemberMemory({ stateMemory, settings, stateMachine, ...members });
+    this.#memory = memory;
+    this.#monitor.quotaSetBy = () => memory?.quotaSetBy ?? [];
     const { syncs } = this.#monitor.meters;
     this.#member = new Member({ ...options, onSync: (what, ms) => syncs[what].observe(ms) }, this.#program());
     this.#monitor.scrubber = () => this.#member.scrubber;
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
-    const others = (): ReturnType<typeof factsOfOthers> => factsOfOthers(this.node, this.#member.transport);
     this.#service = new KvService({
       stateMachine,
       clock,
@@ -94,10 +100,7 @@ export class KvServer {
       takesCertificates: () => this.#certificates.some(({ knowsClients }) => knowsClients),
       tracer: this.#tracer ?? undefined,
       settings,
-      fitSettings:
-        stateMemory === null
-          ? undefined
-          : (given) => fitToMembers(given, { stateMemory, others: others(), current: stateMachine.settings }),
+      fitSettings: memory === null ? undefined : (given) => memory.fit(given),
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       isReplaying: () =>
@@ -249,6 +252,8 @@ export class KvServer {
         remedies: SERVER_REMEDIES,
         listAddsMembers: false,
         adoptsLegacyData: true,
+        stateMemory: this.#options.stateMemory ?? undefined,
+        whyTooSmall: (stateMemory) => this.#memory?.whyTooSmall(stateMemory) ?? null,
       },
       openLog: (storage) => {
         monitor.disk = () => diskOf(storage);
@@ -300,6 +305,8 @@ export class KvServer {
       space: async () => (await storage.space?.()) ?? null,
       certificates: this.#certificates,
       digests: this.#digests,
+      smallMembers: () => this.#memory?.problems ?? [],
+      conflicts: () => this.#member.membership?.rollbackGuard.conflicts ?? new Map(),
       onWarning,
     });
   }

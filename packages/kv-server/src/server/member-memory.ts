@@ -1,11 +1,15 @@
-import type { PeerFacts, RaftNode, Transport } from '@seaworthy/core';
+import type { NodeId, RaftNode, Transport } from '@seaworthy/core';
 import { membersOf, type PeerHooks, roleOfUnstarted } from '@seaworthy/replica/internal';
 
 import { settingsWithin } from '../admission/memory-budget.ts';
 import type { Settings } from '../machine/entries/settings.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 
 /** The handshake field in which a node reports its memory for the replicated state, in bytes. */
 const FACT = 'stateMemory';
+/** The share of a quota from which a store is nearly full, and from which two quotas count as about equal. */
+const NEARLY = 0.8;
+const MIB = 1_048_576;
 
 /** Adds this node's memory, if known, to its peer handshake. */
 export function withMemoryFact(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
@@ -13,42 +17,131 @@ export function withMemoryFact(hooks: PeerHooks, stateMemory: number | null): Pe
   return { ...hooks, facts: () => ({ ...hooks.facts(), [FACT]: String(stateMemory) }) };
 }
 
-/** The handshake facts of each other member; undefined for one that this process has not met. */
-export function factsOfOthers(
-  node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
-  transport: Pick<Transport, 'peerFacts'> | null,
-): readonly (PeerFacts | undefined)[] {
-  if (node === null || transport === null) return [undefined];
-  return membersOf(node.status().configuration)
-    .filter((id) => id !== node.id && roleOfUnstarted(id) === null)
-    .map((id) => transport.peerFacts(id));
-}
-
-/** What the leader knows when it chooses the limits of the cluster. */
-export interface MemoryView {
-  /** The leader's own memory for the replicated state. */
+export interface MemberMemoryOptions {
+  /** This node's memory for the replicated state. */
   readonly stateMemory: number;
-  readonly others: readonly (PeerFacts | undefined)[];
-  /** The settings that hold now. */
-  readonly current: Settings;
+  /** What this node is configured with; an absent quota follows from the members' memory. */
+  readonly settings: Settings;
+  readonly stateMachine: Pick<KvStateMachine, 'settings'> & {
+    readonly store: { readonly bytesWithOverhead: number };
+  };
+  /** Null until the node has recovered, like `transport`. */
+  readonly node: () => Pick<RaftNode<unknown>, 'id' | 'status'> | null;
+  readonly transport: () => Pick<Transport, 'peerFacts'> | null;
 }
 
-/** `settings` with unset limits filled in for the member with the least memory. */
-export function fitToMembers(settings: Settings, { stateMemory, others, current }: MemoryView): Settings {
-  // A member of an earlier release reports nothing, and is assumed to be no smaller than the rest.
-  const reported = others.flatMap((facts) =>
-    /^\d{1,15}$/.test(facts?.[FACT] ?? '') ? Number(facts?.[FACT]) : [],
-  );
-  const fitted = settingsWithin(Math.min(stateMemory, ...reported), settings);
-  if (!others.includes(undefined)) return fitted;
-  // The absent member may be the smallest, and must be able to rejoin, so no limit rises meanwhile.
-  const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
-    settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
-  const { historyPoolBytes: pool } = fitted;
-  return {
-    ...fitted,
-    ...(pool === undefined ? {} : { historyPoolBytes: Math.min(pool, current.historyPoolBytes ?? Infinity) }),
-    quotaBytes: noHigher('quotaBytes'),
-    maxAnswerMemoryBytes: noHigher('maxAnswerMemoryBytes'),
-  };
+/** A member that has reported its memory, and the quota that fits into it. */
+interface Sized {
+  readonly id: NodeId;
+  readonly stateMemory: number;
+  readonly quotaBytes: number;
+}
+
+interface Survey {
+  /** The members that the limits must fit. */
+  readonly counted: readonly Sized[];
+  readonly tooSmall: readonly Sized[];
+  /** The members that this process has not met. */
+  readonly unmet: readonly NodeId[];
+}
+
+/**
+ * Fits the limits of the cluster to the member with the least memory. A member that is too small for the data would
+ * stop all writes in this way, so it is not admitted, and does not count if it returns with less memory than it had.
+ */
+export class MemberMemory {
+  readonly #options: MemberMemoryOptions;
+
+  constructor(options: MemberMemoryOptions) {
+    this.#options = options;
+  }
+
+  /** `settings` with unset limits filled in. */
+  fit(settings: Settings): Settings {
+    const { counted, unmet } = this.#survey();
+    const fitted = settingsWithin(this.#leastOf(counted), settings);
+    if (unmet.length === 0 && this.#options.node() !== null) return fitted;
+    // The absent member may be the smallest, and must be able to rejoin, so no limit rises meanwhile.
+    const current = this.#options.stateMachine.settings;
+    const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
+      settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
+    const { historyPoolBytes: pool } = fitted;
+    return {
+      ...fitted,
+      ...(pool === undefined
+        ? {}
+        : { historyPoolBytes: Math.min(pool, current.historyPoolBytes ?? Infinity) }),
+      quotaBytes: noHigher('quotaBytes'),
+      maxAnswerMemoryBytes: noHigher('maxAnswerMemoryBytes'),
+    };
+  }
+
+  /** The members whose memory sets the quota; none if an option sets it. */
+  get quotaSetBy(): string[] {
+    const { quotaBytes = 0, quotaCountsOverhead } = this.#options.stateMachine.settings;
+    if (quotaCountsOverhead !== true) return [];
+    const { counted, unmet } = this.#survey();
+    const smallest = counted.filter((member) => NEARLY * member.quotaBytes <= quotaBytes);
+    return smallest.length > 0 ? smallest.map(({ id }) => id) : [...unmet];
+  }
+
+  /** What is wrong with each member that is too small for the data. */
+  get problems(): readonly string[] {
+    return this.#survey().tooSmall.map(({ id, quotaBytes }) => `${id} ${this.#describe(quotaBytes)}`);
+  }
+
+  /** Why a new member with `stateMemory` is refused; null if it is large enough. */
+  whyTooSmall(stateMemory: number): string | null {
+    const quotaBytes = this.#quotaOf(stateMemory);
+    const present = this.#quotaOf(this.#leastOf(this.#survey().counted));
+    return this.#isTooSmall(quotaBytes, present) ? this.#describe(quotaBytes) : null;
+  }
+
+  #survey(): Survey {
+    const { stateMemory: own, settings, stateMachine } = this.#options;
+    const [node, transport] = [this.#options.node(), this.#options.transport()];
+    if (node === null || transport === null) return { counted: [], tooSmall: [], unmet: [] };
+    const { configuration } = node.status();
+    const others = membersOf(configuration).filter((id) => id !== node.id && roleOfUnstarted(id) === null);
+    // A member of an earlier release reports nothing, and is assumed to be no smaller than the rest.
+    const reported = others.flatMap((id) => {
+      const fact = transport.peerFacts(id)?.[FACT] ?? '';
+      return /^\d{1,15}$/.test(fact) ? { id, stateMemory: Number(fact) } : [];
+    });
+    const sized = [{ id: node.id, stateMemory: own }, ...reported].map((member) => ({
+      ...member,
+      quotaBytes: this.#quotaOf(member.stateMemory),
+    }));
+    const present = settings.quotaBytes === undefined ? (stateMachine.settings.quotaBytes ?? 0) : 0;
+    const small = sized.filter(({ quotaBytes }) => this.#isTooSmall(quotaBytes, present));
+    // The cluster survives a minority that runs out of memory. A majority needs the protection of the quota.
+    const { voters } = configuration;
+    const tooSmall = 2 * small.filter(({ id }) => voters.includes(id)).length < voters.length ? small : [];
+    return {
+      counted: sized.filter((member) => !tooSmall.includes(member)),
+      tooSmall,
+      unmet: others.filter((id) => transport.peerFacts(id) === undefined),
+    };
+  }
+
+  /** A member of about the present size is never too small, so that a full store can replace its members. */
+  #isTooSmall(quotaBytes: number, present: number): boolean {
+    const { bytesWithOverhead } = this.#options.stateMachine.store;
+    return bytesWithOverhead > NEARLY * quotaBytes && quotaBytes < NEARLY * present;
+  }
+
+  #leastOf(members: readonly Sized[]): number {
+    const sizes = members.map(({ stateMemory }) => stateMemory);
+    return sizes.length === 0 ? this.#options.stateMemory : Math.min(...sizes);
+  }
+
+  #quotaOf(stateMemory: number): number {
+    const { quotaBytes: _fixed, ...settings } = this.#options.settings;
+    return settingsWithin(stateMemory, settings).quotaBytes ?? 0;
+  }
+
+  #describe(quotaBytes: number): string {
+    const used = Math.ceil(this.#options.stateMachine.store.bytesWithOverhead / MIB);
+    return `has too little memory: it allows a quota of ${Math.floor(quotaBytes / MIB)} MiB, and the data take ${used} MiB. Give it as much memory as the other members have (--memory-bytes, or the limit of its container)`;
+  }
 }

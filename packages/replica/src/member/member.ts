@@ -9,6 +9,7 @@ import {
 } from '@seaworthy/core';
 
 import { commonLevel } from '../members/common-level.ts';
+import { MembershipError } from '../members/errors.ts';
 import { MemberRecordStore } from '../members/member-record-store.ts';
 import type { MemberIdentity } from '../members/member-record.ts';
 import { Membership } from '../members/membership.ts';
@@ -16,6 +17,7 @@ import { Departure } from '../members/orchestration/departure.ts';
 import { RejoinMonitor } from '../members/orchestration/rejoin-monitor.ts';
 import { ScaleDownMonitor } from '../members/orchestration/scale-down-monitor.ts';
 import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
+import { historyConflict } from '../members/rollback-guard.ts';
 import { readStoredState } from '../members/stored-state.ts';
 import type { ProgramTraits } from '../members/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
@@ -37,6 +39,7 @@ const MAX_ENTRY_BYTES = 12 * 1_048_576;
 /** Time limits for the phases of a graceful stop, in milliseconds. */
 const TRANSFER_MS = 2000;
 const BOOTSTRAP_END_MS = 2000;
+const SAVE_MARKS_MS = 2000;
 
 /** What the program around a member gives to it, and hears from it. */
 export interface MemberProgram<Result> {
@@ -259,6 +262,7 @@ export class Member<Result> {
       random,
       id,
       voters,
+      committed: this.#membership?.rollbackGuard.marks.committed,
       logStore: log,
       snapshotStore: storage.snapshotStore,
       transport: this.#program.wrapTransport?.(transport) ?? transport,
@@ -266,6 +270,8 @@ export class Member<Result> {
       onEvent: (event) => {
         if (event.type === 'warning' && event.code === 'unreadable_snapshot')
           this.#options.onWarning({ component: 'storage', code: event.code, message: event.message });
+        if (event.type === 'warning' && event.code === 'history_conflict')
+          this.#giveUp(historyConflict(event.node ?? 'the leader', this.#program.traits.remedies));
         // The other warnings advise callers of `startNode`; a member has its own checks of lost and stale data.
         if (event.type === 'warning') return;
         this.#program.onEvent(event);
@@ -293,7 +299,11 @@ export class Member<Result> {
     this.#membership?.stop();
     // `onRefused` reports the cause; a further error while stopping adds nothing.
     this.#node?.stop().catch(() => undefined);
-    this.#program.onRefused(error);
+    const report = (): void => this.#program.onRefused(error);
+    const isConflict = error instanceof MembershipError && error.code === 'history_conflict';
+    if (!isConflict || this.#membership === null) return report();
+    // The program may end the process at once, and the next start must find the conflict again.
+    void within(this.#options.clock, SAVE_MARKS_MS, this.#membership.rollbackGuard.save()).then(report);
   }
 
   #createMembership(record: MemberRecordStore): Membership {

@@ -37,6 +37,7 @@ export function membershipOptions(
     listed,
     mode: bootstrapModeOf(options, listed),
     peerDetectionMs,
+    isDurable: options.sync !== 'none',
     clock,
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),

@@ -32,8 +32,9 @@ export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
  * - `removed`: the cluster has removed this node.
  * - `outdated`: peers have seen a later state of this node than its directory holds.
  * - `born_apart`: the nodes that it is to join belong to different clusters.
+ * - `history_conflict`: it has committed entries that the other members have lost and replaced.
  */
-export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart';
+export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart' | 'history_conflict';
 
 /** A refused start or change of members; switch on `code`. */
 export class MembershipError extends Error {
@@ -53,6 +54,7 @@ export function refusalCode({ code }: MembershipError): ChangeRefusal {
     case 'removed':
     case 'outdated':
     case 'born_apart':
+    case 'history_conflict':
       return 'not_joinable';
     default:
       return code;

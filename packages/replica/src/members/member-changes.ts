@@ -38,6 +38,7 @@ export interface MemberChangesOptions {
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly addressOf: (member: NodeId) => string | null;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
+  readonly whyTooSmall?: ((stateMemory: number) => string | null) | undefined;
 }
 
 /** How long a change waits for another one to end. */
@@ -124,6 +125,7 @@ export class MemberChanges {
         'node_unreachable',
         `${name} advertises the peer address ${address}, but ${who.name} answers there; correct ${this.#options.remedies.advertisedAddress}`,
       );
+    this.#assertLargeEnough(who);
     // The member to replace may have left since the invitation.
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
     const unstarted = this.#unstartedAt(address, wanted);
@@ -165,6 +167,11 @@ export class MemberChanges {
       names: [...new Set([...this.#options.memberIdentity().names, name])],
       replaces: role === 'voter' ? replaced : null,
     };
+  }
+
+  #assertLargeEnough({ name, stateMemory }: PeerInfo): void {
+    const why = stateMemory === undefined ? null : (this.#options.whyTooSmall?.(stateMemory) ?? null);
+    if (why !== null) throw new MembershipError('not_joinable', `${name} ${why}`);
   }
 
   /** The members that no change under way removes. */
@@ -226,6 +233,7 @@ export class MemberChanges {
           : `${who.name} at ${address} has data of ${who.place.removed ? 'a cluster that removed it' : 'another cluster'}; ` +
               'start it with an empty directory',
       );
+    this.#assertLargeEnough(who);
     const addresses = Object.values(this.#addresses());
     const answer = unlessRefused(
       await this.#reach(address, { ask: 'join', addresses, role, replaces }, RELAY_MS),

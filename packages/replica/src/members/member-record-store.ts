@@ -1,5 +1,6 @@
 import type { NodeId, Random } from '@seaworthy/core';
 
+import { NO_MARKS, type CommitMarks } from './commit-marks.ts';
 import {
   begin,
   descends,
@@ -58,6 +59,14 @@ export class MemberRecordStore {
 
   get memberIdentity(): MemberIdentity | null {
     return this.#record.place;
+  }
+
+  get marks(): CommitMarks {
+    return this.#record.marks ?? NO_MARKS;
+  }
+
+  async saveMarks(marks: CommitMarks): Promise<void> {
+    await this.#save({ marks });
   }
 
   /** Binds the directory to a cluster, permanently. */

@@ -1,6 +1,7 @@
 import { isNodeId, type Configuration, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
+import { marksSchema, type CommitMarks } from './commit-marks.ts';
 import { NO_STARTS, type IncarnationHistory, type Incarnation } from './incarnation-history.ts';
 
 /** The membership of a data directory in a cluster. */
@@ -40,6 +41,8 @@ export interface MemberRecord {
   readonly seen: Readonly<Record<string, Incarnation>>;
   /** The member identity; null while the node belongs to no cluster. */
   readonly place: MemberIdentity | null;
+  /** Absent until the node has committed an entry, and in records of releases that stored no marks. */
+  readonly marks?: CommitMarks | undefined;
 }
 
 export const RANDOM_ID = /^[0-9a-f]{32}$/;
@@ -68,6 +71,7 @@ const schema: z.ZodType<MemberRecord> = z.object({
       succeeds: z.object({ identity: z.string(), term: count, index: count }).optional(),
     })
     .nullable(),
+  marks: marksSchema.optional(),
 });
 
 export function newRecord(life: string): MemberRecord {

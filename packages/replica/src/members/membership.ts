@@ -1,4 +1,4 @@
-import type { Configuration, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
+import type { Configuration, LogPosition, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
 import { pause } from '../util/pause.ts';
 import {
@@ -10,6 +10,7 @@ import {
   type LogState,
 } from './acknowledged.ts';
 import { Bootstrap } from './bootstrap.ts';
+import { markOf, parseMarks, type CommitMarks } from './commit-marks.ts';
 import { MembershipError, refusalCode } from './errors.ts';
 import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
 import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
@@ -19,7 +20,7 @@ import { MemberReconciler, membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
 import { allPeerAddresses, PeerAddresses } from './peer-addresses.ts';
-import { peerInfoOf } from './peer-info.ts';
+import { endOfLog, peerInfoOf } from './peer-info.ts';
 import {
   encodeRefusal,
   parsePeerRequest,
@@ -38,6 +39,7 @@ import {
   type PeerNetwork,
 } from './peers.ts';
 import { releaseTooOld } from './refusals.ts';
+import { RollbackGuard } from './rollback-guard.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
 import { checkStaleData, checkJoinTarget, checkListedNodes, outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
@@ -51,6 +53,7 @@ import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
 export class Membership implements PeerHooks {
   readonly #options: MembershipOptions;
   readonly #record: MemberRecordStore;
+  readonly rollbackGuard: RollbackGuard;
   #network: PeerNetwork | null = null;
   #bootstrap: Bootstrap | null = null;
   #node: RaftNode<unknown> | null = null;
@@ -73,6 +76,12 @@ export class Membership implements PeerHooks {
     this.#options = options;
     this.#record = record;
     this.#peerAddresses = new PeerAddresses({ ...options, record });
+    this.rollbackGuard = new RollbackGuard({
+      ...options,
+      record,
+      endOfLog: () => this.#endOfLog(),
+      send: (member, marks) => this.#sendMarks(member, marks),
+    });
   }
 
   /** The node's id, once it belongs to a cluster. */
@@ -108,14 +117,34 @@ export class Membership implements PeerHooks {
       clientUrl: clientUrl(),
       peerAddress: address(),
       level: String(this.#options.newestLevel),
-      ...(memberIdentity === null ? {} : { identity: memberIdentity.identity }),
+      ...(memberIdentity === null
+        ? {}
+        : { identity: memberIdentity.identity, marks: JSON.stringify(this.rollbackGuard.marks) }),
       ...(starts.count === 0 ? {} : { starts: formatIncarnations(starts) }),
       ...(logState && { reached: String(logState.lastIndex), standing: formatLogState(logState) }),
     };
   };
 
-  /** Rejects a peer that belongs to another cluster, runs too old a release, or has lost data. */
+  /** Rejects a peer that must not take part, and any peer whose marks show that this node must not. */
   readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
+    const { identity, marks } = factsFrom(facts);
+    return this.#judgePeer(peer, facts) ?? this.#judgeSelf(peer, identity, parseMarks(marks));
+  };
+
+  /** Stops this node if a member's marks show that it has lost entries, or has some that the members have lost. */
+  #judgeSelf(peer: NodeId, identity: string | undefined, marks: CommitMarks | null): PeerRejection | null {
+    if (marks === null || identity !== this.#record.memberIdentity?.identity) return null;
+    const error = this.rollbackGuard.check(peer, marks);
+    if (error === null) return null;
+    const { clock, name, onRefused } = this.#options;
+    // The refusal closes the transport, which is in the middle of a handshake.
+    clock.defer(() => onRefused(error));
+    // The code `outdated` would make the peer stop.
+    return { code: 'wrong_cluster', message: `${name} stops, because a disk was rolled back; see its log` };
+  }
+
+  /** Rejects a peer that belongs to another cluster, runs too old a release, or has lost data. */
+  #judgePeer(peer: NodeId, facts: PeerFacts): PeerRejection | null {
     const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
     const own = this.#record.memberIdentity?.identity;
     // A peer without an identity is waiting for a program to add it, and is accepted.
@@ -141,12 +170,12 @@ export class Membership implements PeerHooks {
       !lacks(parseLogState(logState), acknowledgedBy(peer, node));
     if (holdsAll && this.#record.recognises(peer, incarnations)) return null;
     return { code: 'outdated', message: `${peer} has lost data that it had before` };
-  };
+  }
 
   /** Called when a peer has rejected this node. */
   readonly onObjection = (peer: NodeId, { code }: PeerRejection): void => {
     if (code !== 'outdated') return;
-    this.#options.onRefused(outdated(peer));
+    this.#options.onRefused(outdated(peer, this.#options.remedies));
   };
 
   readonly answer = async (received: unknown): Promise<unknown> => {
@@ -250,11 +279,16 @@ export class Membership implements PeerHooks {
       directoryId: this.#record.directoryId,
       starts: this.#record.starts,
       logState: this.#logState,
+      endOfLog: this.#endOfLog(),
       others: allPeerAddresses(this.#options, [...ofMembers, ...Object.values(addresses)]),
       own: whereIs(id),
       remedies,
       send,
     });
+  }
+
+  #endOfLog(): LogPosition | undefined {
+    return this.#options.isDurable ? endOfLog(this.#node?.inspect(), this.#logState) : undefined;
   }
 
   /** Runs the bootstrap until the node has an identity; null if it was stopped. */
@@ -321,6 +355,7 @@ export class Membership implements PeerHooks {
     const network = this.#network;
     if (network === null) throw new Error('the network comes before the node');
     this.#node = node;
+    this.rollbackGuard.start(node);
     this.onConfiguration(node.status().configuration);
     const factsOf = (member: NodeId): Partial<MemberFacts> =>
       factsFrom(member === node.id ? this.facts() : network.peerFacts(member));
@@ -334,6 +369,7 @@ export class Membership implements PeerHooks {
       send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
       addressOf: (member) => (member === node.id ? address() : network.addressOf(member)),
       factsOf,
+      whyTooSmall: this.#options.whyTooSmall,
     });
     this.#changes = changes;
     this.#reconciler = new MemberReconciler({
@@ -382,6 +418,21 @@ export class Membership implements PeerHooks {
     for (const task of [this.#bootstrap, this.#reconciler, this.#splitBrainGuard, this.#unstartedMembers])
       task?.stop();
     this.#peerAddresses.stop();
+    this.rollbackGuard.stop();
+  }
+
+  async #sendMarks(member: NodeId, marks: CommitMarks): Promise<void> {
+    const { memberIdentity } = this.#record;
+    const address = this.#network?.addressOf(member) ?? null;
+    // A member whose release has no marks sends none in its handshake.
+    const takesMarks = factsFrom(this.#network?.peerFacts(member)).marks !== undefined;
+    if (memberIdentity === null || address === null || !takesMarks) return;
+    await this.#send(address, {
+      ask: 'marks',
+      by: memberIdentity.id,
+      identity: memberIdentity.identity,
+      marks,
+    });
   }
 
   async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
@@ -398,6 +449,9 @@ export class Membership implements PeerHooks {
         return this.peerInfo();
       case 'remember':
         return this.#peerRecord(request.id);
+      case 'marks':
+        this.#judgeSelf(request.by, request.identity, request.marks);
+        return null;
       case 'claim':
         return this.#onClaim(request);
       case 'change':
@@ -446,6 +500,7 @@ export class Membership implements PeerHooks {
       seen: this.#record.lastIncarnationOf(id),
       committed: committedOn(id, this.#node?.inspect()),
       acknowledged: acknowledgedBy(id, this.#node?.inspect()),
+      stored: markOf(this.rollbackGuard.marks.stored, id),
       address: this.#network?.addressOf(id) ?? null,
     };
   }

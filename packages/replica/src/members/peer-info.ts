@@ -1,4 +1,4 @@
-import type { NodeId, NodeInspection } from '@seaworthy/core';
+import type { LogPosition, NodeId, NodeInspection } from '@seaworthy/core';
 
 import type { LogState } from './acknowledged.ts';
 import type { Bootstrap } from './bootstrap.ts';
@@ -10,6 +10,7 @@ import type { PeerInfo } from './peer-requests.ts';
 export interface PeerInfoSources {
   readonly name: string;
   readonly release: string;
+  readonly stateMemory?: number | undefined;
   readonly directoryId: string;
   readonly address: string;
   readonly memberIdentity: MemberIdentity | null;
@@ -27,6 +28,7 @@ export interface PeerInfoSources {
 export function peerInfoOf({
   name,
   release,
+  stateMemory,
   directoryId,
   address,
   memberIdentity,
@@ -73,11 +75,17 @@ export function peerInfoOf({
     leader,
     log: endOfLog(node, logState),
     state: isStopping ? 'stopping' : isCaughtUp && leader !== null ? 'ready' : 'waiting',
+    ...(stateMemory === undefined ? {} : { stateMemory }),
   };
 }
 
-function endOfLog(node: NodeInspection | undefined, atStart: LogState | undefined): PeerInfo['log'] {
-  if (node === undefined) return atStart && { term: atStart.lastTerm, index: atStart.lastIndex };
+/** The last entry of a node's log; undefined if some of the log was lost to damage. */
+export function endOfLog(
+  node: NodeInspection | undefined,
+  atStart: LogState | undefined,
+): LogPosition | undefined {
+  if (node === undefined)
+    return atStart && ({ term: atStart.lastTerm, index: atStart.lastIndex } as LogPosition);
   const { last, lost } = node.view;
-  return lost === null ? { term: node.termAt(last) ?? 0, index: last } : undefined;
+  return lost === null ? ({ term: node.termAt(last) ?? 0, index: last } as LogPosition) : undefined;
 }

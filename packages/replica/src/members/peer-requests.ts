@@ -1,6 +1,7 @@
 import { isNodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
+import { marksSchema, positionSchema } from './commit-marks.ts';
 import { CHANGE_REFUSALS, MembershipError, type ChangeRefusal } from './errors.ts';
 import { RANDOM_ID } from './member-record.ts';
 
@@ -51,6 +52,8 @@ const peerRequest = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('change'), relayed: z.boolean(), change }),
   /** A starting member requests the receiver's record of it, for the stale-data check. */
   z.object({ ask: z.literal('remember'), id }),
+  /** The leader `by` reports which committed entries the voters have stored. */
+  z.object({ ask: z.literal('marks'), by: id, identity: z.string(), marks: marksSchema }),
   /** Split-brain guard: the leader claims the node at an unresponsive member's address as that member. */
   z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
   /** Requests a node report with the events after number `since`. */
@@ -100,6 +103,8 @@ const who = z.object({
   log: z.object({ term: z.int(), index: z.int() }).optional(),
   /** `ready`: it has caught up and knows a leader. A state that a later release adds counts as `waiting`. */
   state: z.enum(['waiting', 'ready', 'stopping']).optional().catch('waiting'),
+  /** Its memory for the replicated state, in bytes, if it knows. */
+  stateMemory: z.number().optional(),
 });
 
 /** A node's description of itself. `life` is its directory id, and `place` its member identity. */
@@ -119,6 +124,8 @@ const peerRecord = z.object({
   committed: z.int(),
   /** The log state that the requester has acknowledged to this leader. */
   acknowledged: z.object({ term: z.int(), lastIndex: z.int(), lastTerm: z.int() }).optional(),
+  /** The last committed entry that the requester is known to have stored, under any leader. */
+  stored: positionSchema.optional(),
   /** The requester's known address. */
   address: z.string().nullable(),
 });

@@ -55,6 +55,8 @@ export interface MemberFacts {
   readonly reached: string;
   /** Its log state at startup, with terms; see `formatLogState`. */
   readonly standing: string;
+  /** Its `CommitMarks`, as JSON. */
+  readonly marks: string;
   /** The newest feature level that it supports; absent for level 1. */
   readonly level: string;
 }

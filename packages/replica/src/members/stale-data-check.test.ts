@@ -1,4 +1,4 @@
-import { nodeId } from '@seaworthy/core';
+import { logIndex, nodeId, term } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
 import { SERVER_REMEDIES as remedies } from '../util/remedies.ts';
@@ -35,6 +35,7 @@ async function call(
     directoryId: RANDOM_ID,
     starts: { count: 2, recent: [FIRST, SECOND] },
     logState: { term: 1, lastIndex: 10, lastTerm: 1 },
+    endOfLog: { term: term(1), index: logIndex(10) },
     others: ['a:1', 'c:1'],
     own: ['b:1'],
     send: async (address: string, { ask: kind }: PeerRequest) => {
@@ -72,7 +73,10 @@ describe('a member that is about to start', () => {
       await expect(call({ 'remember c:1': memory({ seen }) })).rejects.toMatchObject(outdated);
     const further = { 'remember a:1': memory({ committed: 11 }) };
     await expect(call(further)).rejects.toMatchObject(outdated);
+    const underEarlierLeader = { 'remember a:1': memory({ stored: { term: term(1), index: logIndex(11) } }) };
+    await expect(call(underEarlierLeader)).rejects.toMatchObject(outdated);
     // A node that knows of its damage gets the entries again.
+    await call(underEarlierLeader, { endOfLog: undefined });
     await call(further, { logState: undefined });
     // A record from another cluster is about another node.
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });

@@ -1,7 +1,8 @@
-import type { Configuration, NodeId } from '@seaworthy/core';
+import type { Configuration, LogPosition, NodeId } from '@seaworthy/core';
 
 import type { Remedies } from '../util/remedies.ts';
 import { lacks, type LogState } from './acknowledged.ts';
+import { isBefore } from './commit-marks.ts';
 import { MembershipError } from './errors.ts';
 import { descends, type IncarnationHistory } from './incarnation-history.ts';
 import { compareList } from './legacy-data.ts';
@@ -23,6 +24,8 @@ export interface StaleDataCheckOptions {
   readonly starts: IncarnationHistory;
   /** Undefined where some of the log was lost to damage. */
   readonly logState: LogState | undefined;
+  /** The last entry of the log. Undefined if the node may lack entries without a rollback. */
+  readonly endOfLog: LogPosition | undefined;
   /** Possible addresses of the other members. */
   readonly others: readonly string[];
   /** This member's previous addresses. */
@@ -43,7 +46,7 @@ const RECORD_TIMEOUT_MS = 3000;
  * MembershipError}.
  */
 export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
-  const { id, identity, starts, logState, others, own } = options;
+  const { id, identity, starts, logState, endOfLog, others, own, remedies } = options;
   const answers = await Promise.all(others.map((address) => requestRecord(options, address)));
   const records = answers.filter((record): record is PeerRecord => record?.identity === identity);
   const reported = records.flatMap(({ address }) => (address === null ? [] : [address]));
@@ -54,11 +57,14 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
     throw new MembershipError(
       'contradiction',
       `${id} is already running at ${twin}, and this directory is a copy. To move the node here, stop the other process and copy the directory again. ` +
-        `To add a member, start with an empty directory and another ${options.remedies.nodeId}`,
+        `To add a member, start with an empty directory and another ${remedies.nodeId}`,
     );
-  for (const { name, seen, committed, acknowledged } of records) {
-    const isBehind = committed > (logState?.lastIndex ?? Infinity) || lacks(logState, acknowledged);
-    if (isBehind || (seen !== null && !descends(starts, seen))) throw outdated(name);
+  for (const { name, seen, committed, acknowledged, stored } of records) {
+    const isBehind =
+      committed > (logState?.lastIndex ?? Infinity) ||
+      lacks(logState, acknowledged) ||
+      (endOfLog !== undefined && stored !== undefined && isBefore(endOfLog, stored));
+    if (isBehind || (seen !== null && !descends(starts, seen))) throw outdated(name, remedies);
   }
 }
 
@@ -131,12 +137,12 @@ async function checkNewcomers(
   );
 }
 
-export function outdated(witness: string): MembershipError {
+export function outdated(witness: string, remedies: Remedies): MembershipError {
   return new MembershipError(
     'outdated',
     `${witness} has seen newer data of this node than this directory contains: an old copy of the directory was restored, or ` +
       'another process uses a copy of it. Use the newest directory. If it is lost, start with an empty one: ' +
-      'the node then rejoins as a new member',
+      `the node then rejoins as a new member. If a majority is refused, ${remedies.recover}`,
   );
 }
 

@@ -21,6 +21,10 @@ export interface ProgramTraits {
   readonly listAddsMembers: boolean;
   /** Whether a log without a member record is taken for data of release 0.1.0. Otherwise it is refused. */
   readonly adoptsLegacyData: boolean;
+  /** This node's memory for the replicated state, in bytes. Default: unknown. */
+  readonly stateMemory?: number | undefined;
+  /** Why a node with so much memory cannot hold the data and is not admitted; null if it can. Default: any can. */
+  readonly whyTooSmall?: (stateMemory: number) => string | null;
 }
 
 export interface MembershipOptions extends ProgramTraits {
@@ -39,6 +43,8 @@ export interface MembershipOptions extends ProgramTraits {
    * member.
    */
   readonly peerDetectionMs: number;
+  /** Whether entries are synced before they are acknowledged. Otherwise a power failure looks like a rollback. */
+  readonly isDurable: boolean;
   readonly clock: Clock;
   readonly random: Random;
   /** Receives messages on what the node waits for, and on its progress. */

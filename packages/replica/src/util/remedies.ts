@@ -20,6 +20,8 @@ export interface Remedies {
   readonly keepData: string;
   readonly reachNode: string;
   readonly recover: string;
+  /** How to continue with the data of one directory instead of that of the majority. */
+  readonly keepHistory: string;
 }
 
 export const SERVER_REMEDIES: Remedies = {
@@ -38,6 +40,7 @@ export const SERVER_REMEDIES: Remedies = {
   reachNode:
     'Use the port of --listen-peers, not the client port. Or start the node with --join HOST:PORT, the peer address of a member, which adds it automatically',
   recover: 'stop the others and recover from their data: seaworthy-server recover DIRECTORY',
+  keepHistory: 'stop all nodes and run seaworthy-server recover with this directory alone',
 };
 
 export const REPLICA_REMEDIES: Remedies = {
@@ -55,4 +58,5 @@ export const REPLICA_REMEDIES: Remedies = {
   keepData: 'list the members of its own cluster',
   reachNode: 'Check its address in `cluster`, and that the members can reach it there',
   recover: 'start a new cluster with empty directories, and propose the data again from a backup',
+  keepHistory: 'start a new cluster with empty directories, and propose the data again',
 };

@@ -27,9 +27,11 @@ const CONDITIONS = new Map<string, { title: string; isBad?: boolean; isOfCluster
   ['disk-slow', { title: 'Slow disk' }],
   ['memory', { title: 'Little memory' }],
   ['quota', { title: 'The quota is running out', isOfCluster: true }],
+  ['small-member', { title: 'A member has too little memory', isOfCluster: true }],
   ['clock', { title: 'Clock jump' }],
   ['certificates', { title: 'Certificate problem' }],
   ['diverged', { title: 'The members’ data differs', isBad: true, isOfCluster: true }],
+  ['lost-writes', { title: 'Acknowledged writes were lost', isBad: true, isOfCluster: true }],
   ['alarm', { title: 'An alarm is active', isBad: true, isOfCluster: true }],
 ]);
 

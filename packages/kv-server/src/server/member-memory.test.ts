@@ -1,0 +1,114 @@
+import { configuration, nodeId, type NodeStatus } from '@seaworthy/core';
+import { describe, expect, it } from 'vitest';
+
+import { settingsWithin, stateMemoryOf } from '../admission/memory-budget.ts';
+import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
+import { MemberMemory } from './member-memory.ts';
+
+const MIB = 1_048_576;
+const [tiny, small, large] = [256, 512, 4096].map((size) => stateMemoryOf(size * MIB, {})) as [
+  number,
+  number,
+  number,
+];
+const within = (stateMemory: number): Settings => settingsWithin(stateMemory, INITIAL_SETTINGS);
+
+interface Cluster {
+  /** What n2, n3 and so on have reported; undefined for one that was not met. */
+  readonly others: readonly (number | string | undefined)[];
+  readonly current: Settings;
+  /** The memory of n1, the leader. */
+  readonly own?: number;
+  readonly usedMebibytes?: number;
+  readonly settings?: Settings;
+}
+
+function memoryOf({
+  others,
+  current,
+  own = large,
+  usedMebibytes = 0,
+  settings = INITIAL_SETTINGS,
+}: Cluster): MemberMemory {
+  const ids = [own, ...others].map((_, position) => nodeId(`n${position + 1}`));
+  return new MemberMemory({
+    stateMemory: own,
+    settings,
+    stateMachine: { settings: current, store: { bytesWithOverhead: usedMebibytes * MIB } },
+    node: () => ({
+      id: nodeId('n1'),
+      status: () => ({ configuration: configuration(ids.slice(0, 3), ids.slice(3)) }) as NodeStatus,
+    }),
+    transport: () => ({
+      peerFacts: (id) => {
+        const reported = others[ids.indexOf(id) - 1];
+        return reported === undefined ? undefined : { stateMemory: String(reported) };
+      },
+    }),
+  });
+}
+
+const fit = (cluster: Cluster): Settings => memoryOf(cluster).fit(cluster.settings ?? INITIAL_SETTINGS);
+
+describe('the limits of a cluster', () => {
+  it('follow the smallest member, down and up', () => {
+    expect(fit({ others: [small], current: within(large) })).toEqual(within(small));
+    expect(fit({ others: [large], current: within(large), own: small })).toEqual(within(small));
+    expect(fit({ others: [large], current: within(small) })).toEqual(within(large));
+  });
+
+  it('may fall, but do not rise, while a member has not been met', () => {
+    const others = [undefined];
+    expect(fit({ others, current: within(small) })).toEqual(within(small));
+    expect(fit({ others, current: within(large), own: small })).toEqual(within(small));
+    expect(fit({ others, current: { ...INITIAL_SETTINGS, quotaBytes: 0 } })).toEqual(within(large));
+  });
+
+  it('ignore a member that tells no number', () => {
+    expect(fit({ others: ['many', '', '-1'], current: within(small) })).toEqual(within(large));
+  });
+
+  it('take an explicit quota while a member has not been met', () => {
+    const settings = { ...INITIAL_SETTINGS, quotaBytes: 0 };
+    expect(fit({ others: [undefined], current: within(small), own: small, settings }).quotaBytes).toBe(0);
+  });
+
+  it('name the members that set the quota', () => {
+    const setBy = (cluster: Cluster): readonly string[] => memoryOf(cluster).quotaSetBy;
+    expect(setBy({ others: [large, large, tiny], current: within(tiny) })).toEqual(['n4']);
+    expect(setBy({ others: [large, large, undefined], current: within(tiny) })).toEqual(['n4']);
+    expect(setBy({ others: [large + 9 * MIB, large], current: within(large) })).toEqual(['n1', 'n2', 'n3']);
+    expect(setBy({ others: [tiny], current: { ...INITIAL_SETTINGS, quotaBytes: MIB } })).toEqual([]);
+  });
+});
+
+describe('a member that is too small for the data', () => {
+  const three = { others: [large, large], current: within(large), usedMebibytes: 20 };
+
+  it('is not admitted, also under an explicit quota', () => {
+    expect(memoryOf(three).whyTooSmall(tiny)).toMatch(/quota of 8 MiB, and the data take 20 MiB/);
+    expect(
+      memoryOf({ ...three, settings: { ...INITIAL_SETTINGS, quotaBytes: 0 } }).whyTooSmall(tiny),
+    ).not.toBeNull();
+    expect(memoryOf(three).whyTooSmall(small)).toBeNull();
+  });
+
+  it('is not one of about the present size, even if the store is full', () => {
+    const full = memoryOf({ own: small, others: [small, small], current: within(small), usedMebibytes: 83 });
+    expect(full.whyTooSmall(small - 9 * MIB)).toBeNull();
+    expect(full.problems).toEqual([]);
+  });
+
+  it.each([
+    ['a learner', { ...three, others: [large, large, tiny] }, /^n4 has too little/],
+    ['a voter', { ...three, others: [large, tiny] }, /^n3 has too little/],
+    ['the leader', { ...three, own: tiny }, /^n1 has too little/],
+  ])('does not lower the quota if it is %s, and is reported', (_, cluster, problem) => {
+    expect(fit(cluster)).toEqual(within(large));
+    expect(memoryOf(cluster).problems).toEqual([expect.stringMatching(problem)]);
+  });
+
+  it('lowers the quota if a majority of the voters is that small', () => {
+    expect(fit({ ...three, others: [tiny, tiny] })).toEqual(within(tiny));
+  });
+});

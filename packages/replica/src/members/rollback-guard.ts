@@ -1,0 +1,138 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import type { Cancel, Clock, LogPosition, NodeId, NodeInspection, RaftNode } from '@seaworthy/core';
+
+import { every } from '../util/every.ts';
+import type { Remedies } from '../util/remedies.ts';
+import { advance, isBefore, markOf, replacedAt, type CommitMarks } from './commit-marks.ts';
+import { MembershipError } from './errors.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import { outdated } from './stale-data-check.ts';
+
+export interface RollbackGuardOptions {
+  readonly record: MemberRecordStore;
+  readonly clock: Clock;
+  readonly remedies: Remedies;
+  /** The last entry of this node's log. Undefined if the node may lack entries without a rollback. */
+  readonly endOfLog: () => LogPosition | undefined;
+  /** Sends the marks to a member. */
+  readonly send: (member: NodeId, marks: CommitMarks) => Promise<unknown>;
+}
+
+/** Marks that have changed are stored this often. */
+const PERIOD_MS = 1_000;
+/** The leader sends its marks less often, because each request opens a connection. */
+const PERIODS_PER_SENDING = 2;
+
+/**
+ * Rollback detection that outlives restarts and elections. Every member stores its {@link CommitMarks}, sends them in
+ * each handshake, and gets the leader's while entries are committed. A node compares them with its own log, which only
+ * grows, so a late message cannot accuse it wrongly. It stops if it lacks entries that it once stored, or if it has
+ * committed entries that the others have replaced.
+ */
+export class RollbackGuard {
+  readonly #options: RollbackGuardOptions;
+  #node: Pick<RaftNode<unknown>, 'inspect'> | null = null;
+  #cancel: Cancel = () => undefined;
+  #marks: CommitMarks;
+  #saved: CommitMarks;
+  #isSaving = false;
+  #periods = 0;
+  /** The marks that each member has got from this leader, or is being sent. */
+  readonly #sent = new Map<NodeId, CommitMarks | 'sending'>();
+  /** The last committed entry that each peer has reported. */
+  readonly #committedOn = new Map<NodeId, LogPosition>();
+
+  constructor(options: RollbackGuardOptions) {
+    this.#options = options;
+    this.#marks = this.#saved = options.record.marks;
+  }
+
+  get marks(): CommitMarks {
+    return this.#advance();
+  }
+
+  /** The members that have committed entries which this node's log has replaced, each with the first such index. */
+  get conflicts(): ReadonlyMap<NodeId, number> {
+    const { terms } = this.marks;
+    const { voters = [], learners = [] } = this.#node?.inspect().view.configuration ?? {};
+    const found = [...voters, ...learners].flatMap((member) => {
+      const committed = this.#committedOn.get(member);
+      const replaced = committed && replacedAt(committed, terms);
+      return replaced === undefined ? [] : [[member, replaced.index] as const];
+    });
+    return new Map(found);
+  }
+
+  start(node: Pick<RaftNode<unknown>, 'inspect'>): void {
+    this.#node = node;
+    this.#cancel = every(this.#options.clock, PERIOD_MS, () => {
+      if (!this.#isSaving) void this.save();
+      if (++this.#periods % PERIODS_PER_SENDING === 0) this.#distribute(node.inspect());
+    });
+  }
+
+  stop(): void {
+    this.#cancel();
+    void this.save();
+  }
+
+  /** Takes the marks of a peer of the same cluster. Returns the reason if this node must stop. */
+  check(peer: NodeId, theirs: CommitMarks): MembershipError | null {
+    const { record, endOfLog, remedies } = this.#options;
+    const last = endOfLog();
+    const id = record.memberIdentity?.id;
+    if (id !== undefined && last !== undefined && isBefore(last, markOf(theirs.stored, id)))
+      return outdated(peer, remedies);
+    this.#committedOn.set(peer, theirs.committed);
+    const { committed } = this.#advance(theirs.stored);
+    return replacedAt(committed, theirs.terms) === undefined ? null : historyConflict(peer, remedies);
+  }
+
+  #advance(reported?: CommitMarks['stored']): CommitMarks {
+    if (this.#node === null) return this.#marks;
+    const next = advance(this.#marks, this.#node.inspect(), reported);
+    if (!isDeepStrictEqual(next, this.#marks)) this.#marks = next;
+    return this.#marks;
+  }
+
+  /** Stores the marks if they have changed. Never rejects. */
+  async save(): Promise<void> {
+    const { marks } = this;
+    if (marks === this.#saved) return;
+    this.#isSaving = true;
+    try {
+      await this.#options.record.saveMarks(marks);
+      this.#saved = marks;
+    } catch {
+      // A full disk may have room in the next period; a failed one ends the node at the next write of its log.
+    } finally {
+      this.#isSaving = false;
+    }
+  }
+
+  #distribute({ view }: NodeInspection): void {
+    const { marks } = this;
+    if (view.role !== 'leader') this.#sent.clear();
+    for (const { id, recentlyActive } of view.peers) {
+      const sent = this.#sent.get(id);
+      if (!recentlyActive || sent === marks || sent === 'sending') continue;
+      this.#sent.set(id, 'sending');
+      this.#options.send(id, marks).then(
+        () => this.#sent.set(id, marks),
+        () => this.#sent.delete(id),
+      );
+    }
+  }
+}
+
+/** Why a node stops whose committed entries `peer` has replaced. */
+export function historyConflict(peer: string, remedies: Remedies): MembershipError {
+  return new MembershipError(
+    'history_conflict',
+    `this node has committed entries that ${peer} lacks and has replaced: a member voted with a disk that was rolled back. ` +
+      'This directory may be the only one with these acknowledged writes, so keep a copy of it. ' +
+      `To keep them and give up what the others have written since, ${remedies.keepHistory}. ` +
+      'To give them up instead, start this node with an empty directory',
+  );
+}
