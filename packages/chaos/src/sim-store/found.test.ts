@@ -211,8 +211,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   [
     'a repaired log took a misdirected old record for its last, and the node voted for a shorter log',
     51_898,
-    // The whole plan also rolls a leader's disk back, which its successor cannot yet detect (docs/operating/members.md).
-    { faults: choosePlan(51_898).faults.filter(({ type }) => type !== 'old-disk') },
+    {},
   ],
 ];
 

@@ -1,3 +1,4 @@
+import type { LogPosition } from '@seaworthy/core';
 import type { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 
 import type { Fault } from '../plan.ts';
@@ -68,6 +69,7 @@ export class StaleDisks {
     if (node === undefined || !this.#operators.isMember(node)) return;
     const { id } = node;
     const copy = node.disk.copy();
+    const last = node.process?.node?.status().last ?? Infinity;
     this.#world.scheduler.schedule(Math.max(0, atMs - copiedMs), () => {
       if (
         node.id !== id ||
@@ -78,17 +80,25 @@ export class StaleDisks {
         return;
       const start = newestStart(node);
       this.#operators.kill(node);
-      this.#world.scheduler.schedule(forMs, () => this.#putBack(node, copy, start));
+      this.#world.scheduler.schedule(forMs, () => this.#putBack(node, copy, start, last));
     });
   }
 
-  #putBack(node: SimulatedNode, copy: SimulatedFileSystem, start: string): void {
+  /** `last`: where the log of the copy ends, at most. */
+  #putBack(node: SimulatedNode, copy: SimulatedFileSystem, start: string, last: number): void {
     if (node.state !== 'down') return;
-    if (this.#isFullyConnected(node) && this.#operators.canSpare(node)) {
+    const { leader } = this.#world;
+    const { peers = [], commit = 0 } = leader?.process?.node?.inspect().view ?? {};
+    const match = peers.find(({ id }) => id === node.id)?.match ?? 0;
+    // A leader that was elected after the kill knows only the marks, which lack the last seconds.
+    const mark = markOf(node, leader);
+    if ((match > 0 || mark > last) && this.#isFullyConnected(node) && this.#operators.canSpare(node)) {
       this.#operators.recordMistake(`an old copy of its disk is put back on ${node.id}`);
-      const { peers = [], commit = 0 } = this.#world.leader?.process?.node?.inspect().view ?? {};
-      const match = peers.find(({ id }) => id === node.id)?.match ?? 0;
-      this.#examined.set(node, { start, committed: Math.min(match, commit), newest: node.disk });
+      this.#examined.set(node, {
+        start,
+        committed: Math.max(mark, Math.min(match, commit)),
+        newest: node.disk,
+      });
       this.#newest.set(node, node.disk);
       node.replaceDisk(copy);
       node.isSuspect = true;
@@ -174,6 +184,12 @@ export class StaleDisks {
       node.state === 'up' && !node.isPaused && node.process?.node?.status().leader === leader.id;
     return here.length === members.length - (away === undefined ? 0 : 1) && here.every(follows);
   }
+}
+
+/** The last committed index that `witness` knows `node` to have stored. */
+function markOf(node: SimulatedNode, witness: SimulatedNode | undefined): number {
+  const { stored } = JSON.parse(witness?.facts['marks'] ?? '{}') as { stored?: Record<string, LogPosition> };
+  return stored?.[node.id]?.index ?? 0;
 }
 
 function newestStart(node: SimulatedNode): string {
