@@ -2,8 +2,8 @@ import type { RequestName } from './message.ts';
 
 interface PendingRead {
   readonly id: number;
-  /** The number of the newest request for it. */
-  request: number;
+  /** The numbers of the requests for it. All left after the read began, so the answer to any of them serves it. */
+  readonly requests: number[];
   ticks: number;
   ticksSinceRequest: number;
 }
@@ -28,14 +28,14 @@ export class Requests {
   }
 
   addRead(id: number): RequestName {
-    this.#reads.push({ id, request: ++this.#requests, ticks: 0, ticksSinceRequest: 0 });
+    this.#reads.push({ id, requests: [++this.#requests], ticks: 0, ticksSinceRequest: 0 });
     return this.#name(this.#requests);
   }
 
-  /** The read that `name` was the newest request for, which no longer waits then. */
+  /** The read that `name` was a request for, which no longer waits then. */
   takeRead({ incarnation, id }: RequestName): number | undefined {
     if (incarnation !== this.#incarnation) return undefined;
-    const position = this.#reads.findIndex(({ request }) => request === id);
+    const position = this.#reads.findIndex(({ requests }) => requests.includes(id));
     return position === -1 ? undefined : this.#reads.splice(position, 1)[0]?.id;
   }
 
@@ -58,8 +58,10 @@ export class Requests {
     const lost = this.#reads.filter((read) => ++read.ticks >= limitTicks);
     this.#reads = this.#reads.slice(lost.length);
     const due = this.#reads.filter((read) => ++read.ticksSinceRequest >= repeatTicks);
+    const repeat: RequestName[] = [];
     for (const read of due) {
-      read.request = ++this.#requests;
+      read.requests.push(++this.#requests);
+      repeat.push(this.#name(this.#requests));
       read.ticksSinceRequest = 0;
     }
     const lostProposals = [...this.#proposals]
@@ -67,7 +69,7 @@ export class Requests {
       .map(([id]) => id);
     for (const id of lostProposals) this.#proposals.delete(id);
     return {
-      repeat: due.map(({ request }) => this.#name(request)),
+      repeat,
       lostRead: lost.at(-1)?.id ?? null,
       lostProposals,
     };
