@@ -15,6 +15,12 @@ export class StickyConnection {
     this.#current.abort();
     this.#current = new AbortController();
   }
+
+  /** Goes on with the open connection of `other`, which no longer has it. */
+  takeOver(other: StickyConnection): void {
+    this.close();
+    [this.#current, other.#current] = [other.#current, this.#current];
+  }
 }
 
 /** Closes the connection when `run` has ended. */

@@ -5,7 +5,7 @@ import type { JsonAnswer } from '../../system/ports.ts';
 import { abortedBy, pause } from '../../system/timeouts.ts';
 import { isDefinite, errorOf } from '../http/error-response.ts';
 import { failover } from '../http/failover.ts';
-import { GrowingTimeout } from '../http/growing-timeout.ts';
+import { HedgedRequests } from '../http/hedged-requests.ts';
 import { send, type HttpRequest } from '../http/send.ts';
 import type { StickyConnection } from '../http/sticky-connection.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
@@ -38,8 +38,6 @@ export class MemberCall {
    * reach a server that is down.
    */
   readonly #connection: StickyConnection;
-  /** The timeout of a request for the members. */
-  readonly #attempts: GrowingTimeout;
   /** Why the last attempt failed. */
   #failure: SeaworthyError | undefined;
   /** Why a change that was sent got no definite response. */
@@ -52,16 +50,25 @@ export class MemberCall {
   constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: StickyConnection) {
     this.#connection = connection;
     this.#settings = settings;
-    this.#attempts = new GrowingTimeout(settings.ports.clock, settings.attemptTimeoutMs);
     this.#endpoints = endpoints;
     this.#signal = signal;
   }
 
   /** Tries the servers until one returns the member list. */
   async find(): Promise<Found> {
+    const { ports, attemptTimeoutMs } = this.#settings;
+    const requests = new HedgedRequests(ports, attemptTimeoutMs, [this.#signal]);
+    try {
+      return await this.#find(requests);
+    } finally {
+      requests.close();
+    }
+  }
+
+  async #find(requests: HedgedRequests): Promise<Found> {
     return await failover({
       endpoints: () => [...this.#endpoints],
-      attempt: async (endpoint) => ({ endpoint, members: await this.#list(endpoint) }),
+      attempt: (endpoint) => this.#list(requests, endpoint),
       onFailure: (error, endpoint) => {
         if (this.#signal.aborted) throw error;
         this.#failure = error;
@@ -116,13 +123,11 @@ export class MemberCall {
     return new SeaworthyError('unavailable', end.message, { cause: this.#failure });
   }
 
-  async #list(endpoint: Endpoint): Promise<Members> {
-    this.#connection.close();
-    const answer = await this.#attempts.run((timeoutMs) =>
-      this.#send(endpoint, { method: 'GET', path: MEMBERS_PATH }, timeoutMs),
-    );
+  async #list(requests: HedgedRequests, next: Endpoint): Promise<Found> {
+    const { endpoint, answer, connection } = await requests.get(next, MEMBERS_PATH);
     if (answer.status !== 200) throw errorOf(endpoint, answer);
-    return readMembers(endpoint, answer.body);
+    this.#connection.takeOver(connection);
+    return { endpoint, members: readMembers(endpoint, answer.body) };
   }
 
   /**
@@ -131,7 +136,7 @@ export class MemberCall {
    */
   async #attempt<Result>(endpoint: Endpoint, change: Change<Result>): Promise<Result | SeaworthyError> {
     try {
-      const answer = await this.#send(endpoint, change, Infinity);
+      const answer = await this.#send(endpoint, change);
       if (answer.status < 300) return change.read(endpoint, answer.body);
       const refusal = errorOf(endpoint, answer);
       return isDefinite(answer) ? refusal : indeterminate(refusal);
@@ -141,9 +146,9 @@ export class MemberCall {
     }
   }
 
-  #send(endpoint: Endpoint, request: HttpRequest, timeoutMs: number): Promise<JsonAnswer> {
+  #send(endpoint: Endpoint, request: HttpRequest): Promise<JsonAnswer> {
     return send(this.#settings.ports, endpoint, request, {
-      timeoutMs,
+      timeoutMs: Infinity,
       signals: [this.#signal],
       connection: this.#connection,
     });

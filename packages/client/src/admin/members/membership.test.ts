@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JsonAnswer, JsonRequest, RequestJson } from '../../system/ports.ts';
+import { pause } from '../../system/timeouts.ts';
 import { httpRefusal, member, MemberModel } from '../../testing/member-model.test.support.ts';
 import { World } from '../../testing/world.test.support.ts';
 import type { JoinProgress } from './membership.ts';
@@ -102,6 +103,20 @@ describe('a server', () => {
     expect(model.asked).toEqual(['GET /v1/members', 'DELETE /v1/members/n1']);
     await world.until(client.members.list());
     expect(world.clock.monotonicNow()).toBe(1000);
+  });
+
+  it('that needs seconds to ask a distant leader is waited for, and gets the change on that connection', async () => {
+    const { world, model } = setUp();
+    const requests: JsonRequest[] = [];
+    const requestJson: RequestJson = (request, signal) => {
+      requests.push(request);
+      return pause(world.clock, 2700, signal).then(() => model.answer(request));
+    };
+    const { members } = world.client({ requestJson });
+    expect((await world.until(members.remove('n3'))).members).toHaveLength(2);
+    expect(requests.at(-1)?.connection).toBe(requests[0]?.connection);
+    expect(requests.filter(({ connection }) => connection?.aborted !== true)).toEqual([]);
+    expect(world.clock.timers).toBe(0);
   });
 
   it('that refuses a change is believed', async () => {

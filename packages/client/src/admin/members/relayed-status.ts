@@ -1,10 +1,8 @@
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
-import type { JsonAnswer } from '../../system/ports.ts';
 import type { TimeLimit } from '../../system/timeouts.ts';
 import { failover } from '../http/failover.ts';
-import { GrowingTimeout } from '../http/growing-timeout.ts';
-import { send } from '../http/send.ts';
+import { HedgedRequests } from '../http/hedged-requests.ts';
 import { MEMBERS_PATH } from './changes.ts';
 import type { Member } from './member.ts';
 
@@ -57,33 +55,28 @@ export async function fetchRelayedStatus(
   if (name === '') return { failure: `${id} has not been started yet`, isUnresponsive: true };
   const { clock } = ports;
   const endsAt = clock.monotonicNow() + timeoutMs;
-  // The relaying server waits one second for the member.
-  const timeout = new GrowingTimeout(clock, 1.5 * attemptTimeoutMs);
-  const get = (endpoint: Endpoint, path: string): Promise<JsonAnswer> =>
-    timeout.run((attemptMs) => {
-      const leftMs = Math.max(1, Math.min(attemptMs, endsAt - clock.monotonicNow()));
-      return send(ports, endpoint, { method: 'GET', path }, { timeoutMs: leftMs, signals });
-    });
+  // The relaying server waits one second for a member that is down.
+  const requests = new HedgedRequests(ports, 1.5 * attemptTimeoutMs, signals);
   const reporters: unknown[] = [];
   let failure = `no endpoint returns the status of ${id}`;
   let path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
   let attempts = 0;
   return await failover<RelayedStatus | NoStatus>({
     endpoints: () => endpoints,
-    attempt: async (endpoint) => {
+    attempt: async (next) => {
       const began = clock.monotonicNow();
       const isConfirmed = new Set(reporters).size > 1 || reporters.length >= MAX_UNREACHABLE_REPORTS;
       if (isConfirmed || attempts++ >= MAX_ATTEMPTS || began >= endsAt)
         return { failure, isUnresponsive: reporters.length > 0 };
-      const { status, conditions, code, error, askedBy } = ((await get(endpoint, path)).body ?? {}) as Body;
+      const { endpoint, answer, tookMs } = await requests.get(next, path, endsAt - began);
+      const { status, conditions, code, error, askedBy } = (answer.body ?? {}) as Body;
       if (status?.node === id && typeof status.applied === 'number') {
-        const [tookMs, answeredAt] = [clock.monotonicNow() - began, Date.now()];
         return {
           endpoint,
           status,
           conditions: Array.isArray(conditions) ? conditions : [],
           tookMs,
-          answeredAt,
+          answeredAt: Date.now(),
         };
       }
       // A server of an earlier release reports only on itself, so the client retries until it
@@ -98,5 +91,5 @@ export async function fetchRelayedStatus(
     onFailure: (error) => {
       if (error.code !== 'unavailable') throw error;
     },
-  });
+  }).finally(() => requests.close());
 }

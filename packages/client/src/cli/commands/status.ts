@@ -18,10 +18,15 @@ export async function status(context: CommandContext): Promise<void> {
   const client = context.client();
   const timeoutMs = context.timeoutMs() ?? DEFAULT_TIMEOUT_MS;
   const options = { timeoutMs, signal: context.signal() };
-  const [endpoints, members] = await Promise.all([
+  const [endpoints, listed] = await Promise.all([
     client.status(undefined, options),
     membersOf(client, { ...options, timeoutMs: Math.min(timeoutMs, MAX_MEMBERS_MS) }),
   ]);
+  // A follower needs longer for the list if its leader is far away.
+  const isLate = listed === null && endpoints.some((each) => each.reachable && each.leader !== null);
+  const isPatient = isLate && context.timeoutMs() === undefined;
+  const members =
+    (isPatient ? await membersOf(client, { ...options, timeoutMs: MAX_MEMBERS_MS }) : listed) ?? [];
   const others = await othersOf(client, endpoints, members, options, context.timeoutMs());
   const named = endpoints.map((server): ShownServer => {
     const node = members.find(({ clientUrl }) => clientUrl === server.endpoint)?.id;
@@ -35,13 +40,13 @@ export async function status(context: CommandContext): Promise<void> {
   if (!servers.some((server) => server.reachable)) context.exit(EXIT.failed);
 }
 
-/** Empty if the members are unavailable, as with a server of an older release. */
-async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[]> {
+/** Null if no server lists them in time; empty if the servers cannot, as those of an older release. */
+async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[] | null> {
   try {
     return (await client.members.list(options)).members;
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;
-    return [];
+    return error.code === 'unavailable' ? null : [];
   }
 }
 

@@ -4,6 +4,7 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { MAX_JSON_BYTES, parseJson } from '../json-body.ts';
 import type { JsonRequest, RequestJson } from '../ports.ts';
 import type { Security } from '../security.ts';
+import { CONNECT_OPTIONS } from './connect-options.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 /**
@@ -44,7 +45,11 @@ function respond(
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
   };
   return new Promise((resolve, reject) => {
-    request(url, { ...tlsOptionsOf(security.tls), method, signal, agent, headers }, resolve)
+    request(
+      url,
+      { ...CONNECT_OPTIONS, ...tlsOptionsOf(security.tls), method, signal, agent, headers },
+      resolve,
+    )
       .on('error', reject)
       .end(text);
   });

@@ -5,6 +5,7 @@ import { WebSocket, type ClientOptions, type RawData } from 'ws';
 import { NATIVE_PROTOCOL, PARTS_PROTOCOL } from '../../wire/index.ts';
 import type { Cancel, ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import type { Security } from '../security.ts';
+import { CONNECT_OPTIONS } from './connect-options.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 removeGlobalRequire();
@@ -36,6 +37,7 @@ function connect(
   security: ClientOptions,
 ): Socket {
   const socket = new WebSocket(url, HAS_STREAM ? NATIVE_PROTOCOL : [NATIVE_PROTOCOL, PARTS_PROTOCOL], {
+    ...CONNECT_OPTIONS,
     ...security,
     perMessageDeflate: false,
     followRedirects: false,
