@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
+import { DNS_NAME, publishIn } from '../testing/dns-name.ts';
 import {
   change,
   cluster,
@@ -42,6 +43,36 @@ describe('nodes whose addresses changed', () => {
     for (const node of nodes) await node.stop();
     for (const node of nodes) await node.move();
     for (const node of nodes) node.start(...cluster(...nodes));
+    await writer.write();
+    await untilVoters(n1, 'n1', 'n2', 'n3');
+    await writer.confirm(...nodes);
+  });
+
+  it('find each other by a DNS name that resolves late, beside a cluster that has taken their addresses', async () => {
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
+    const [n1, n2, n3] = nodes;
+    const byName = ['--cluster', DNS_NAME, '--expect', '3'];
+    await publishIn(processCluster.directory, nodes);
+    for (const node of nodes) node.start(...byName);
+    const writer = new Writer(...nodes);
+    await writer.write();
+    await untilVoters(n1, 'n1', 'n2', 'n3');
+    for (const node of nodes) await node.stop();
+    const strangers = await processCluster.machines('n1', 'n2');
+    [strangers[0].peers, strangers[1].peers] = [n1.peers, n2.peers];
+    for (const node of strangers) node.start(...cluster(...strangers));
+    for (const node of nodes) await node.move();
+    await publishIn(processCluster.directory, strangers);
+    for (const node of nodes) node.start(...byName);
+    await n1.says(/belongs to a different cluster/);
+    await publishIn(processCluster.directory, [...nodes, ...strangers]);
+    await untilVoters(n1, 'n1', 'n2', 'n3');
+    await writer.confirm(...nodes);
+    await untilVoters(strangers[0], 'n1', 'n2');
+    // Each now comes back at the address of another one.
+    for (const node of [...strangers, ...nodes]) await node.stop();
+    [n1.peers, n2.peers, n3.peers] = [n2.peers, n3.peers, n1.peers];
+    for (const node of nodes) node.start(...byName);
     await writer.write();
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);

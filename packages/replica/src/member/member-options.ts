@@ -4,6 +4,7 @@ import type { DiskSpace, FileSystem, StorageOptions } from '@seaworthy/storage-f
 import type { Note } from '../members/member-record-store.ts';
 import type { ObsoleteData } from '../members/orchestration/judge-data.ts';
 import type { Orchestrator } from '../members/orchestration/orchestrator.ts';
+import { peerTimeoutsFor } from '../members/peer-timeouts.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
@@ -41,15 +42,12 @@ export interface Orchestration {
   readonly onObsolete: (data: ObsoleteData) => void;
 }
 
-/** Slightly longer than the interval at which members retry an unreachable peer. */
-const PEER_DETECTION_MS = 1200;
-
 /**
  * How long a node without data and without peers listens before it forms a cluster of its own. It may be an emptied
  * member of another cluster, unless its port is chosen by chance.
  */
-export function peerDetectionMsAt(listenPeers: Address): number {
-  return listenPeers.port === 0 ? 0 : PEER_DETECTION_MS;
+export function peerDetectionMsAt(listenPeers: Address, electionTimeoutMs?: number): number {
+  return listenPeers.port === 0 ? 0 : peerTimeoutsFor(electionTimeoutMs).detectionMs;
 }
 
 /** Six hours. */

@@ -1,6 +1,7 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 
 import type { BootstrapMode } from '../members/bootstrap.ts';
+import { peerTimeoutsFor } from '../members/peer-timeouts.ts';
 import type { MembershipOptions, ProgramTraits } from '../members/types.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { MemberOptions } from './member-options.ts';
@@ -38,6 +39,7 @@ export function membershipOptions(
     mode: bootstrapModeOf(options, listed),
     peerDetectionMs,
     isDurable: options.sync !== 'none',
+    timeouts: peerTimeoutsFor(options.electionTimeoutMs),
     clock,
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),

@@ -1,6 +1,12 @@
-import { createWebSocketTransport, type WebSocketTransport } from '@seaworthy/transport-ws';
+import {
+  createWebSocketTransport,
+  DEFAULT_TRANSPORT_LIMITS,
+  type TransportLimits,
+  type WebSocketTransport,
+} from '@seaworthy/transport-ws';
 
 import type { Membership } from '../members/membership.ts';
+import { peerTimeoutsFor, type PeerTimeouts } from '../members/peer-timeouts.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { transportTls } from '../tls/credentials.ts';
@@ -8,7 +14,7 @@ import type { MemberOptions } from './member-options.ts';
 
 /** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */
 export function createPeerTransport(
-  { id, clusterId, listenPeers, secret, clock, random, peerTls, onWarning }: MemberOptions,
+  { id, clusterId, listenPeers, secret, clock, random, peerTls, electionTimeoutMs, onWarning }: MemberOptions,
   hooks: PeerHooks | null,
   membership: Membership | null,
   certificates: Certificates | null,
@@ -19,6 +25,7 @@ export function createPeerTransport(
     clusterId,
     listen: listenPeers,
     peers: {},
+    limits: limitsFor(peerTimeoutsFor(electionTimeoutMs)),
     ...(secret === null ? {} : { secret }),
     ...(tls ? { tls } : {}),
     ...hooks,
@@ -32,4 +39,13 @@ export function createPeerTransport(
   });
   if (peerTls) certificates?.onRenewal((next) => transport.renewTls(transportTls(next, peerTls)));
   return transport;
+}
+
+/** The transport's `handshakeTimeoutMs` is also the default timeout of a peer request. */
+function limitsFor({ requestMs, roundTripMs }: PeerTimeouts): Partial<TransportLimits> {
+  const { maxSilentPings, pingIntervalMs } = DEFAULT_TRANSPORT_LIMITS;
+  return {
+    handshakeTimeoutMs: requestMs,
+    maxSilentPings: Math.max(maxSilentPings, Math.ceil((4 * roundTripMs) / pingIntervalMs)),
+  };
 }

@@ -12,6 +12,7 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
+import { peerTimeoutsFor } from './peer-timeouts.ts';
 
 const idOf = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
 
@@ -31,6 +32,7 @@ class FakeNetwork {
     const bootstrap = new Bootstrap({
       listAddsMembers: false,
       remedies,
+      timeouts: peerTimeoutsFor(),
       name,
       directoryId: idOf(name),
       address: () => `${name}:1`,

@@ -13,6 +13,7 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
+import type { PeerTimeouts } from './peer-timeouts.ts';
 
 /** How a node without data finds or forms its cluster. */
 export type BootstrapMode =
@@ -49,6 +50,7 @@ export interface BootstrapOptions {
   readonly listAddsMembers: boolean;
   readonly remedies: Remedies;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
+  readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   readonly random: Random;
   /** Called with the reason whenever the node begins to wait for something else. */
@@ -74,8 +76,6 @@ interface Unreachable {
 const PAUSE_MS = 250;
 /** The pause between rounds when all other nodes respond, so that agreement is near. */
 const SHORT_PAUSE_MS = 50;
-/** Long, because the leader calls the node back and waits until the change has committed. */
-const ADMISSION_MS = 15_000;
 const VOTER = 'voter';
 
 /**
@@ -391,7 +391,7 @@ export class Bootstrap {
     settled: readonly Responder[],
     mode: Extract<BootstrapMode, { kind: 'joining' }> | null,
   ): Promise<MemberIdentity | null> {
-    const { name, directoryId, address, send } = this.#options;
+    const { name, directoryId, address, send, timeouts } = this.#options;
     const role = mode?.role ?? VOTER;
     const replaces = mode?.replaces ?? null;
     const change: Change = {
@@ -405,7 +405,7 @@ export class Bootstrap {
     let why = '';
     for (const { address: member } of settled) {
       try {
-        const answer = await send(member, { ask: 'change', relayed: false, change }, ADMISSION_MS);
+        const answer = await send(member, { ask: 'change', relayed: false, change }, timeouts.changeMs);
         const {
           id,
           identity,

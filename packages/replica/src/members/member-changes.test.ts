@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { MemberChanges, type MemberChangesOptions } from './member-changes.ts';
 import { randomId } from './member-id.ts';
 import { leaderStatus } from './node-status.test.support.ts';
+import { peerTimeoutsFor } from './peer-timeouts.ts';
 
 it('removes no successor where the voter is promoted whose disk was emptied', async () => {
   const clock = new VirtualClock();
@@ -14,6 +15,7 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   const changeMembership = (changes: MembershipChange[]) => Promise.resolve(received.push(...changes));
   const changes = new MemberChanges({
     clock,
+    timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership },
     memberIdentity: () => ({ identity: 'a' }),
     addressOf: () => null,
@@ -32,6 +34,7 @@ it('brings no member back that is removed while its promotion waits', async () =
   };
   const changes = new MemberChanges({
     clock,
+    timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: () => 'n2:1',
     // As a member of the first release answers.
@@ -52,6 +55,7 @@ it('takes no node in when another of its name was taken in while it waited', asy
   const who = { ...newcomer, release: '1', place: null, party: null, sees: {}, members: null, leader: null };
   const changes = new MemberChanges({
     clock,
+    timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: () => null,
     send: () => Promise.resolve(who),
@@ -70,6 +74,7 @@ it('refuses the second of two removals that together leave no majority', async (
   };
   const changes = new MemberChanges({
     clock,
+    timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: (id: string) => `${id}:1`,
     send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),

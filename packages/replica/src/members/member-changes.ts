@@ -22,6 +22,7 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
+import type { PeerTimeouts } from './peer-timeouts.ts';
 import type { MemberFacts } from './peers.ts';
 import { assertDispensable, refusalFor } from './refusals.ts';
 
@@ -33,6 +34,7 @@ export interface MemberChangesOptions {
   >;
   readonly memberIdentity: () => MemberIdentity;
   readonly remedies: Remedies;
+  readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   readonly random: Random;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
@@ -41,11 +43,7 @@ export interface MemberChangesOptions {
   readonly whyTooSmall?: ((stateMemory: number) => string | null) | undefined;
 }
 
-/** How long a change waits for another one to end. */
-const TIMEOUT_MS = 5_000;
 const RETRY_MS = 50;
-/** Long, because the leader may itself wait for other nodes. */
-const RELAY_MS = 15_000;
 
 /** Executes membership changes: directly on the leader; a follower forwards them. */
 export class MemberChanges {
@@ -60,7 +58,7 @@ export class MemberChanges {
    * forwarded again.
    */
   async execute(change: Change, relayed = false): Promise<unknown> {
-    const { node, send, addressOf } = this.#options;
+    const { node, send, addressOf, timeouts, memberIdentity } = this.#options;
     const { role, leader } = node.status();
     if (role === 'leader') return await this.#lead(change);
     const address = leader === null ? null : addressOf(leader);
@@ -69,8 +67,12 @@ export class MemberChanges {
       if (!relayed && change.type === 'list') return this.#list();
       throw new MembershipError('no_leader', `${node.id} knows no leader: ${this.#whyNone()}`);
     }
+    const { identity } = memberIdentity();
+    const timeoutMs = change.type === 'add' ? timeouts.additionMs : timeouts.changeMs;
     try {
-      return unlessRefused(await send(address, { ask: 'change', relayed: true, change }, RELAY_MS));
+      return unlessRefused(
+        await send(address, { ask: 'change', relayed: true, identity, change }, timeoutMs),
+      );
     } catch (error) {
       // The leader may have been removed a moment ago.
       if (change.type === 'list') return this.#list();
@@ -207,7 +209,7 @@ export class MemberChanges {
     if (id === node.id) throw taken;
     const address = addressOf(id);
     const who = address === null ? null : await this.#requestInfo(address).catch(() => null);
-    if (who?.place?.id === id && who.life !== directoryId) throw taken;
+    if (who !== null && this.#isMember(who, id) && who.life !== directoryId) throw taken;
     if (this.#isActive(id) && who === null)
       throw new MembershipError(
         'change_in_progress',
@@ -236,7 +238,7 @@ export class MemberChanges {
     this.#assertLargeEnough(who);
     const addresses = Object.values(this.#addresses());
     const answer = unlessRefused(
-      await this.#reach(address, { ask: 'join', addresses, role, replaces }, RELAY_MS),
+      await this.#reach(address, { ask: 'join', addresses, role, replaces }, this.#options.timeouts.changeMs),
     );
     return this.#added((answer as { id: NodeId }).id);
   }
@@ -348,8 +350,8 @@ export class MemberChanges {
 
   /** Waits until this node knows the new leader; null on timeout. */
   async #nextLeader(): Promise<string | null> {
-    const { node, clock } = this.#options;
-    const end = clock.monotonicNow() + TIMEOUT_MS;
+    const { node, clock, timeouts } = this.#options;
+    const end = clock.monotonicNow() + timeouts.busyMs;
     while (node.status().leader === null && clock.monotonicNow() < end) await this.#pause();
     return node.status().leader;
   }
@@ -363,8 +365,8 @@ export class MemberChanges {
    * attempt, because the earlier change may have been a duplicate of this one.
    */
   async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
-    const { node, clock } = this.#options;
-    const end = clock.monotonicNow() + TIMEOUT_MS;
+    const { node, clock, timeouts } = this.#options;
+    const end = clock.monotonicNow() + timeouts.busyMs;
     for (;;) {
       try {
         const left = changes();
@@ -419,11 +421,16 @@ export class MemberChanges {
     if (id === node.id) return true;
     if (!this.#isActive(id) || address === null) return false;
     try {
-      return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }))).place?.id === id;
+      return this.#isMember(parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }))), id);
     } catch (error) {
       // Members of release 0.1.0 do not support peer requests, but this error shows that they are alive.
       return error instanceof Error && 'code' in error && error.code === 'unsupported';
     }
+  }
+
+  /** A node of another cluster may have the member's id, and have taken over its address. */
+  #isMember({ place }: PeerInfo, id: NodeId): boolean {
+    return place?.id === id && place.identity === this.#options.memberIdentity().identity;
   }
 
   #configuration(): Configuration {

@@ -14,7 +14,7 @@ import type { MemberList } from './member-list.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import type { MemberIdentity } from './member-record.ts';
 import { parsePeerInfo, unlessRefused, type Change, type PeerInfo } from './peer-requests.ts';
-import { setPeerAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
+import { isConnected, setPeerAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
 
 export interface MemberReconcilerOptions {
   readonly node: Pick<
@@ -28,6 +28,8 @@ export interface MemberReconcilerOptions {
   readonly address: () => string;
   /** The peer addresses from `--cluster`, by name. */
   readonly listed: ReadonlyMap<string, string>;
+  /** The addresses to which the DNS name leads now; empty without one. */
+  readonly discover: () => Promise<readonly string[]>;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
   readonly execute: (change: Change) => Promise<unknown>;
   /** Receives progress messages while a new member catches up. */
@@ -47,7 +49,8 @@ const PROGRESS = 4;
 
 /**
  * A member's reconciliation loop: requests its promotion once it has caught up, keeps the addresses in the
- * log current while it leads, and stops the node once it has been removed.
+ * log current while it leads, looks for the members while it has no leader, and stops the node once it has been
+ * removed.
  */
 export class MemberReconciler {
   readonly #options: MemberReconcilerOptions;
@@ -247,7 +250,11 @@ export class MemberReconciler {
     const now = others.map((id) => network.addressOf(id) ?? listed.get(nameOf(id)) ?? past[id]);
     // A node that was removed before it received any entry knows only the addresses from its admission.
     const addresses = new Set([...now, ...Object.values(past)].filter((address) => address !== own()));
-    const answers = await Promise.all([...addresses].map((address) => this.#requestInfo(address)));
+    const [remembered, discovered] = await Promise.all([
+      Promise.all([...addresses].map((address) => this.#requestInfo(address))),
+      this.#discoverMembers(others),
+    ]);
+    const answers = [...remembered, ...discovered.values()];
     this.#isRequesting = false;
     const { memberIdentity } = record;
     const ours = answers.filter(
@@ -258,10 +265,35 @@ export class MemberReconciler {
     // An equal index counts: the local configuration may be uncommitted, while the reported one is committed.
     const known = Math.max(configurationIndex, memberIdentity?.since ?? 0);
     if (newest === undefined || newest.index < known || this.#stopped) return;
+    // What a peer reports may be older than where a member has just answered.
+    const current = new Map(Object.entries(newest.addresses));
+    for (const [at, { place }] of discovered)
+      if (place !== null && current.has(place.id)) current.set(place.id, at);
     // The node may be added again, so it must accept connections from the current members.
-    for (const [id, address] of Object.entries(newest.addresses))
+    for (const [id, address] of current)
       if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);
     if (memberIdentity !== null && !Object.hasOwn(newest.addresses, node.id)) this.#leave();
+  }
+
+  /**
+   * Dials each of `members` where the DNS name leads to it, since all addresses may have changed at once. Returns the
+   * nodes of this cluster that answered, by address.
+   */
+  async #discoverMembers(members: readonly NodeId[]): Promise<ReadonlyMap<string, PeerInfo>> {
+    const { network, record, discover } = this.#options;
+    const found = new Map<string, PeerInfo>();
+    const identity = record.memberIdentity?.identity;
+    // The clusters of release 0.1.0 have no identity that would tell them apart.
+    if (identity === undefined || identity === '') return found;
+    const probe = async (address: string): Promise<void> => {
+      const who = await this.#requestInfo(address);
+      if (who?.place?.identity !== identity || this.#stopped) return;
+      found.set(address, who);
+      const { id } = who.place;
+      if (members.includes(id) && !isConnected(network, id)) setPeerAddress(network, id, address);
+    };
+    await Promise.all((await discover()).map(probe));
+    return found;
   }
 
   async #requestInfo(address: string | undefined): Promise<PeerInfo | null> {

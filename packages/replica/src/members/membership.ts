@@ -11,6 +11,7 @@ import {
 } from './acknowledged.ts';
 import { Bootstrap } from './bootstrap.ts';
 import { markOf, parseMarks, type CommitMarks } from './commit-marks.ts';
+import { discover } from './discover.ts';
 import { MembershipError, refusalCode } from './errors.ts';
 import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
 import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
@@ -32,6 +33,7 @@ import {
 } from './peer-requests.ts';
 import {
   factsFrom,
+  isConnected,
   levelOf,
   type MemberFacts,
   type PeerRejection,
@@ -224,7 +226,7 @@ export class Membership implements PeerHooks {
       );
     if (this.#options.listAddsMembers) {
       await checkListedNodes(
-        { ...this.#options, send: this.#send.bind(this) },
+        { ...this.#options, send: this.#sendCheck.bind(this) },
         memberIdentity,
         stored.configuration,
       );
@@ -271,7 +273,8 @@ export class Membership implements PeerHooks {
       return known.filter((address) => address !== undefined);
     };
     const ofMembers = members.filter((member) => member !== id).flatMap(whereIs);
-    const send = this.#send.bind(this);
+    const discovered = await discover(this.#options);
+    const send = this.#sendCheck.bind(this);
     if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
     await checkStaleData({
       id,
@@ -280,7 +283,7 @@ export class Membership implements PeerHooks {
       starts: this.#record.starts,
       logState: this.#logState,
       endOfLog: this.#endOfLog(),
-      others: allPeerAddresses(this.#options, [...ofMembers, ...Object.values(addresses)]),
+      others: allPeerAddresses(this.#options, [...ofMembers, ...Object.values(addresses), ...discovered]),
       own: whereIs(id),
       remedies,
       send,
@@ -351,7 +354,7 @@ export class Membership implements PeerHooks {
 
   /** Starts the background tasks, now that Raft runs. */
   attachNode(node: RaftNode<unknown>): void {
-    const { clock, random, clusterId, address, listed, onRemoved, onWaiting } = this.#options;
+    const { clock, random, timeouts, clusterId, address, listed, onRemoved, onWaiting } = this.#options;
     const network = this.#network;
     if (network === null) throw new Error('the network comes before the node');
     this.#node = node;
@@ -364,6 +367,7 @@ export class Membership implements PeerHooks {
       remedies: this.#options.remedies,
       node,
       memberIdentity: () => this.#record.memberIdentity as MemberIdentity,
+      timeouts,
       clock,
       random,
       send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
@@ -379,6 +383,7 @@ export class Membership implements PeerHooks {
       clock,
       address,
       listed,
+      discover: () => discover(this.#options),
       factsOf,
       execute: (change) => changes.execute(change),
       onProgress: onWaiting,
@@ -409,9 +414,12 @@ export class Membership implements PeerHooks {
 
   /** Fetches another member's node report. */
   async requestReport(member: NodeId, since: number): Promise<unknown> {
-    const address = this.#network?.addressOf(member) ?? null;
-    if (address === null) throw new Error(`the address of ${member} is unknown`);
-    return unlessRefused(await this.#send(address, { ask: 'look', since }, REPORT_TIMEOUT_MS));
+    const network = this.#network;
+    const address = network?.addressOf(member) ?? null;
+    if (network === null || address === null) throw new Error(`the address of ${member} is unknown`);
+    const timeoutMs = isConnected(network, member) ? undefined : DISCONNECTED_REPORT_MS;
+    const identity = this.#record.memberIdentity?.identity;
+    return unlessRefused(await this.#send(address, { ask: 'look', identity, since }, timeoutMs));
   }
 
   stop(): void {
@@ -435,9 +443,31 @@ export class Membership implements PeerHooks {
     });
   }
 
-  async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
+  async #send(
+    address: string,
+    request: PeerRequest,
+    timeoutMs = this.#options.timeouts.requestMs,
+  ): Promise<unknown> {
     if (this.#network === null) throw new Error('the transport of this node does not support peer requests');
     return await this.#network.ask(address, request, timeoutMs);
+  }
+
+  /** Sends a request of the checks before a start, and reports a timeout: that check is then left out. */
+  async #sendCheck(address: string, request: PeerRequest): Promise<unknown> {
+    try {
+      return await this.#send(address, request);
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && error.code === 'timeout')
+        this.#options.onWaiting(`cannot check its data against ${address}: ${error.message}`);
+      throw error;
+    }
+  }
+
+  /** A node of another cluster may have taken over the address of the member that a request is meant for. */
+  #assertSameCluster({ identity }: { readonly identity?: string | undefined }): void {
+    const own = this.#record.memberIdentity?.identity;
+    if (identity !== undefined && own !== undefined && identity !== own)
+      throw new MembershipError('no_leader', `${this.#options.name} belongs to a different cluster`);
   }
 
   async #answer(request: PeerRequest): Promise<unknown> {
@@ -455,10 +485,12 @@ export class Membership implements PeerHooks {
       case 'claim':
         return this.#onClaim(request);
       case 'change':
+        this.#assertSameCluster(request);
         if (this.#changes === null)
           throw new MembershipError('no_leader', `${this.#options.name} does not belong to a cluster yet`);
         return await this.#changes.execute(request.change, request.relayed);
       case 'look':
+        this.#assertSameCluster(request);
         return this.#options.report(request.since);
       case 'join':
         return await this.#accept(request);
@@ -467,13 +499,13 @@ export class Membership implements PeerHooks {
 
   /** Accepts an invitation, and answers once this node has been admitted. */
   async #accept({ addresses, role, replaces }: Extract<PeerRequest, { ask: 'join' }>): Promise<unknown> {
-    const { clock, name } = this.#options;
+    const { clock, name, timeouts } = this.#options;
     if (this.#record.memberIdentity !== null || this.#bootstrap === null)
       throw new MembershipError('not_joinable', `${name} has data already`);
     this.#bootstrap.invite({ kind: 'joining', addresses, role, replaces });
-    for (let tries = 0; tries < INVITATION_TRIES; tries++) {
+    for (let waitedMs = 0; waitedMs < timeouts.invitationMs; waitedMs += INVITATION_POLL_MS) {
       if (this.id !== null) return { id: this.id };
-      await pause(clock, INVITATION_MS / INVITATION_TRIES);
+      await pause(clock, INVITATION_POLL_MS);
     }
     throw new MembershipError('change_in_progress', `${name} has not joined yet and keeps trying`);
   }
@@ -523,7 +555,6 @@ export class Membership implements PeerHooks {
   }
 }
 
-/** A member that takes longer is shown as unresponsive. */
-const REPORT_TIMEOUT_MS = 1_000;
-const INVITATION_MS = 10_000;
-const INVITATION_TRIES = 200;
+/** A member without a connection is probably down, and an operator should see that soon. */
+const DISCONNECTED_REPORT_MS = 1_000;
+const INVITATION_POLL_MS = 50;

@@ -13,11 +13,9 @@ export interface PeerAddressesOptions {
   /** What `--cluster` lists, by names. */
   readonly listed: ReadonlyMap<string, string>;
   readonly record: MemberRecordStore;
+  readonly timeouts: MembershipOptions['timeouts'];
   readonly clock: Clock;
 }
-
-/** How long a removed member stays connected, so that it learns of its removal. */
-const REMOVED_PEER_GRACE_MS = 3_000;
 
 /**
  * Gives the network the peer addresses from flags and the member record. Those in the log take precedence,
@@ -55,7 +53,8 @@ export class PeerAddresses {
     // A node that a program added may be added again, so it keeps all peers that its options name.
     if (configuration.voters.length === 0 || this.#options.record.memberIdentity === null) return;
     if (this.#isStopped) return;
-    const cancel = this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
+    // A removed member stays connected for a while, so that it learns of its removal.
+    const cancel = this.#options.clock.schedule(this.#options.timeouts.requestMs, () => {
       this.#gracePeriods.delete(cancel);
       const members = membersOf(current());
       for (const id of this.#given) {

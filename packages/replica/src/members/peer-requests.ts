@@ -46,10 +46,13 @@ const change = z.discriminatedUnion('type', [
 
 export type Change = z.infer<typeof change>;
 
+/** The sender's cluster, where a node of another one must not answer. Earlier releases neither send nor check it. */
+const identity = z.string().optional();
+
 const peerRequest = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('who') }),
   /** `relayed`: a follower forwarded the change, so a receiver that is not the leader refuses it. */
-  z.object({ ask: z.literal('change'), relayed: z.boolean(), change }),
+  z.object({ ask: z.literal('change'), relayed: z.boolean(), identity, change }),
   /** A starting member requests the receiver's record of it, for the stale-data check. */
   z.object({ ask: z.literal('remember'), id }),
   /** The leader `by` reports which committed entries the voters have stored. */
@@ -57,7 +60,7 @@ const peerRequest = z.discriminatedUnion('ask', [
   /** Split-brain guard: the leader claims the node at an unresponsive member's address as that member. */
   z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
   /** Requests a node report with the events after number `since`. */
-  z.object({ ask: z.literal('look'), since: z.int() }),
+  z.object({ ask: z.literal('look'), identity, since: z.int() }),
   /** A leader invites a node that waits to be added. */
   z.object({ ask: z.literal('join'), addresses: z.array(address), role, replaces: z.string().nullable() }),
 ]);

@@ -28,6 +28,7 @@ export interface PeerNetwork extends Transport {
   rename(id: NodeId): void;
   setPeer?(peer: NodeId, address: string): void;
   removePeer?(peer: NodeId): void;
+  links?(): readonly { readonly peer: NodeId; readonly state: string }[];
 }
 
 /** Ignores an invalid address from the log: one unreachable member must not stop all the others. */
@@ -37,6 +38,11 @@ export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: stri
   } catch (error) {
     if ((error as { readonly code?: unknown }).code !== 'invalid_argument') throw error;
   }
+}
+
+/** Whether a connection to the peer is open and answers pings. False if the network does not tell. */
+export function isConnected(network: PeerNetwork, peer: NodeId): boolean {
+  return network.links?.().some((link) => link.peer === peer && link.state === 'open') === true;
 }
 
 export function isPeerNetwork(transport: Transport): transport is PeerNetwork {

@@ -31,13 +31,9 @@ export interface StaleDataCheckOptions {
   /** This member's previous addresses. */
   readonly own: readonly string[];
   readonly remedies: Remedies;
-  readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
+  /** A peer that does not answer in time checks this node later, in the handshake. */
+  readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
 }
-
-/** A peer that does not answer in time checks this node later, in the handshake. */
-const TIMEOUT_MS = 1000;
-/** Longer, because a busy leader may be the only member that knows that the data are stale. */
-const RECORD_TIMEOUT_MS = 3000;
 
 /**
  * Rollback and clone detection before a member starts: asks the peers what they have seen of it, and whether
@@ -151,7 +147,7 @@ async function requestRecord(
   address: string,
 ): Promise<PeerRecord | null> {
   try {
-    return parsePeerRecord(unlessRefused(await send(address, { ask: 'remember', id }, RECORD_TIMEOUT_MS)));
+    return parsePeerRecord(unlessRefused(await send(address, { ask: 'remember', id })));
   } catch {
     return null;
   }
@@ -164,5 +160,5 @@ async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address:
 }
 
 async function requestInfo(send: StaleDataCheckOptions['send'], address: string): Promise<PeerInfo> {
-  return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }, TIMEOUT_MS)));
+  return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' })));
 }

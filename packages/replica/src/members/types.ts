@@ -4,6 +4,7 @@ import type { Address } from '../util/address.ts';
 import type { Remedies } from '../util/remedies.ts';
 import type { BootstrapMode, BootstrapOptions } from './bootstrap.ts';
 import type { MembershipError } from './errors.ts';
+import type { PeerTimeouts } from './peer-timeouts.ts';
 
 /** What differs between the programs that have members: the server and `startReplica`. */
 export interface ProgramTraits {
@@ -45,6 +46,7 @@ export interface MembershipOptions extends ProgramTraits {
   readonly peerDetectionMs: number;
   /** Whether entries are synced before they are acknowledged. Otherwise a power failure looks like a rollback. */
   readonly isDurable: boolean;
+  readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   readonly random: Random;
   /** Receives messages on what the node waits for, and on its progress. */

@@ -136,7 +136,7 @@ export function checkOptions<Machine extends AnyStateMachine>(
     members,
     listenPeers,
     peerTls,
-    peerDetectionMs: peerDetectionMsAt(listenPeers),
+    peerDetectionMs: peerDetectionMsAt(listenPeers, electionTimeoutMs),
   };
 }
 

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import type { TcpNetConnectOpts } from 'node:net';
 
 import type { Clock, NodeId, Random } from '@seaworthy/core';
 import { WebSocket, type ClientOptions } from 'ws';
@@ -88,7 +89,9 @@ export class Dialler {
   #open(address: string, channel: Channel, maxPayload: number): WebSocket {
     const tls = this.#plain.has(address) ? null : this.#tls;
     const scheme = tls === null ? 'ws' : 'wss';
-    const options: ClientOptions = {
+    const options: ClientOptions & Pick<TcpNetConnectOpts, 'autoSelectFamilyAttemptTimeout'> = {
+      // Node.js would give up each address of a host name but the last after 250 ms, too soon for a distant peer.
+      autoSelectFamilyAttemptTimeout: Math.ceil(this.#options.limits.handshakeTimeoutMs / 6),
       ...(tls?.client as ClientOptions | undefined),
       perMessageDeflate: false,
       followRedirects: false,

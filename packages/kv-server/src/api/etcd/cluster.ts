@@ -52,10 +52,13 @@ export class EtcdMembers {
   async change(change: Change, call: CallContext): Promise<unknown> {
     const what = `member-${change.type}`;
     await this.requireRoot(call, what);
+    // Between distant members, the lookup before a change and the list after it take seconds each.
+    call.onProgress?.();
     const done = await this.#store.retryWithoutLeader(
       unlessCancelled(call, () => this.#execute(change)),
       (error) => error instanceof GrpcError && error.reason === 'not_leader' && !call.needsLeader,
     );
+    call.onProgress?.();
     this.#store.service.privileges.noteDone(call.caller, what, 'id' in change ? change.id : '');
     return done;
   }

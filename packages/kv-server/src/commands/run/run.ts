@@ -153,7 +153,7 @@ class Daemon {
       orchestration: this.#orchestration(),
       settings,
       limits,
-      peerDetectionMs: peerDetectionMsAt(options.listenPeers),
+      peerDetectionMs: peerDetectionMsAt(options.listenPeers, options.electionTimeoutMs),
       clock: systemClock,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);

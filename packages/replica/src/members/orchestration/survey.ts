@@ -1,8 +1,6 @@
 import { parsePeerInfo, unlessRefused, type PeerInfo } from '../peer-requests.ts';
 import type { PeerNetwork } from '../peers.ts';
 
-const TIMEOUT_MS = 2000;
-
 /** What the nodes at these addresses say of themselves. Those that do not answer are left out. */
 export async function survey(
   network: Pick<PeerNetwork, 'ask'>,
@@ -10,7 +8,7 @@ export async function survey(
 ): Promise<readonly PeerInfo[]> {
   const answers = await Promise.allSettled(
     addresses.map(async (address) =>
-      parsePeerInfo(unlessRefused(await network.ask(address, { ask: 'who' }, TIMEOUT_MS))),
+      parsePeerInfo(unlessRefused(await network.ask(address, { ask: 'who' }))),
     ),
   );
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
