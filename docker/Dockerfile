@@ -77,12 +77,12 @@ LABEL org.opencontainers.image.title="seaworthy-server" \
 RUN mkdir -p /data /opt/seaworthy && chown 10001:10001 /data
 COPY --from=bundle /image/opt/ /opt/seaworthy/
 COPY --from=bundle /image/bin/ /usr/local/bin/
-# /dev/shm can be written to even where the root file system cannot.
+# /dev/shm can be written to even where the root file system cannot. [::] takes IPv4 too, also on a kernel without IPv6.
 ENV NODE_ENV=production \
     SEAWORTHY_DATA_DIR=/data \
     SEAWORTHY_HEALTH_SOCKET=/dev/shm/seaworthy.sock \
-    SEAWORTHY_LISTEN_CLIENTS=0.0.0.0:7400 \
-    SEAWORTHY_LISTEN_PEERS=0.0.0.0:7500
+    SEAWORTHY_LISTEN_CLIENTS=[::]:7400 \
+    SEAWORTHY_LISTEN_PEERS=[::]:7500
 USER 10001:10001
 WORKDIR /data
 VOLUME /data

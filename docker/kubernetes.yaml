@@ -60,6 +60,7 @@ metadata:
     app.kubernetes.io/instance: "seaworthy"
 spec:
   type: ClusterIP
+  ipFamilyPolicy: PreferDualStack
   selector: { app.kubernetes.io/name: seaworthy }
   ports:
     - { name: clients, port: 7400, targetPort: clients }
@@ -114,11 +115,12 @@ spec:
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: seaworthy }
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: seaworthy
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -146,7 +148,7 @@ spec:
               value: $(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7500
             - name: SEAWORTHY_ADVERTISE_CLIENTS
               value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400
-            - { name: SEAWORTHY_LISTEN_HEALTH, value: 0.0.0.0:7480 }
+            - { name: SEAWORTHY_LISTEN_HEALTH, value: '[::]:7480' }
             - { name: SEAWORTHY_SECRET_FILE, value: /secret/secret }
             - { name: SEAWORTHY_SHUTDOWN_DELAY_MS, value: '5000' }
             - { name: SEAWORTHY_SHUTDOWN_WAIT_MS, value: '278000' }

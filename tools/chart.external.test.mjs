@@ -14,17 +14,23 @@ import { renderManifest } from './render-manifest.mjs';
 const path = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
 const hasHelm = spawnSync('helm', ['version']).status === 0;
 
-/** Resolves to the objects by kind, the last of each; rejects with what Helm says. */
-function render(values) {
+/** Resolves to all objects; rejects with what Helm says. */
+function renderAll(values) {
   return new Promise((resolve, reject) => {
     const args = ['template', 'shop', path('docker/chart'), '--namespace', 'space', '--values', '-'];
     execFile('helm', args, (error, stdout, stderr) => {
       if (error) return reject(new Error(stderr));
-      const objects = parseAllDocuments(stdout, { version: '1.1' }).map((document) => document.toJS());
-      resolve(Object.fromEntries(objects.map((object) => [object.kind, object])));
+      resolve(parseAllDocuments(stdout, { version: '1.1' }).map((document) => document.toJS()));
     }).stdin.end(JSON.stringify(values));
   });
 }
+
+/** Resolves to the objects by kind, the last of each. */
+async function render(values) {
+  return Object.fromEntries((await renderAll(values)).map((object) => [object.kind, object]));
+}
+
+const DIGEST = `sha256:${'0'.repeat(64)}`;
 
 const variablesOf = ({ spec }) =>
   Object.fromEntries(
@@ -90,6 +96,76 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     },
   );
 
+  it.each([true, false])('names and labels every object, with followReplicas %s', async (followReplicas) => {
+    const commonLabels = { team: 'no', 'app.kubernetes.io/component': 'store' };
+    const values = { ...EVERYTHING, followReplicas, fullnameOverride: 'kv', commonLabels };
+    const objects = await renderAll(values);
+    expect(JSON.stringify(objects)).not.toContain('shop-seaworthy');
+    for (const { metadata } of objects)
+      expect(metadata).toMatchObject({
+        name: expect.stringMatching(/^kv(-|$)/),
+        namespace: 'space',
+        labels: { team: 'no', 'app.kubernetes.io/name': 'kv' },
+      });
+    const byKind = await render({ ...values, podLabels: { team: 'pods' } });
+    expect(byKind.StatefulSet.spec.template.metadata.labels).toMatchObject({ ...commonLabels, team: 'pods' });
+    expect(byKind.CronJob.spec.jobTemplate.spec.template.metadata.labels).toMatchObject(commonLabels);
+    expect(byKind.PersistentVolumeClaim.metadata.labels['app.kubernetes.io/component']).toBe('backup');
+  });
+
+  it('passes the usual values on, and changes no immutable field for them', async () => {
+    const term = { topologyKey: 'rack', labelSelector: { matchLabels: { app: 'other' } } };
+    const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: {} }] };
+    const [before, all] = await Promise.all([
+      render(EVERYTHING),
+      renderAll({
+        ...EVERYTHING,
+        commonLabels: { team: 'a' },
+        affinity: {
+          nodeAffinity,
+          podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] },
+        },
+        extraEnv: [{ name: 'TZ', value: 'UTC' }],
+        image: { digest: DIGEST },
+        service: { port: 2379 },
+      }),
+    ]);
+    const [set, job, service] = ['StatefulSet', 'CronJob', 'Service'].map((wanted) =>
+      all.find(({ kind }) => kind === wanted),
+    );
+    new StatefulSet(set).validate();
+    expect({ ...set.spec, template: null }).toEqual({ ...before.StatefulSet.spec, template: null });
+    const [pod, jobPod] = [set, job.spec.jobTemplate].map(({ spec }) => spec.template.spec);
+    expect(pod.affinity).toMatchObject({
+      nodeAffinity,
+      podAntiAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: [term, { topologyKey: 'kubernetes.io/hostname' }],
+      },
+    });
+    expect(jobPod.affinity).toEqual({ nodeAffinity });
+    for (const { containers } of [pod, jobPod])
+      expect(containers[0].image).toBe(`seaworthy-server@${DIGEST}`);
+    expect(variablesOf(set)).toMatchObject({ TZ: 'UTC', SEAWORTHY_LISTEN_HEALTH: '[::]:7480' });
+    expect(service.spec).toMatchObject({
+      ipFamilyPolicy: 'PreferDualStack',
+      ports: [{ port: 2379, targetPort: 'clients' }],
+    });
+    expect(variablesOf(job.spec.jobTemplate).SEAWORTHY_ENDPOINTS).toMatch(/\.svc:2379$/);
+  });
+
+  it('has defaults for what `--reuse-values` of an earlier chart leaves out', async () => {
+    const absent = {
+      ...{ fullnameOverride: null, commonLabels: null, affinity: null, extraEnv: null },
+      ...{ image: { digest: null }, service: { port: null, ipFamilyPolicy: null } },
+    };
+    const [usual, reused] = await Promise.all([
+      renderAll(EVERYTHING),
+      renderAll({ ...EVERYTHING, ...absent }),
+    ]);
+    const fixed = (objects) => objects.filter(({ kind }) => kind !== 'Secret');
+    expect(fixed(reused)).toEqual(fixed(usual));
+  });
+
   it('keeps the text of a user as it is', async () => {
     const text = 'a "b": {{ .Values }} $(POD_NAME) `c` \\ # d\n- e: \'';
     const { StatefulSet: set } = await render({
@@ -119,6 +195,11 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     [{ auth: { existingSecret: 'mine' } }, 'auth.enabled'],
     [{ restore: { file: 'a.db' } }, 'restore.volume'],
     [{ restore: { volume: { emptyDir: {} }, file: '../data/a.db' } }, 'file'],
+    [{ fullnameOverride: 'Shop' }, 'fullnameOverride'],
+    [{ commonLabels: { 'app.kubernetes.io/name': 'other' } }, 'commonLabels'],
+    [{ extraEnv: [{ name: 'SEAWORTHY_DATA_DIR', value: '/tmp' }] }, 'extraEnv'],
+    [{ image: { tag: `1@${DIGEST}`, digest: DIGEST } }, 'image.digest'],
+    [{ service: { port: 0 } }, 'port'],
     [{ preStopSeconds: 290 }, 'terminationGracePeriodSeconds'],
   ])('refuses %j', async (values, named) => {
     await expect(render(values)).rejects.toThrow(named);

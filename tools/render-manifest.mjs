@@ -20,8 +20,8 @@ const HEAD = `# A cluster of three nodes, with a volume each. It needs a secret 
 export function renderManifest() {
   const args = ['template', 'seaworthy', path('chart'), '--set', 'peerSecret.existingSecret=seaworthy-peers'];
   const rendered = execFileSync('helm', args, { encoding: 'utf8' });
-  // Versions of Helm differ in the empty lines between documents.
-  const lines = rendered.split('\n').filter((line) => line !== '' && !line.startsWith('# Source: '));
+  // Versions of Helm differ in the empty lines between documents. The namespace is left to `kubectl -n`.
+  const lines = rendered.split('\n').filter((line) => !/^($|# Source: | {2}namespace: )/.test(line));
   return `${HEAD}${lines.slice(1).join('\n')}\n`;
 }
 

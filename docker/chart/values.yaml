@@ -1,5 +1,12 @@
 # See docs/operating/kubernetes.md.
 
+# The name of all objects. Default: that of the release, with `-seaworthy` unless it contains that.
+# Set it only at the installation: another name makes a new, empty cluster.
+fullnameOverride: ''
+
+# Further labels of all objects and pods. They are not added to selectors, or to the volumes of the nodes.
+commonLabels: {}
+
 # The number of nodes. Three survive the loss of one, five of two.
 replicas: 3
 
@@ -11,6 +18,8 @@ image:
   repository: seaworthy-server
   # Default: the version of the chart.
   tag: ''
+  # Pins the image, as sha256:….
+  digest: ''
   pullPolicy: IfNotPresent
   # Names of Secrets.
   pullSecrets: []
@@ -28,6 +37,9 @@ storage:
 
 # Further options of the server, by the names of their flags: { log-level: debug }.
 options: {}
+
+# Further environment variables of the nodes, as in a container's `env`. Those that the chart sets are refused.
+extraEnv: []
 
 peerSecret:
   # A Secret with the key `secret`, of at least 16 bytes. Default: one is generated at the installation, and kept.
@@ -90,6 +102,10 @@ terminationGracePeriodSeconds: 300
 
 service:
   type: ClusterIP
+  # Where clients reach the Service. The pods listen on 7400 whatever it is.
+  port: 7400
+  # SingleStack, PreferDualStack or RequireDualStack.
+  ipFamilyPolicy: PreferDualStack
   annotations: {}
 
 networkPolicy:
@@ -111,6 +127,9 @@ podMonitor:
 spread:
   hosts: preferred
   zones: preferred
+
+# The affinity of the nodes, to which `spread.hosts` adds its term. The backup job takes its nodeAffinity.
+affinity: {}
 
 podLabels: {}
 podAnnotations: {}

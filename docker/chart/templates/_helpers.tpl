@@ -1,6 +1,7 @@
 {{/* The name of the StatefulSet. Kubernetes appends 11 characters to it, and to that of the CronJob, in labels of at most 63. */}}
 {{- define "seaworthy.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-seaworthy" .Release.Name) (contains "seaworthy" .Release.Name) -}}
+{{- $name = .Values.fullnameOverride | default $name -}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" $name) -}}
 {{- fail (printf "the name of the release gives %q; expected at most 45 letters, digits and hyphens, a letter first" $name) -}}
 {{- end -}}
@@ -12,9 +13,18 @@
 app.kubernetes.io/name: {{ include "seaworthy.name" . }}
 {{- end -}}
 
+{{/* Takes the root and further labels, which count before `commonLabels`. */}}
+{{- define "seaworthy.labelsWith" -}}
+{{- $root := first . -}}
+{{- include "seaworthy.selector" $root }}
+app.kubernetes.io/instance: {{ $root.Release.Name | quote }}
+{{- range $key, $value := mergeOverwrite (dict) ($root.Values.commonLabels | default dict) (last .) }}
+{{ toJson $key }}: {{ toJson $value }}
+{{- end }}
+{{- end -}}
+
 {{- define "seaworthy.labels" -}}
-{{ include "seaworthy.selector" . }}
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{ include "seaworthy.labelsWith" (list . dict) }}
 {{- end -}}
 
 {{- define "seaworthy.scheme" -}}
@@ -23,6 +33,32 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{- define "seaworthy.host" -}}
 {{ include "seaworthy.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* `helm upgrade --reuse-values` leaves out the values that the installed chart did not have, so each needs its default here. */}}
+{{- define "seaworthy.port" -}}
+{{ .Values.service.port | default 7400 | int }}
+{{- end -}}
+
+{{- define "seaworthy.image" -}}
+{{- $image := .Values.image -}}
+{{- $image.repository -}}
+{{- if or $image.tag (not $image.digest) }}:{{ $image.tag | default .Chart.AppVersion }}{{ end -}}
+{{- with $image.digest }}@{{ . }}{{ end -}}
+{{- end -}}
+
+{{/* The value `affinity`, with the term of `spread.hosts` added. */}}
+{{- define "seaworthy.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) -}}
+{{- $hosts := .Values.spread.hosts -}}
+{{- if ne $hosts "ignored" -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "seaworthy.selector" . | fromYaml)) -}}
+{{- if eq $hosts "preferred" }}{{ $term = dict "weight" 100 "podAffinityTerm" $term }}{{ end -}}
+{{- $key := printf "%sDuringSchedulingIgnoredDuringExecution" $hosts -}}
+{{- $anti := $affinity.podAntiAffinity | default dict -}}
+{{- $_ := set $affinity "podAntiAffinity" (set $anti $key (append (get $anti $key | default list) $term)) -}}
+{{- end -}}
+{{- with $affinity }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
 {{- define "seaworthy.peerSecret" -}}
@@ -46,7 +82,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{/* What the containers of the nodes and of the backup job share. */}}
 {{- define "seaworthy.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ include "seaworthy.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false
@@ -81,6 +117,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
+  namespace: {{ .root.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" .root | nindent 4 }}
   annotations: { helm.sh/resource-policy: keep }

@@ -5,6 +5,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
 spec:
@@ -17,9 +18,12 @@ spec:
       template:
         metadata:
           # Not the label of the nodes: their Services would send clients here.
-          labels: { app.kubernetes.io/name: {{ $name }} }
+          labels: {{ merge (dict "app.kubernetes.io/name" $name) (.Values.commonLabels | default dict) | toJson }}
         spec:
           {{- include "seaworthy.pod" . | nindent 10 }}
+          {{- with (.Values.affinity | default dict).nodeAffinity }}
+          affinity: { nodeAffinity: {{ toJson . }} }
+          {{- end }}
           automountServiceAccountToken: false
           restartPolicy: Never
           containers:
@@ -33,7 +37,7 @@ spec:
                 {{- end }}
               env:
                 - name: SEAWORTHY_ENDPOINTS
-                  value: {{ include "seaworthy.scheme" . }}://{{ include "seaworthy.host" . }}:7400
+                  value: {{ include "seaworthy.scheme" . }}://{{ include "seaworthy.host" . }}:{{ include "seaworthy.port" . }}
                 {{- if eq (include "seaworthy.scheme" .) "https" }}
                 - { name: SEAWORTHY_TLS_DIR, value: /tls }
                 {{- end }}
@@ -74,9 +78,9 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
-    {{- include "seaworthy.labels" . | nindent 4 }}
-    app.kubernetes.io/component: backup
+    {{- include "seaworthy.labelsWith" (list . (dict "app.kubernetes.io/component" "backup")) | nindent 4 }}
   annotations: { helm.sh/resource-policy: keep }
 spec:
   accessModes: [{{ $backup.storage.accessMode }}]

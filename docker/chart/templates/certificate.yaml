@@ -6,6 +6,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" $ | nindent 4 }}
 spec:

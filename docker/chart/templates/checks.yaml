@@ -19,3 +19,11 @@
 {{- if lt (int .Values.terminationGracePeriodSeconds) (add 20 .Values.preStopSeconds) -}}
 {{- fail "terminationGracePeriodSeconds must be at least 20 more than preStopSeconds" -}}
 {{- end -}}
+{{- if and .Values.image.digest (contains "@" .Values.image.tag) -}}
+{{- fail "image.tag has a digest already; leave out image.digest" -}}
+{{- end -}}
+{{- range .Values.extraEnv -}}
+{{- if and $.Values.auth.enabled (has .name (list "SEAWORTHY_USER" "SEAWORTHY_PASSWORD")) -}}
+{{- fail (printf "extraEnv names %s, which auth.enabled sets" .name) -}}
+{{- end -}}
+{{- end -}}

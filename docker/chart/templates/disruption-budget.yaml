@@ -3,6 +3,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "seaworthy.name" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
 spec:

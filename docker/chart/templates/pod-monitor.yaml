@@ -3,7 +3,9 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "seaworthy.name" . }}
-  labels: {{ merge (include "seaworthy.labels" . | fromYaml) .Values.podMonitor.labels | toJson }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "seaworthy.labelsWith" (list . (omit .Values.podMonitor.labels "app.kubernetes.io/name" "app.kubernetes.io/instance")) | nindent 4 }}
 spec:
   selector:
     matchLabels: { {{ include "seaworthy.selector" . }} }

@@ -2,6 +2,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "seaworthy.name" . }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
   {{- with .Values.service.annotations }}
@@ -9,15 +10,17 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  ipFamilyPolicy: {{ .Values.service.ipFamilyPolicy | default "PreferDualStack" }}
   selector: { {{ include "seaworthy.selector" . }} }
   ports:
-    - { name: clients, port: 7400, targetPort: clients }
+    - { name: clients, port: {{ include "seaworthy.port" . }}, targetPort: clients }
 ---
 # The nodes find each other by this name, before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "seaworthy.name" . }}-peers
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
 spec:

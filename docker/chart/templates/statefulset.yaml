@@ -9,6 +9,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "seaworthy.labels" . | nindent 4 }}
 spec:
@@ -21,10 +22,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "seaworthy.labels" . | nindent 8 }}
-        {{- range $key, $value := .Values.podLabels }}
-        {{ toJson $key }}: {{ toJson $value }}
-        {{- end }}
+        {{- include "seaworthy.labelsWith" (list . .Values.podLabels) | nindent 8 }}
       annotations: {{ toJson $annotations }}
     spec:
       {{- include "seaworthy.pod" . | nindent 6 }}
@@ -37,22 +35,9 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
-      {{- if eq .Values.spread.hosts "required" }}
+      {{- with include "seaworthy.affinity" . }}
       affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: { {{ $selector }} }
-      {{- else if eq .Values.spread.hosts "preferred" }}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: { {{ $selector }} }
+        {{- . | nindent 8 }}
       {{- end }}
       {{- if ne .Values.spread.zones "ignored" }}
       topologySpreadConstraints:
@@ -85,7 +70,7 @@ spec:
               value: $(POD_NAME).{{ $peers }}:7500
             - name: SEAWORTHY_ADVERTISE_CLIENTS
               value: {{ $url }}
-            - { name: SEAWORTHY_LISTEN_HEALTH, value: 0.0.0.0:7480 }
+            - { name: SEAWORTHY_LISTEN_HEALTH, value: '[::]:7480' }
             - { name: SEAWORTHY_SECRET_FILE, value: /secret/secret }
             - { name: SEAWORTHY_SHUTDOWN_DELAY_MS, value: '5000' }
             - { name: SEAWORTHY_SHUTDOWN_WAIT_MS, value: '{{ mul 1000 (sub .Values.terminationGracePeriodSeconds (add 20 .Values.preStopSeconds)) }}' }
@@ -121,6 +106,9 @@ spec:
               value: {{ $url }}
             {{- if .Values.auth.enabled }}
             {{- include "seaworthy.rootLogin" . | nindent 12 }}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
             {{- end }}
           ports:
             - { name: clients, containerPort: 7400 }

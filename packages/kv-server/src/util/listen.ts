@@ -6,7 +6,8 @@ import type { Address } from '@seaworthy/replica/internal';
 export async function listenAt(server: Server, { host, port }: Address): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen({ host, port }, () => {
+    // Without a host, Node.js binds `::` too, but takes `0.0.0.0` on a kernel without IPv6.
+    server.listen({ host: host === '::' ? undefined : host, port }, () => {
       server.off('error', reject);
       resolve();
     });

@@ -8,7 +8,7 @@ import type { Clock, NodeId, Random } from '@seaworthy/core';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { reasonOf, TransportError } from '../errors.ts';
-import type { HostAndPort } from '../address.ts';
+import { formatAddress, type HostAndPort } from '../address.ts';
 import { MAX_SNAPSHOT_CHUNK_BYTES, type TransportLimits } from '../limits.ts';
 import { badFrame } from '../codec/bytes.ts';
 import { CHECKSUM_BYTES } from '../codec/checksum.ts';
@@ -102,13 +102,18 @@ export class Listener {
     await new Promise<void>((resolve, reject) => {
       this.#http.once('error', (cause) =>
         reject(
-          new TransportError('listen_failed', `cannot listen on ${host}:${port}: ${reasonOf(cause)}`, {
-            cause,
-          }),
+          new TransportError(
+            'listen_failed',
+            `cannot listen on ${formatAddress({ host, port })}: ${reasonOf(cause)}`,
+            {
+              cause,
+            },
+          ),
         ),
       );
       this.#http.once('close', () => reject(new TransportError('closed', 'closed before it could listen')));
-      this.#http.listen(port, host, resolve);
+      // Without a host, Node.js binds `::` too, but takes `0.0.0.0` on a kernel without IPv6.
+      this.#http.listen(port, host === '::' ? undefined : host, resolve);
     });
     this.#http.removeAllListeners('error');
     this.#http.on('error', (cause) =>
@@ -167,7 +172,7 @@ export class Listener {
     }
     const { remoteAddress = 'somebody', remotePort = 0 } = request.socket;
     entrance.server.handleUpgrade(request, socket, head, (webSocket) => {
-      this.#accept(webSocket, socket, entrance, `${remoteAddress}:${remotePort}`);
+      this.#accept(webSocket, socket, entrance, formatAddress({ host: remoteAddress, port: remotePort }));
     });
   }
 

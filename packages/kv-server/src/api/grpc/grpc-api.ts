@@ -7,6 +7,7 @@ import type { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { remoteOf } from '../../util/remote-address.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import type { Http2Error } from './http2/errors.ts';
 import { Http2Session } from './http2/session.ts';
@@ -50,7 +51,7 @@ export class GrpcApi {
     }
     // RFC 9113, section 9.2.1.
     if (socket instanceof TLSSocket) socket.disableRenegotiation();
-    const remote = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? ''}`;
+    const remote = remoteOf(socket);
     const connection = new GrpcConnection(this.#options, socket);
     this.#connections.add(connection);
     const session = new Http2Session({

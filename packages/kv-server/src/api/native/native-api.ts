@@ -15,6 +15,7 @@ import { creditOf } from '../../admission/client-credit.ts';
 import { TickBudget } from '../../admission/tick-budget.ts';
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { remoteOf } from '../../util/remote-address.ts';
 import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
@@ -89,12 +90,12 @@ export class NativeApi {
     socket.on('error', () => socket.destroy());
     const refused = this.#whyRefused(request);
     if (refused !== null) return refuseUpgrade(socket, ...refused);
-    const { remoteAddress = '', remotePort } = request.socket;
+    const { remoteAddress = '' } = request.socket;
     const isOutside = !this.#options.service.isAdvertised(request.headers.host);
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const client = webClientSocket(webSocket, {
         stream: socket,
-        remote: `${remoteAddress}:${remotePort}`,
+        remote: remoteOf(request.socket),
         memory: this.#options.service.memory,
         scheduler: this.#options.service.bulkThrottle,
         maxFrameBytes: this.#options.service.limits.frameBytes,

@@ -5,6 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
 import { creditOf, type ClientCredit } from '../../admission/client-credit.ts';
+import { remoteOf } from '../../util/remote-address.ts';
 
 /**
  * The client behind a request, with the credentials that it presents. They are unverified until
@@ -54,10 +55,9 @@ export function callerOf(request: IncomingMessage, door: Caller['door'] = 'http'
 
 /** The caller at the other end of a connection. */
 export function callerAt(socket: Socket | TLSSocket, door: Caller['door']): Caller {
-  const { remoteAddress = '', remotePort = 0 } = socket;
   return {
     door,
-    from: `${remoteAddress}:${remotePort}`,
+    from: remoteOf(socket),
     certificate: certificateOf(socket),
     credit: creditOf(socket),
   };
