@@ -32,7 +32,10 @@ export function decodeTrace(bytes: Uint8Array, at = 0): TraceContext {
  * @internal
  */
 export function traceIn(header: string | undefined): TraceContext | undefined {
-  const match = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/.exec(header ?? '');
+  // There is no version ff, and only versions after 00 may have further fields.
+  const match = /^(?!ff|00.{54})[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/.exec(
+    header ?? '',
+  );
   const [, traceId = '', spanId = '', flags = '0'] = match ?? [];
   const isRecorded = (Number.parseInt(flags, 16) & SAMPLED) !== 0;
   return isRecorded && /[^0]/.test(traceId) && /[^0]/.test(spanId) ? { traceId, spanId } : undefined;

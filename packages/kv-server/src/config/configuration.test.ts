@@ -320,6 +320,12 @@ describe('readConfiguration', () => {
       /^wait-to-be-added: cannot be combined with --join/,
     ],
     ['neither true nor false', { env: { SEAWORTHY_INSECURE: 'maybe' } }, /^insecure: expected true or false/],
+    [
+      'a path that clients would not use',
+      { argv: ['--advertise-clients=http://x/kv'] },
+      /only a host and a port/,
+    ],
+    ['a password that would not be sent', { argv: ['--trace-url=http://u:secret@x'] }, /got "http:..…@x"/],
     ['a URL that is none', { argv: ['--advertise-clients=ftp://x'] }, /^advertise-clients: expected a URL/],
     [
       'open to the network',

@@ -144,12 +144,28 @@ export function origins(): OptionType<readonly string[]> {
   );
 }
 
-export function webUrl(): OptionType<string> {
-  return readAs('a URL such as http://host:7400', (input) => {
-    if (typeof input !== 'string' || !URL.canParse(input)) return undefined;
-    const { protocol, origin } = new URL(input);
-    return protocol === 'http:' || protocol === 'https:' ? origin : undefined;
+/** An HTTP URL without the parts that no request carries: a user, a password and a fragment. */
+function parseWebUrl(input: unknown): URL | undefined {
+  if (typeof input !== 'string' || !URL.canParse(input)) return undefined;
+  const url = new URL(input);
+  const isWeb = url.protocol === 'http:' || url.protocol === 'https:';
+  return isWeb && `${url.username}${url.password}${url.hash}` === '' ? url : undefined;
+}
+
+/** The URL of a server. Clients and redirects use only its scheme, host and port. */
+export function serverUrl(): OptionType<string> {
+  return readAs('a URL with only a host and a port, such as http://host:7400', (input) => {
+    const url = parseWebUrl(input);
+    return url?.pathname === '/' && url.search === '' ? url.origin : undefined;
   });
+}
+
+/** A URL that may have a path and a query. */
+export function webUrl(): OptionType<string> {
+  return readAs(
+    'a URL without a user, a password or a fragment, such as http://host:4318/otlp',
+    (input) => parseWebUrl(input)?.href,
+  );
 }
 
 /** The members of a cluster and where their peers reach them. */

@@ -18,6 +18,7 @@ import {
   oneOf,
   origins,
   path,
+  serverUrl,
   share,
   textLike,
   truth,
@@ -131,7 +132,7 @@ export const configurationSchema = z.strictObject({
     placeholder: 'path',
     defaultText: 'none',
   }),
-  'advertise-clients': described(webUrl(), {
+  'advertise-clients': described(serverUrl(), {
     description: 'URL that clients use to reach this node',
     placeholder: 'url',
     defaultText: "from --listen-clients; for a wildcard address, with this node's host in --cluster",

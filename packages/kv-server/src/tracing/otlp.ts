@@ -62,14 +62,20 @@ function attribute(key: string, stringValue: string): object {
 
 const TIMEOUT_MS = 5_000;
 
-/** Sends to a collector that listens at `url`, such as http://collector:4318. */
+const TRACES_PATH = '/v1/traces';
+
+/** Sends to the collector whose base URL is `url`, such as http://collector:4318/otlp. Its URL for traces works too. */
 export function sendTo(url: string): (body: string) => Promise<void> {
-  const target = new URL('/v1/traces', url);
+  const target = new URL(url);
+  const base = target.pathname.replace(/\/+$/, '');
+  target.pathname = base.endsWith(TRACES_PATH) ? base : `${base}${TRACES_PATH}`;
+  // The query may hold a token.
+  const shown = `${target.origin}${target.pathname}`;
   return async (body) => {
     const headers = { 'content-type': 'application/json' };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const response = await fetch(target, { method: 'POST', headers, body, signal });
     await response.arrayBuffer();
-    if (!response.ok) throw new Error(`${target.href} answers with status ${response.status}`);
+    if (!response.ok) throw new Error(`${shown} answers with status ${response.status}`);
   };
 }

@@ -106,6 +106,9 @@ it.each([
   ['', undefined],
   ['00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00', undefined],
   ['00-00000000000000000000000000000000-b7ad6b7169203331-01', undefined],
+  ['ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01', undefined],
+  ['00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more', undefined],
+  ['00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01', { ...PARENT, spanId: 'b7ad6b7169203331' }],
   ['cc-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-03-more', PARENT],
 ])('reads the header %j', (header, expected) => {
   expect(traceIn(header)).toEqual(expected);
