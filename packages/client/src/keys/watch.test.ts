@@ -2,6 +2,7 @@ import { expect, it, vi } from 'vitest';
 
 import { SeaworthyError } from '../errors.ts';
 import { encodeChange } from '../wire/index.ts';
+import type { Backend } from './backend.ts';
 import { item, PLAIN, scripted } from './scripted-backend.test.support.ts';
 import { Watch } from './watch.ts';
 
@@ -13,6 +14,20 @@ it('ends when it is aborted before it has begun', async () => {
   const watch = new Watch(backend, PLAIN, { signal: AbortSignal.abort() });
   expect(await watch.revisions().next()).toMatchObject({ done: true });
   expect(query).toHaveBeenCalledOnce();
+});
+
+it('with `since: 0` begins at `ready`, not when its loop does', async () => {
+  const query = vi.fn().mockResolvedValue({ revision: 7 });
+  const open = vi.fn<Backend['watch']>(() => ({
+    promise: new Promise(() => undefined),
+    stop: () => undefined,
+  }));
+  const backend = { ...scripted(() => expect.unreachable(), open), query };
+  const watch = await new Watch(backend, PLAIN, { since: 0 }).ready();
+  query.mockResolvedValue({ revision: 9 });
+  void watch.revisions().next();
+  await vi.waitUntil(() => open.mock.calls.length > 0);
+  expect(open.mock.calls[0]?.[1]).toBe(8);
 });
 
 it('goes on in the middle of a revision, which counts as delivered only with its last event', async () => {

@@ -28,7 +28,7 @@ export interface WatchOptions extends RangeOptions {
   readonly key?: Bytes | undefined;
   /**
    * The first revision whose changes are wanted; the watch waits for one that the store has not
-   * reached. Default: the first revision after the watch has begun.
+   * reached. Default, and 0: the first revision after the watch has begun.
    */
   readonly since?: number | undefined;
   /** Whether the keys as they are come first, as puts that are marked `initial`. Not with `since`. */
@@ -117,7 +117,9 @@ export class Watch implements AsyncIterable<KeyEvent> {
       options.key === undefined
         ? toRange(keysIn(options), encoding)
         : { key: encoding.key(options.key), end: null };
-    this.#begun = options.since === undefined ? this.#findNow() : Promise.resolve(options.since);
+    const { since = 0 } = options;
+    // A server would take 0 for the moment at which the request arrives, which is later than `ready`.
+    this.#begun = since === 0 ? this.#findNow() : Promise.resolve(since);
     this.#synced = new Promise((resolve, reject) => {
       this.#onSynced = resolve;
       this.#begun.then(() => options.initial === true || resolve(), reject);
