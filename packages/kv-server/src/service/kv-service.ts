@@ -299,7 +299,7 @@ export class KvService extends DeprecatedMethods {
     respond: ReplyCallback,
     context: RequestContext,
   ): void {
-    const { caller, forwardWrites = false, whenWritable = alwaysWritable } = context;
+    const { caller, forwardWrites = false, whenWritable = alwaysWritable, isCancelled } = context;
     const { body, isSerializable } = this.#request;
     const request = this.#readBody(op, body, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
@@ -320,10 +320,8 @@ export class KvService extends DeprecatedMethods {
       };
       return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
-    const whenScheduled: WhenWritable = usesOrder
-      ? (run) => this.#scans.take(whenWritable, run)
-      : whenWritable;
-    const read = { key: body, isQuery: true, respond, whenWritable: whenScheduled, caller, encoded };
+    const whenDue: WhenWritable = usesOrder ? (run) => this.#scans.take(whenWritable, run) : whenWritable;
+    const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
     const go = (): void => (isSerializable ? this.#answer(read) : this.#proposer.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();

@@ -4,7 +4,7 @@ import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';
-import { INTERNAL, refusal } from './refusals.ts';
+import { CLIENT_GONE, INTERNAL, refusal } from './refusals.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { KvServiceOptions } from './service-options.ts';
 
@@ -16,6 +16,7 @@ export interface Read {
   readonly respond: ReplyCallback;
   /** Backpressure: delays a query until the client can take its answer. */
   readonly whenWritable?: WhenWritable;
+  readonly isCancelled?: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
   /** The whole command. */
   readonly encoded: Uint8Array;
@@ -26,7 +27,7 @@ type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal' | 'headroom'>
 /** Answers a read from the current state, if its caller is authorised. */
 export function answerRead(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
   const { stateMachine: machine } = source;
-  const { isQuery, respond, whenWritable = alwaysWritable, caller, encoded } = read;
+  const { isQuery, respond, whenWritable = alwaysWritable, isCancelled, caller, encoded } = read;
   if (!isQuery && !guard.isOn) return respond(replyTo(read, source, counters));
   const answer = (why: ErrorReply | null): void => {
     if (why !== null) respond(counters.replied({ ok: false, refusal: why }));
@@ -37,7 +38,7 @@ export function answerRead(read: Read, source: Source, guard: AccessGuard, count
     if (why !== null) return answer(why);
     const judgedAt = machine.lastIndex;
     whenWritable((isWanted) => {
-      if (!isWanted) respond({ ok: false, refusal: refusal('busy', 'the client is gone') });
+      if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
       else if (machine.lastIndex === judgedAt) answer(null);
       // The client controls how long its query waits, and may have lost the permission meanwhile.
       else guard.judge(caller, encoded, answer);

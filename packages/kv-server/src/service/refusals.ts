@@ -14,6 +14,9 @@ export const INTERNAL: ErrorReply = refusal('internal', 'internal server error; 
 /** The refusal of load shedding; a retry succeeds once the queue has drained. */
 export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are waiting');
 
+/** The end of a query that nobody waits for any more. */
+export const CLIENT_GONE: ErrorReply = refusal('busy', 'the client is gone');
+
 /** Whether something that was thrown is a refusal of the service. */
 export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;

@@ -9,7 +9,7 @@ import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
 import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
-import { callerIn, throttleOf } from '../http/dispatch.ts';
+import { callerIn, isClosed, throttleOf } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
 import { ApiError } from '../shared/api-error.ts';
@@ -132,7 +132,8 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
       caller: etcdCallerIn(context),
       needsLeader,
       whenWritable: alwaysWritable,
-      isCancelled: () => signal.aborted,
+      // The signal misses a connection that closed while the request was queued.
+      isCancelled: () => signal.aborted || isClosed(context),
     };
     if (method.kind === 'stream') return answerInLines(method, requests, call, options.onInternal);
     const onGone = (listener: () => void): void =>

@@ -3,7 +3,7 @@ import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire'
 import { alwaysWritable } from '../../admission/when-writable.ts';
 import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
 import type { CallContext } from '../grpc/method.ts';
-import { GrpcError } from '../grpc/status.ts';
+import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
 import { only } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
@@ -82,11 +82,11 @@ export class RangePlan {
     written: readonly KeyRange[] | null = null,
   ): Promise<RangeResponse> {
     const read = first as Got;
-    if (read.next === null) return await this.#answer(store, read);
+    if (read.next === null) return await this.#answer(store, call, read);
     this.#hasChanged = written !== null;
     const readRest = async (reserve: (bytes: number) => void): Promise<RangeResponse> => {
       this.#reserve = reserve;
-      return await this.#answer(store, await this.#complete(store, call, read, revision, written));
+      return await this.#answer(store, call, await this.#complete(store, call, read, revision, written));
     };
     const { want, limit } = this.action;
     // The remaining keys are only counted, which takes no memory.
@@ -110,19 +110,20 @@ export class RangePlan {
 
   async #answer(
     store: EtcdStore,
+    call: CallContext,
     { items: found, count }: Pick<Got, 'items' | 'count'>,
   ): Promise<RangeResponse> {
     const { keys_only, count_only } = this.#request;
     if (count_only) return { count };
     const all =
       this.#isWhole || this.#isSorted
-        ? await sorted(store, filtered(found, this.#request), this.#request)
+        ? await sorted(store, call, filtered(found, this.#request), this.#request)
         : found;
     const items = this.#limit > 0 ? all.slice(0, this.#limit) : all;
     const kvs: KeyValue[] = [];
     for (const item of items)
       if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TICK === 0)
-        await store.pause();
+        await pause(store, call);
     return {
       kvs,
       more: (this.#isWhole ? all.length : count) > items.length,
@@ -218,6 +219,12 @@ export class RangePlan {
   }
 }
 
+/** Yields to the event loop, and gives up if the call has ended meanwhile. */
+async function pause(store: EtcdStore, { isCancelled }: CallContext): Promise<void> {
+  await store.pause();
+  if (isCancelled?.() === true) throw deadlineExceeded();
+}
+
 async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise<Got> {
   try {
     // This node has applied that revision, and the first page has already waited for backpressure.
@@ -285,6 +292,7 @@ const ORDERS: Readonly<Record<(typeof TARGETS)[number], Compare>> = {
 
 async function sorted(
   store: EtcdStore,
+  call: CallContext,
   items: readonly KeyItem[],
   { sort_target, sort_order }: RangeRequest,
 ): Promise<readonly KeyItem[]> {
@@ -297,6 +305,6 @@ async function sorted(
   for (;;) {
     const step = work.next();
     if (step.done === true) return items.map((_, index) => at(step.value[index] as number));
-    await store.pause();
+    await pause(store, call);
   }
 }

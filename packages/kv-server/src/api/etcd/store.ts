@@ -19,7 +19,7 @@ import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { TOO_MANY_WRITES } from '../../service/refusals.ts';
+import { CLIENT_GONE, TOO_MANY_WRITES } from '../../service/refusals.ts';
 import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
@@ -225,6 +225,7 @@ export class EtcdStore {
     return await new Promise((resolve, reject) => {
       const respond = (reply: Reply): void => {
         if (reply.ok) return resolve({ result: reply.answer, isFull: false });
+        if (reply.refusal === CLIENT_GONE) return reject(deadlineExceeded());
         const isFull = isWrite && reply.refusal.code === 'busy' && service.isFull(bytes);
         resolve({ result: reply.refusal, isFull });
       };
@@ -237,6 +238,7 @@ export class EtcdStore {
             forwardWrites: true,
             isWide: !isDivisible,
             whenWritable,
+            isCancelled,
           });
         } catch (error) {
           reject(error instanceof Error ? error : new Error(String(error)));
@@ -299,7 +301,7 @@ export function pastLogin(call: CallContext): CallContext {
 
 /** The context for work that must finish even if the client has cancelled or its deadline has passed. */
 export function pastDeadline(call: CallContext): CallContext {
-  return { ...call, isCancelled: () => false };
+  return { ...call, isCancelled: () => false, whenWritable: (run) => call.whenWritable(() => run(true)) };
 }
 
 const EMPTY = new Uint8Array(0);

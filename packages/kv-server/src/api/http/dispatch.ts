@@ -83,13 +83,19 @@ export async function send(service: KvService, context: Context, encoded: Uint8A
 
 async function sendNow(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
   const forwardWrites = shouldForward(service, context);
+  const isCancelled = (): boolean => isClosed(context);
   return await new Promise<Answer>((resolve, reject) => {
     const respond = (reply: Reply): void => {
       if (reply.ok) resolve(reply.answer);
       else reject(redirected(reply.refusal, context.req.url));
     };
-    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites });
+    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled });
   });
+}
+
+/** Whether the connection of a request has closed. Asking the request's signal would build a whole `Request`. */
+export function isClosed({ env }: Context): boolean {
+  return (env as Partial<HttpBindings> | undefined)?.incoming?.socket.destroyed === true;
 }
 
 /**

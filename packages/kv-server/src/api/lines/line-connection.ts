@@ -83,7 +83,13 @@ export class LineConnection implements LineClient {
   constructor(options: LineConnectionOptions) {
     this.#options = options;
     const { socket, service } = options;
-    this.#context = { caller: callerAt(socket, 'lines'), forwardWrites: true, isLightClient: true };
+    const isCancelled = (): boolean => socket.destroyed;
+    this.#context = {
+      caller: callerAt(socket, 'lines'),
+      forwardWrites: true,
+      isLightClient: true,
+      isCancelled,
+    };
     this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>
       this.#fail(new ApiError('busy', 'the line arrived too slowly while other requests waited for memory')),
     );

@@ -1,0 +1,36 @@
+import { expect, it, vi } from 'vitest';
+
+import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import { range } from './kv.ts';
+import { rangeRequest } from './messages.ts';
+import { pastDeadline } from './store.ts';
+
+const REQUEST = rangeRequest.complete({ key: Buffer.from('a'), range_end: Buffer.from('z') });
+
+it('runs only those waiting ranges of a connection whose deadline has not passed', async () => {
+  const { store, respond, done } = virtualEtcd();
+  const query = vi.spyOn(store.machine, 'query');
+  let hasWaited = false;
+  const backpressure = new ReplyBackpressure(() => hasWaited);
+  const call = { ...ANONYMOUS, whenWritable: backpressure.take };
+  const late = range(store, REQUEST, { ...call, isCancelled: () => hasWaited });
+  const answers = Promise.allSettled([late, range(store, REQUEST, call)]);
+  await respond();
+  hasWaited = true;
+  backpressure.resume();
+  await respond();
+  expect(query).toHaveBeenCalledOnce();
+  expect(await done(answers)).toMatchObject([
+    { reason: { code: 'deadlineExceeded' } },
+    { value: { count: 0 } },
+  ]);
+});
+
+it('runs the reads of work that must finish, such as a deletion in parts, after the connection has closed', async () => {
+  const { store, done } = virtualEtcd();
+  const backpressure = new ReplyBackpressure(() => true);
+  backpressure.close();
+  const call = pastDeadline({ ...ANONYMOUS, whenWritable: backpressure.take, isCancelled: () => true });
+  expect(await done(range(store, REQUEST, call))).toMatchObject({ count: 0 });
+});
