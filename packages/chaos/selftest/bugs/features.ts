@@ -12,7 +12,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'kv-server/src/commands/recover/recover-best.ts',
-        find: 'floorAt(clock.wallNow())',
+        find: 'floorAt(clock.wallNow(), highest)',
         replace: '1',
       },
       {
@@ -36,7 +36,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'kv-server/src/machine/entries/succession.ts',
-        find: 'return Math.max(0, Math.floor(wallMs)) * 1_000;',
+        find: 'return Math.max(0, Math.floor(wallMs) - epochMs) * perMs;',
         replace: 'return 0;',
       },
     ],

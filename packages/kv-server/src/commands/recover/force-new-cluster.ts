@@ -26,8 +26,11 @@ export interface Founder {
   readonly names: readonly string[];
   /** Peer addresses of nodes that join with their `--cluster` list. They become unstarted members. */
   readonly awaited?: readonly string[] | undefined;
-  /** New revisions, lease ids and session ids start above this number; see `floorAt`. Null: the snapshot has its floor already. */
-  readonly floor: number | null;
+  /**
+   * The number above which new revisions, lease ids and session ids start, given about the highest one in the data;
+   * see `floorAt`. Null: the snapshot has its floor already.
+   */
+  readonly floorFor: ((highest: number) => number) | null;
   /** The revision up to which the data is known to be committed; null if all of it is. */
   readonly committed: number | null;
   /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
@@ -77,7 +80,10 @@ export async function forceNewCluster(
   const directoryId = randomId(random);
   const member = laterId(founder.name, directoryId);
   const identity = randomId(random);
-  const { floor, committed } = founder;
+  const { floorFor, committed } = founder;
+  const later = stored.entries.filter((entry) => entry.index > (snapshot?.index ?? 0));
+  const highest = highestIn(later, committed ?? 0);
+  const floor = floorFor?.(highest) ?? null;
   const index = logIndex(kept.index + (floor === null ? 1 : 2));
   const place = {
     id: member,
@@ -126,7 +132,7 @@ export async function forceNewCluster(
     identity,
     member,
     kept,
-    isAheadOfClock: floor !== null && highestIn(stored, committed ?? 0) >= floor,
+    isAheadOfClock: floor !== null && highest >= floor,
   };
 }
 
@@ -134,7 +140,7 @@ export async function forceNewCluster(
  * Estimates the highest number issued in a log that follows a snapshot at `revision`. Only succession entries
  * raise the numbers by much.
  */
-function highestIn({ entries }: StoredLog, revision: number): number {
+function highestIn(entries: readonly Entry[], revision: number): number {
   return entries.reduce((highest, { kind, data }) => {
     const succession = kind === 'command' ? successionIn(data) : null;
     return succession === null ? highest : floorAbove(highest, succession.floor);

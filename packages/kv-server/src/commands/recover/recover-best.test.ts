@@ -13,7 +13,7 @@ import { decodeRecord, encodeRecord, type MemberIdentity, newRecord } from '@sea
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
-import { encodeSuccession } from '../../machine/entries/succession.ts';
+import { encodeSuccession, floorAt } from '../../machine/entries/succession.ts';
 
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
 
@@ -149,7 +149,7 @@ describe('a recovery', () => {
     expect(log.entries.slice(0, 3)).toEqual([entry(1, 1), entry(2, 1), entry(3, 2)]);
     const members = configuration([recovered?.member ?? nodeId('missing')]);
     expect(log.entries.slice(3)).toEqual([
-      { index: 4, term: 3, kind: 'command', data: encodeSuccession(NOW_MS * 1_000, 0) },
+      { index: 4, term: 3, kind: 'command', data: encodeSuccession(floorAt(NOW_MS, 0), 0) },
       { index: 5, term: 3, kind: 'configuration', data: Buffer.from(encodeConfiguration(members)) },
     ]);
     expect(log.hardState).toEqual({ term: 3, votedFor: null });

@@ -45,7 +45,8 @@ export async function recoverBest(
     if (isAlone(best) && !disablesAccess) return reportOn(survivors, null);
     await locks.get(resolve(best.directory))?.release();
     locks.delete(resolve(best.directory));
-    const settings = { floor: floorAt(clock.wallNow()), disablesAccess };
+    const floorFor = (highest: number): number => floorAt(clock.wallNow(), highest);
+    const settings = { floorFor, disablesAccess };
     return reportOn(survivors, await change(best, survivors, fileSystem, random, settings), disablesAccess);
   } finally {
     for (const lock of locks.values()) await lock.release();
@@ -107,7 +108,7 @@ async function change(
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
-  settings: Pick<Founder, 'floor' | 'disablesAccess'>,
+  settings: Pick<Founder, 'floorFor' | 'disablesAccess'>,
 ): Promise<NewCluster> {
   const { voters = [], learners = [], outgoing = [] } = members ?? {};
   const known = [...voters, ...learners, ...outgoing].map(nameOf);

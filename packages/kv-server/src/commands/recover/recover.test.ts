@@ -5,7 +5,7 @@ import { systemClock } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
+import { AHEAD_OF_CLOCK, floorAt } from '../../machine/entries/succession.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
 import { ServerCluster } from '../../testing/server-cluster.ts';
@@ -105,7 +105,7 @@ describe('a cluster that lost two of its three nodes for good', () => {
     expect(shown).toMatchObject({ code: EXIT.ok, errors: '' });
     expect(shown.out).toContain('In the worst case');
     expect(shown.out).toContain(`seaworthy-server recover ${join(directory, 'n3')} --yes\n`);
-    const earliest = Date.now() * 1_000;
+    const earliest = floorAt(Date.now(), 0);
     const done = await run(join(directory, 'n3'), '--yes', '--json');
     expect(done).toMatchObject({ code: EXIT.ok, errors: '' });
     const { recovered } = JSON.parse(done.out) as { recovered: { member: string; identity: string } };

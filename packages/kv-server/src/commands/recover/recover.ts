@@ -3,8 +3,10 @@ import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { clockAheadWarning } from '../restore/clock-check.ts';
 import { requestRecovery } from './deferred-recovery.ts';
 import { describeReport } from './describe.ts';
+import { lastWrittenAt } from './last-written.ts';
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
 import { RecoveryError } from './recovery-error.ts';
 
@@ -37,6 +39,9 @@ export async function recover(argv: readonly string[]): Promise<number> {
     process.stderr.write(`seaworthy-server recover: ${what}\n${USAGE}`);
     return EXIT.configuration;
   }
+  const now = systemClock.wallNow();
+  const warning = clockAheadWarning(now, (await lastWrittenAt(directories)) ?? now);
+  if (warning !== null) process.stderr.write(`seaworthy-server recover: ${warning}\n`);
   try {
     if (argv.includes('--at-next-start')) return await recoverLater(directories, argv);
     const disablesAccess = argv.includes('--disable-access');

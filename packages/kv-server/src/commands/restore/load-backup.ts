@@ -20,6 +20,7 @@ export async function loadBackup({ file, key, skip, keepsAccess }: SourceOptions
     summary: `${machine.keys} keys at revision ${header.revision} of the cluster ${header.cluster}${stale}`,
     details: [],
     warnings: [],
+    writtenAt: header.createdAt,
     highestNumber: machine.highestNumber,
     revisionOffset: 0,
     write: (storage, node) =>

@@ -3,12 +3,13 @@ import { open, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { BackupError } from '@seaworthy/client/backup';
-import { systemRandom } from '@seaworthy/core';
+import { systemClock, systemRandom } from '@seaworthy/core';
 import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
-import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
+import { AHEAD_OF_CLOCK, floorAt } from '../../machine/entries/succession.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { clockAheadWarning } from './clock-check.ts';
 import { isBoltFile } from './etcd/bolt-meta.ts';
 import { EtcdSnapshotError } from './etcd/etcd-snapshot-error.ts';
 import { loadEtcdSnapshot } from './etcd/load-etcd-snapshot.ts';
@@ -67,7 +68,13 @@ export async function loadSource(options: SourceOptions): Promise<Source> {
     const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
     if (source.highestNumber + options.skip > MAX_FLOOR)
       throw new RestoreMistake(`revisions cannot go on above ${MAX_FLOOR}; give fewer --skip-revisions`);
-    return source;
+    const now = systemClock.wallNow();
+    if (floorAt(now, source.highestNumber + options.skip) > MAX_FLOOR)
+      throw new RestoreMistake(
+        `revisions cannot go on above ${MAX_FLOOR}; correct the clock of this machine`,
+      );
+    const warning = clockAheadWarning(now, source.writtenAt);
+    return warning === null ? source : { ...source, warnings: [...source.warnings, warning] };
   } finally {
     await file.close();
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { BackupWriter } from '@seaworthy/client/backup';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
+import { floorAt } from '../../machine/entries/succession.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { fetchWhenAvailable } from '../../testing/fetch-when-available.ts';
@@ -93,7 +94,7 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   for (const name of ['lost+found', '.cache'])
     await mkdir(join(directory, 'volume', name), { recursive: true });
   await symlink('volume', join(directory, 'new'));
-  const earliest = Date.now() * 1_000;
+  const earliest = floorAt(Date.now(), 0);
   const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
   expect(made).toMatchObject({ code: EXIT.ok });
   expect(await readdir(join(directory, 'volume'))).toContain('identity');

@@ -20,16 +20,17 @@ import { explainUnreadable } from './unreadable-file.ts';
 const USAGE = `Usage: seaworthy-server restore FILE --node-id ID [--data-dir DIR] [flags]
 
 Makes a new cluster of a backup, or of a snapshot of etcd 3.4 to 3.6: DIR becomes the data directory of its first node.
-Start that node, then add others to it with --join. Revisions continue far above the old ones, at the time of day in
-microseconds, so the clock of this machine must be right. After a backup, clients must read their keys again; after
-etcd's snapshot, their watches and leases go on.
+Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
+from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
+after etcd's snapshot, their watches and leases go on.
 
   --node-id ID        name of the first node
   --data-dir DIR      its new data directory (default: ./data/<node-id>)
   --cluster MEMBERS   the list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)
   --cluster-id NAME   name of the new cluster (default: seaworthy)
   --key-file FILE     the secret with which the backup was encrypted
-  --skip-revisions N  minimum gap between the backup's revisions and new ones
+  --skip-revisions N  minimum gap between the backup's revisions and new ones. Give 100000000000000 if the store
+                      has had revisions of 16 digits since the backup
   --drop-access       without the users of the backup, and with access control off
   --verify            check the whole backup, and write nothing
 

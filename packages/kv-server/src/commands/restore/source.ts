@@ -23,6 +23,8 @@ export interface Source {
   /** Further lines about what it holds. */
   readonly details: readonly string[];
   readonly warnings: readonly string[];
+  /** When it was saved, in milliseconds since 1970. */
+  readonly writtenAt: number;
   /** No revision, lease id or session id that it has given out is higher. */
   readonly highestNumber: number;
   /** What its clients add to the store's revisions. */

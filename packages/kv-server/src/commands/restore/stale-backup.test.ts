@@ -15,7 +15,7 @@ it.each([{ possiblyStale: true }, { possiblyStale: false }, {}])(
     const directory = await mkdtemp(join(tmpdir(), 'seaworthy-stale-'));
     onTestFinished(() => rm(directory, { recursive: true }));
     const file = join(directory, 'backup');
-    const about = { cluster: 'c', createdAt: 0, revision: 0, keys: 0, release: '', ...mark };
+    const about = { cluster: 'c', createdAt: Date.now(), revision: 0, keys: 0, release: '', ...mark };
     const writer = await BackupWriter.create(file, about, null);
     for await (const chunk of new KvStateMachine().snapshot()) await writer.add(chunk);
     await writer.finish();

@@ -31,21 +31,31 @@ export interface Successor {
   readonly isAheadOfClock: boolean;
 }
 
+/**
+ * Where restored numbers go on: above `highest`, and at `least` or above. A `least` of 15 digits selects the scale of
+ * microseconds, for a backup from before its store got long numbers.
+ */
+export function successorOf(highest: number, least: number, wallMs: number): Successor {
+  const byClock = floorAt(wallMs, Math.max(highest, least));
+  const floor = Math.max(floorAbove(highest, byClock), least);
+  return { floor, isAheadOfClock: floor > byClock };
+}
+
 /** @internal Initializes empty storage as the first node of a new cluster with the state of a backup. */
 export async function writeSuccessor(
   storage: Storage,
   machine: KvStateMachine,
   { name, names = [name], awaited, keepsAccess, skip, random, clock }: SuccessorOptions,
 ): Promise<Successor> {
-  const byClock = floorAt(clock.wallNow());
   const index = logIndex(Math.max(1, machine.lastIndex));
   // The succession is the next entry, and its index counts as an issued session id.
   const highest = machine.highestNumber + 2;
-  const floor = Math.max(floorAbove(highest, byClock), machine.revision + skip);
+  const successor = successorOf(highest, machine.revision + skip, clock.wallNow());
   machine.succeed(machine.revision, keepsAccess);
   const member = nodeId(name);
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
-  await forceNewCluster(storage, { name, member, names, awaited, floor, committed: null }, random);
-  return { floor, isAheadOfClock: floor > byClock };
+  const floorFor = (): number => successor.floor;
+  await forceNewCluster(storage, { name, member, names, awaited, floorFor, committed: null }, random);
+  return successor;
 }

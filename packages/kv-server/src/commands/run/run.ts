@@ -16,6 +16,7 @@ import {
 import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
+import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf, isRepairableDamage } from '../exit-codes.ts';
@@ -185,6 +186,8 @@ class Daemon {
         { identity: report.recovered.identity },
         `recovered a new cluster. ${report.missing}`,
       );
+    if (report !== 'outdated' && report?.recovered?.isAheadOfClock === true)
+      this.#logger.warn(AHEAD_OF_CLOCK);
   }
 
   /** The log of an idle cluster does not change, so after a crash the request would make a second cluster beside it. */

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { systemClock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
@@ -11,6 +12,7 @@ import { startServer, type KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
 import { listenAt } from '../../util/listen.ts';
 import { EXIT, ExitError } from '../exit-codes.ts';
+import { isClockPastLimit } from '../restore/clock-check.ts';
 
 /** What a node without data has in its directory. Without `identity` the rest counts as empty, so that goes first. */
 const BLANK_FILES = ['identity', 'note', 'wal', 'snapshots', 'lock', 'lock.guard'];
@@ -28,7 +30,8 @@ export async function startOrRestore(
 ): Promise<KvServer> {
   if (restore === undefined) return await startServer(options);
   const { nodeId: name, dataDirectory: directory, clusterId: cluster, members } = options;
-  const { restoreExitCode, restoreNode, UNFINISHED } = await import('../restore/restore-node.ts');
+  const { restoreExitCode, RestoreMistake, restoreNode, UNFINISHED } =
+    await import('../restore/restore-node.ts');
   await dropUnfinished(directory, UNFINISHED);
   const joined = await startUnlessFirst(options);
   const { file, keyFile, endsLeases } = restore;
@@ -39,6 +42,11 @@ export async function startOrRestore(
 
   logger.info({ file }, 'no node has data: restoring');
   await whileAlive(options.listenHealth, async () => {
+    // The node serves at once, so nobody could act on a warning.
+    if (isClockPastLimit(systemClock.wallNow()))
+      throw new RestoreMistake(
+        'the clock of this machine would give revisions more than 14 digits; correct it, or run "seaworthy-server restore"',
+      );
     const key = keyFile === undefined ? null : readFileSync(keyFile);
     await removeBlankFiles(directory);
     const node = { name, directory, cluster, names: [...members.keys()] };

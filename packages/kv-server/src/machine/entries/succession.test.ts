@@ -13,8 +13,8 @@ import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeLevel } from './level.ts';
 import { BLIND_MARGIN, encodeSuccession, floorAt } from './succession.ts';
 
-const MONDAY = floorAt(1_800_000_000_000);
-const A_SECOND = floorAt(1_000);
+const MONDAY = floorAt(1_800_000_000_000, 0);
+const A_SECOND = floorAt(1_800_000_001_000, 0) - MONDAY;
 const KEY = Buffer.from('k');
 
 function apply(machine: KvStateMachine, data: Uint8Array): Reply {

@@ -1,16 +1,22 @@
 /**
  * Succession: the first entry of a cluster that `restore` or `recover` created from another cluster's data.
  * The old cluster, or an earlier successor, may have issued numbers that this data does not contain, and
- * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor:
- * the wall-clock time in microseconds. No cluster uses a million numbers a second, so none has reached it.
+ * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor
+ * that grows with the time of day, faster than a cluster uses numbers on average, so that none has reached it.
  */
+
+/** Numbers below this have 14 digits, which is as many as Lua's JSON encoder writes. */
+export const SHORT_LIMIT = 1e14;
+/** 1 January 2025. From then on, the floor stays below {@link SHORT_LIMIT} until September 2056. */
+const EPOCH_MS = 1_735_689_600_000;
+const NUMBERS_PER_MS = 100;
 
 /** The gap above the highest known number that a successor leaves if the clock is behind that number. */
 export const BLIND_MARGIN = 1_000_000_000;
 
 /** The warning of `restore` and `recover` where numbers go on above the clock. */
 export const AHEAD_OF_CLOCK: string =
-  'revisions go on above the time of day in microseconds, because the clock of this machine is behind the data, or revisions were skipped. ' +
+  'revisions go on ahead of the clock, because the clock of this machine is behind, the store has used more than 100,000 revisions a second, or revisions were skipped. ' +
   'Until the clock has caught up, another restore or recovery of these data may repeat revisions and fencing tokens';
 
 /** The first byte of the entry; one or two floats of 8 bytes follow, little-endian. Servers alone write it. */
@@ -27,9 +33,14 @@ export interface Succession {
   readonly committed: number | null;
 }
 
-/** The floor for a time of day, in milliseconds since 1970. It stays below 2^52 until the year 2112. */
-export function floorAt(wallMs: number): number {
-  return Math.max(0, Math.floor(wallMs)) * 1_000;
+/**
+ * The floor at a time of day, in milliseconds since 1970, for data whose numbers reach `highest`. Earlier releases
+ * used the time in microseconds. Data with such long numbers stays on that scale, as the other would never catch up
+ * with it. Microseconds stay below 2^52 until the year 2112.
+ */
+export function floorAt(wallMs: number, highest: number): number {
+  const [epochMs, perMs] = highest < SHORT_LIMIT ? [EPOCH_MS, NUMBERS_PER_MS] : [0, 1_000];
+  return Math.max(0, Math.floor(wallMs) - epochMs) * perMs;
 }
 
 /** The floor to use for data whose highest number is `highest`. */

@@ -7,12 +7,11 @@ import type { Storage } from '@seaworthy/storage-fs';
 import { Access } from '../../../machine/access/access.ts';
 import { SUCCESSION_LEVEL } from '../../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../../machine/entries/settings.ts';
-import { floorAbove, floorAt } from '../../../machine/entries/succession.ts';
 import type { KeyValueStore } from '../../../machine/keys/key-value-store.ts';
 import { writeSnapshot, type CapturedLease } from '../../../machine/snapshot/write-snapshot.ts';
 import { forceNewCluster } from '../../recover/force-new-cluster.ts';
 import type { Source, SourceOptions } from '../source.ts';
-import type { FirstNode, Successor } from '../write-successor.ts';
+import { successorOf, type FirstNode, type Successor } from '../write-successor.ts';
 import type { BoltFile } from './bolt-file.ts';
 import { checkKeys } from './check-keys.ts';
 import { Findings } from './findings.ts';
@@ -61,6 +60,8 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
       "left out etcd's members, alarms and login tokens, and data of its v2 API",
     ],
     warnings: findings.warnings,
+    // The snapshot itself has no date.
+    writtenAt: (await file.stat()).mtimeMs,
     highestNumber: store.revision,
     revisionOffset: 1,
     write: (storage, node) => writeNode(storage, node, { store, leases, access }, skip),
@@ -84,7 +85,7 @@ function checkAlarms(database: BoltFile, findings: Findings): void {
 }
 
 /**
- * Revisions go on at the time of day, as after a succession, because etcd may have gone on after the snapshot.
+ * Revisions go on at a floor that follows from the clock, as after a succession, because etcd may have gone on after the snapshot.
  * The history stays, and the revisions between it and the floor are a gap: a watch that resumes within the
  * history gets every change, and one that was ahead of the snapshot gets `compacted`.
  */
@@ -94,8 +95,8 @@ async function writeNode(
   { store, leases, access }: EtcdState,
   skip: number,
 ): Promise<Successor> {
-  const byClock = floorAt(systemClock.wallNow());
-  const floor = Math.max(floorAbove(store.revision + 1, byClock), store.revision + skip);
+  const successor = successorOf(store.revision + 1, store.revision + skip, systemClock.wallNow());
+  const { floor } = successor;
   const chunks = writeSnapshot({
     revision: floor,
     floor,
@@ -126,8 +127,8 @@ async function writeNode(
   await storage.snapshotStore.write(meta, chunks);
   await forceNewCluster(
     storage,
-    { name, member, names, awaited, floor: null, committed: null },
+    { name, member, names, awaited, floorFor: null, committed: null },
     systemRandom,
   );
-  return { floor, isAheadOfClock: floor > byClock };
+  return successor;
 }

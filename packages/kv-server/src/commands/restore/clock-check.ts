@@ -1,0 +1,24 @@
+import { floorAt, SHORT_LIMIT } from '../../machine/entries/succession.ts';
+
+const DAY_MS = 86_400_000;
+/** Data is seldom older when it is restored, and a clock that has the wrong year is further ahead. */
+const MAX_AGE_DAYS = 90;
+
+/** Whether the time of day alone gives revisions more than 14 digits. */
+export function isClockPastLimit(nowMs: number): boolean {
+  return floorAt(nowMs, 0) >= SHORT_LIMIT;
+}
+
+/** The warning of `restore` and `recover` about a clock that seems far ahead of data written at `writtenAtMs`; null if there is none. */
+export function clockAheadWarning(nowMs: number, writtenAtMs: number): string | null {
+  const days = Math.floor((nowMs - writtenAtMs) / DAY_MS);
+  const isPastLimit = isClockPastLimit(nowMs);
+  if (days <= MAX_AGE_DAYS && !isPastLimit) return null;
+  const evidence = isPastLimit
+    ? 'which gives revisions more than 14 digits, too many for clients written in Lua'
+    : `${days} days after the data was written`;
+  return (
+    `the clock of this machine shows ${new Date(nowMs).toISOString()}, ${evidence}. ` +
+    'New revisions follow from the clock and never go back. If it is wrong, correct it first, and start no node on data made with it'
+  );
+}
