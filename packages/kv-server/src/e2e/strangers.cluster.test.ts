@@ -1,7 +1,7 @@
-import { afterAll, afterEach, beforeAll, describe, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
+import { ask, cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
 
@@ -32,6 +32,9 @@ describe('two clusters that were born apart', () => {
     await there[1].says(/a different cluster with the same name/);
     await here[0].says(/a different cluster with the same name/);
     await new Writer(here[0], here[2]).write();
+    expect(await ask(here[0].url, 'GET', '/v1/members/n2/status')).toMatchObject({
+      body: { code: 'node_unreachable' },
+    });
     [there[1].peers = '', there[1].clients = ''] = before;
     await there[1].kill();
     here[1].start(...lists[0]);

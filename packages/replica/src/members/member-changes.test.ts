@@ -65,6 +65,26 @@ it('takes no node in when another of its name was taken in while it waited', asy
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
 
+it('does not promote a learner because a namesake of another cluster answers at its address', async () => {
+  const status = {
+    ...leaderStatus(),
+    configuration: configuration([nodeId('n1')], [nodeId('n2')]),
+    peers: [{ id: 'n2', recentlyActive: true }],
+  };
+  const place = { id: 'n2', identity: 'other', founders: {}, removed: false };
+  const who = { name: 'n2', life: randomId(new SeededRandom(1)), address: 'n2:1', release: '1', place };
+  const changes = new MemberChanges({
+    clock: new VirtualClock(),
+    timeouts: peerTimeoutsFor(),
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    memberIdentity: () => ({ identity: 'own' }),
+    addressOf: () => 'n2:1',
+    send: () => Promise.resolve({ ...who, party: null, sees: {}, members: null, leader: null }),
+  } as unknown as MemberChangesOptions);
+  const promotion = changes.execute({ type: 'promote', id: 'n2', replaces: null });
+  await expect(promotion).rejects.toMatchObject({ code: 'node_unreachable' });
+});
+
 it('refuses the second of two removals that together leave no majority', async () => {
   const clock = new VirtualClock();
   const status = {

@@ -57,7 +57,9 @@ export function createAuthority(name: string, validity: Validity): Issued {
  */
 export function createCertificate({ name, hosts }: Subject, validity: Validity, authority: Issued): Issued {
   const names = hosts.map((host) =>
-    isIP(host) === 0 ? new asn1.GeneralName({ dNSName: host }) : new asn1.GeneralName({ iPAddress: host }),
+    isIP(host) === 0
+      ? new asn1.GeneralName({ dNSName: host })
+      : new asn1.GeneralName({ iPAddress: inHex(host) }),
   );
   const uses = hosts.length === 0 ? [asn1.id_kp_clientAuth] : [asn1.id_kp_serverAuth, asn1.id_kp_clientAuth];
   return issue(name, validity, authority, [
@@ -68,6 +70,11 @@ export function createCertificate({ name, hosts }: Subject, validity: Validity, 
       ? []
       : [extension(asn1.id_ce_subjectAltName, new asn1.SubjectAlternativeName(names))]),
   ]);
+}
+
+/** The ASN.1 library misreads an IPv6 address that ends in dotted form, such as `::ffff:10.0.0.1`. */
+function inHex(address: string): string {
+  return isIP(address) === 6 ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }
 
 /** RFC 5280, 4.1. Without an authority, the certificate is self-signed. */

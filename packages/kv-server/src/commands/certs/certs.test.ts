@@ -31,12 +31,15 @@ const read = (...path: string[]): X509Certificate =>
   new X509Certificate(readFileSync(join(directory, ...path)));
 
 it('makes certificates for nodes and clients, which one authority signs', () => {
-  expect(certs([directory, 'n1=10.0.0.1,*.db.example,fd00::7', 'n2', '--client', 'alice'])).toBe(EXIT.ok);
+  expect(
+    certs([directory, 'n1=10.0.0.1,*.db.example,fd00::7,64:ff9b::10.0.0.2', 'n2', '--client', 'alice']),
+  ).toBe(EXIT.ok);
   const [authority, n1, alice] = [read('ca.crt'), read('n1', 'tls.crt'), read('alice', 'tls.crt')];
   for (const each of [authority, n1, read('n2', 'tls.crt'), alice])
     expect([each.verify(authority.publicKey), each.checkIssued(authority)]).toEqual([true, true]);
   for (const host of ['n1', 'x.db.example', 'localhost']) expect(n1.checkHost(host)).toBeDefined();
-  for (const address of ['10.0.0.1', 'fd00::7', '127.0.0.1']) expect(n1.checkIP(address)).toBeDefined();
+  for (const address of ['10.0.0.1', 'fd00::7', '64:ff9b::a00:2', '127.0.0.1'])
+    expect(n1.checkIP(address)).toBeDefined();
   expect([n1.checkHost('n2'), n1.ca, authority.ca]).toEqual([undefined, false, true]);
   expect(n1.keyUsage).toHaveLength(2);
   expect([alice.subject, alice.keyUsage]).toEqual(['CN=alice', ['1.3.6.1.5.5.7.3.2']]);
@@ -67,6 +70,7 @@ it.each([
   [[], /expected a directory/],
   [['DIR', '../x'], /expected a name/],
   [['DIR', 'n1=a b'], /expected a host name/],
+  [['DIR', 'n1=1:2'], /expected a host name/],
   [['DIR', 'n1', '--client', 'n1'], /n1 was given twice/],
   [['DIR', '--frobnicate'], /--frobnicate/],
 ])('explains what is wrong with %j', (words, reason) => {

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
@@ -22,7 +23,7 @@ renew them; running servers reload them automatically.
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3650;
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i;
-const HOST = /^(?:\*\.)?[a-z0-9_](?:[a-z0-9._-]{0,251}[a-z0-9])?$|^[0-9a-f:]*:[0-9a-f:.]*$/i;
+const HOST = /^(?:\*\.)?[a-z0-9_](?:[a-z0-9._-]{0,251}[a-z0-9])?$/i;
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
 
 /** An invalid argument, or an unusable file in the directory. */
@@ -93,7 +94,7 @@ function readNode(text: string): Subject {
   const cut = text.indexOf('=');
   const name = checkName(cut < 0 ? text : text.slice(0, cut));
   const hosts = cut < 0 ? [] : text.slice(cut + 1).split(',');
-  const wrong = hosts.find((host) => !HOST.test(host));
+  const wrong = hosts.find((host) => !HOST.test(host) && (!isIPv6(host) || host.includes('%')));
   if (wrong !== undefined) throw new Mistake(`expected a host name or address, got ${JSON.stringify(wrong)}`);
   return { name, hosts: [...new Set([name, ...hosts, ...LOCAL])] };
 }
