@@ -18,10 +18,17 @@ import { EventRing } from './event-ring.ts';
 import { MessageRing } from './message-ring.ts';
 import { Meters } from './meters.ts';
 import type { MonitoredLogStore } from './monitored-log-store.ts';
+import type { ReadMonitor } from './read-monitor.ts';
 import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;
+/** A node is not ready from this delay on, at which its clients time out. */
+const SLOW_WRITE_MS = 5_000;
+/** A node waits this long for the feature level, which cannot rise while a member is down. */
+const LEVEL_WAIT_MS = 5_000;
+const NO_READS =
+  'linearizable reads get no answer: this node is behind the leader or cannot reach it, or a disk hangs';
 const FULL = 'no disk space or file descriptor for the log';
 
 export interface NodeMonitorOptions {
@@ -37,6 +44,8 @@ export class NodeMonitor {
   node: (KvNode & Pick<RaftNode<unknown>, 'inspect'>) | null = null;
   /** Set once the storage is open. */
   log: MonitoredLogStore | null = null;
+  /** Set once the node has recovered. */
+  reads: Pick<ReadMonitor, 'isServing' | 'sinceFirstMs'> | null = null;
   /** Replaced once the storage is open. */
   disk: () => Disk | null = () => null;
   /** Set while the server runs. */
@@ -53,6 +62,7 @@ export class NodeMonitor {
   leaderChanges = 0;
   #leader: string | null = null;
   #term = 0;
+  #hasSettledLevel = false;
   /** Resolves when the digest in progress is done. */
   #digest: Promise<void> = Promise.resolve();
   #nextDigest: Promise<ServerStatus | null> | null = null;
@@ -67,6 +77,8 @@ export class NodeMonitor {
   quotaSetBy = (): string[] => [];
   /** Whether clients are refused until the user root exists. */
   awaitsRoot = (): boolean => false;
+  /** Whether the feature level is about to rise. */
+  isLevelDue = (): boolean => false;
   /** When this process started; distinguishes its restarts. */
   readonly boot: number;
 
@@ -152,13 +164,37 @@ export class NodeMonitor {
     return this.log?.isSpaceLow() ?? false;
   }
 
-  liveness(): readonly Check[] {
+  /** Whether the node answers reads and makes writes durable. */
+  get isServing(): boolean {
+    return this.reads?.isServing !== false && this.#checkDisk(SLOW_WRITE_MS).ok;
+  }
+
+  /** A full disk passes: a restart would free no space, and readiness has a check of its own for it. */
+  #checkDisk(limitMs: number): Check {
+    if (this.#isFull) return { name: 'disk', ok: true, detail: FULL };
     const stalledMs = Math.round(this.log?.stalledMs ?? 0);
-    const waits = stalledMs === 0 ? 'no write is waiting' : `the oldest write is waiting for ${stalledMs} ms`;
+    const detail =
+      stalledMs === 0 ? 'no write is waiting' : `the oldest write is waiting for ${stalledMs} ms`;
+    return { name: 'disk', ok: stalledMs < limitMs, detail };
+  }
+
+  /** Fails only at the start, so that the members stay ready when the last step of an upgrade lets the level rise. */
+  #checkLevel(hasLeader: boolean): Check {
+    const isStarting = !this.#hasSettledLevel && (this.reads?.sinceFirstMs ?? 0) < LEVEL_WAIT_MS;
+    const isDue = hasLeader && isStarting && this.isLevelDue();
+    if (hasLeader && !isDue && this.reads?.isServing === true) this.#hasSettledLevel = true;
+    const { level } = this.#options.stateMachine;
+    return {
+      name: 'feature-level',
+      ok: !isDue,
+      detail: isDue ? `is about to rise from ${level}` : `${level}`,
+    };
+  }
+
+  liveness(): readonly Check[] {
     return [
       { name: 'event-loop', ok: true, detail: 'responding' },
-      // A full disk does not fail liveness: a restart would free no space.
-      { name: 'disk', ok: stalledMs < STALLED_MS || this.#isFull, detail: this.#isFull ? FULL : waits },
+      this.#checkDisk(STALLED_MS),
       { name: 'node', ok: this.failure === null, detail: this.failure?.message ?? 'has not failed' },
     ];
   }
@@ -168,6 +204,8 @@ export class NodeMonitor {
     const isCaughtUp = this.membership?.isCaughtUp ?? true;
     const waitsFor = this.node === null ? null : (this.membership?.waitsFor ?? null);
     const why = waitsFor === null ? '' : `; this node ${waitsFor}`;
+    // Without a leader only that check fails, so that it is enough to exclude it.
+    const lacksReads = leader !== null && this.reads?.isServing === false;
     return [
       { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },
       { name: 'leader', ok: leader !== null, detail: leader ?? `none is known${why}` },
@@ -176,6 +214,9 @@ export class NodeMonitor {
         ok: isCaughtUp,
         detail: isCaughtUp ? 'up to date since the start' : 'still catching up, or not a voter yet',
       },
+      { name: 'reads', ok: !lacksReads, detail: lacksReads ? NO_READS : 'no read is overdue' },
+      this.#checkDisk(SLOW_WRITE_MS),
+      this.#checkLevel(leader !== null),
       ...(this.awaitsRoot() ? [{ name: 'root-user', ok: false, detail: AWAITS_ROOT }] : []),
       { name: 'space', ok: !this.#isFull, detail: this.#isFull ? FULL : 'space for the log is available' },
       { name: 'not-stopping', ok: !this.stopping, detail: this.stopping ? 'is stopping' : 'runs' },

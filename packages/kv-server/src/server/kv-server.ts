@@ -10,6 +10,7 @@ import {
   type MemberProgram,
   MembershipError,
   type OpenStorage,
+  pause,
   SERVER_REMEDIES,
   within,
   withDigests,
@@ -21,10 +22,12 @@ import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
+import { isLevelDue } from '../health/is-level-due.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
+import { ReadMonitor } from '../health/read-monitor.ts';
 import type { ServerStatus } from '../health/status.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
@@ -35,6 +38,7 @@ import { KvService } from '../service/kv-service.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
+import { finishRequests } from './finish-requests.ts';
 import { handshakeOf } from './handshake.ts';
 import { MemberMemory, withMemoryFact } from './member-memory.ts';
 import { openApis } from './open-apis.ts';
@@ -42,10 +46,11 @@ import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
-/** Time limits for the phases of a graceful stop, in milliseconds: less than 8 s in total, with the transfer of leadership. */
-const DRAIN_MS = 2500;
+/** Time limits for the last phases of a graceful stop, in milliseconds: less than 8 s in total, with `finishRequests`. */
 const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
+/** The interval at which `ready` checks, once a leader is known. */
+const READY_MS = 5;
 
 /** One node of a cluster with its client APIs, within this process. Created by {@link startServer}. */
 export class KvServer {
@@ -66,7 +71,10 @@ export class KvServer {
   #listener: ClientApis | null = null;
   readonly #certificates: Certificates[] = [];
   #stopped: Promise<void> | null = null;
-  readonly #onceReady: ((error: RaftError | null) => void)[] = [];
+  #reads: ReadMonitor | null = null;
+  #hasEnded = false;
+  /** The calls of `ready` that wait for a leader. */
+  readonly #onceLed: (() => void)[] = [];
 
   /** @internal */
   constructor(options: CompleteOptions) {
@@ -118,6 +126,7 @@ export class KvServer {
         ? null
         : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
     this.#monitor.awaitsRoot = () => this.#service.privileges.guard.awaitsUsers;
+    this.#monitor.isLevelDue = () => isLevelDue(stateMachine, this.#member.possibleLevel, settings);
     this.#native = new NativeApi({
       service: this.#service,
       clock,
@@ -181,22 +190,27 @@ export class KvServer {
     return this.#monitor.status(withHash);
   }
 
-  /**
-   * Resolves once a leader is known, here or elsewhere in the cluster; before, every write is refused. Rejects with
-   * `stopped` when the node ends first.
-   */
-  async ready(): Promise<void> {
-    const node = this.node;
-    if (node !== null && node.status().leader !== null) return;
-    await new Promise<void>((resolve, reject) => {
-      this.#onceReady.push((error) => (error === null ? resolve() : reject(error)));
-      if (this.#monitor.failure !== null || this.#stopped !== null) this.#settleReady();
-    });
+  /** @internal Whether the checks of `/readyz` pass. A full disk does not count, because the node still serves reads. */
+  get isReady(): boolean {
+    return this.#monitor.readiness().every(({ name, ok }) => ok || name === 'space');
   }
 
   /**
-   * Stops gracefully within 8 s: fails readiness, transfers leadership, refuses new requests, drains those in
-   * flight, and closes. Acknowledged writes are durable. Safe to call twice. `shutdownDelayMs` and `shutdownWaitMs`
+   * Resolves once this node serves: it has caught up with a leader, and offers every operation that all members know.
+   * Rejects with `stopped` when the node ends first.
+   */
+  async ready(): Promise<void> {
+    while (!this.#hasEnded) {
+      if (this.isReady) return;
+      if (this.#service.leader !== null) await pause(this.#options.clock, READY_MS);
+      else await new Promise<void>((resolve) => this.#onceLed.push(resolve));
+    }
+    throw new RaftError('stopped', 'the server ended before it was ready');
+  }
+
+  /**
+   * Stops gracefully within 8 s: fails readiness, transfers leadership, sends clients elsewhere, finishes their
+   * requests, and closes. Acknowledged writes are durable. Safe to call twice. `shutdownDelayMs` and `shutdownWaitMs`
    * come on top.
    */
   stop(): Promise<void> {
@@ -271,10 +285,15 @@ export class KvServer {
         return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
       },
       onCertificates: (certificates) => this.#keep(certificates),
-      onMembership: (membership) => (monitor.membership = membership),
+      onMembership: (membership) => {
+        monitor.membership = membership;
+        membership.isServing = () => monitor.isServing;
+      },
       onNode: (node) => {
         monitor.node = node;
         this.#service.attach(node);
+        monitor.reads = this.#reads = new ReadMonitor(node, this.#options.clock);
+        this.#wakeReady();
         this.#rootCreator?.start();
         const { network, membership } = this.#member;
         const identity = membership?.memberIdentity?.identity ?? '';
@@ -283,7 +302,7 @@ export class KvServer {
       onEvent: (event) => this.#onEvent(event),
       onRefused: (error) => {
         monitor.failure = error;
-        this.#settleReady();
+        this.#endReady();
         this.#options.onFailure(error);
       },
     };
@@ -333,22 +352,19 @@ export class KvServer {
   #onEvent(event: NodeEvent): void {
     this.#monitor.see(event);
     this.#options.onEvent(event);
-    if (
-      event.type === 'stopped' ||
-      event.type === 'failed' ||
-      (event.type === 'role' && event.leader !== null)
-    )
-      this.#settleReady();
+    if (event.type === 'role') this.#wakeReady();
+    if (event.type === 'stopped' || event.type === 'failed') this.#endReady();
     if (event.type === 'failed') this.#options.onFailure(event.error);
   }
 
-  #settleReady(): void {
-    const leader = this.node?.status().leader ?? null;
-    const error =
-      this.#monitor.failure === null && leader !== null
-        ? null
-        : new RaftError('stopped', 'the server ended before a leader was known');
-    for (const settle of this.#onceReady.splice(0)) settle(error);
+  #wakeReady(): void {
+    for (const resolve of this.#onceLed.splice(0)) resolve();
+  }
+
+  #endReady(): void {
+    this.#hasEnded = true;
+    this.#reads?.stop();
+    this.#wakeReady();
   }
 
   #urlOf(node: NodeId): string | null {
@@ -358,12 +374,16 @@ export class KvServer {
   }
 
   async #stop(): Promise<void> {
-    const { clock, shutdownDelayMs, shutdownWaitMs } = this.#options;
+    const { shutdownDelayMs, shutdownWaitMs } = this.#options;
     this.#monitor.stopping = true;
     if (shutdownDelayMs + shutdownWaitMs > 0) await prepareStop(this.#member, this.#service, this.#options);
-    await this.#member.handOver();
-    this.#service.refuseNew();
-    await within(clock, DRAIN_MS, this.#service.drained());
+    const parts = {
+      member: this.#member,
+      service: this.#service,
+      native: this.#native,
+      apis: this.#listener,
+    };
+    await finishRequests(parts, this.#options);
     await this.#close();
   }
 
@@ -372,17 +392,15 @@ export class KvServer {
     await this.#member.stopTasks();
     this.#digests.stop();
     this.#rootCreator?.stop();
-    // A running node settles `ready` through its `stopped` event.
-    if (this.node === null) this.#settleReady();
+    this.#endReady();
     this.#monitor.conditions?.stop();
     this.#backups.close();
     for (const certificates of this.#certificates) certificates.stop();
     const listener = this.#listener;
     const apis = Promise.all([this.#native.close(), listener?.close()]);
     if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
-    await within(clock, CLOSE_MS, this.#member.close());
+    await within(clock, CLOSE_MS, Promise.allSettled([this.#member.close(), this.#tracer?.close()]));
     this.#metrics?.close();
-    if (this.#tracer !== null) await within(clock, LINGER_MS, this.#tracer.close());
   }
 }
 

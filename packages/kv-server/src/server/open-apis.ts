@@ -62,6 +62,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     clock,
     location: () => monitor.location,
     status: () => monitor.status(false),
+    readiness: () => monitor.readiness(),
     isOutvoted: () => monitor.digests?.diverged.get(monitor.location.node)?.isOutvoted === true,
     changeMembers,
     accounts,
@@ -124,7 +125,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     origins,
     refuse,
     refuseUpgrade: refusePage,
-    isDraining: () => monitor.stopping,
+    // Without a delay, a client that is sent away early would reconnect just as the port closes.
+    isDraining: () => monitor.stopping && options.shutdownDelayMs + options.shutdownWaitMs > 0,
     tls,
   });
   const { listenLines: listen, healthSocket } = options;
@@ -169,6 +171,15 @@ class ListenerWithLines implements ClientApis {
 
   get turnedAway(): number {
     return this.#first.turnedAway + this.#lines.turnedAway;
+  }
+
+  drain(): void {
+    this.#first.drain();
+    this.#lines.stopListening();
+  }
+
+  isDrained(quietMs: number): boolean {
+    return this.#first.isDrained(quietMs);
   }
 
   async close(): Promise<void> {

@@ -66,18 +66,30 @@ async function attempt(departure: Departure, handOver: () => Promise<void>): Pro
   return await departure.attempt();
 }
 
-/** Transfers leadership while no member has a request of a plain HTTP client in flight. */
+/** Transfers leadership while no member has a request in flight. */
 async function handOverPaused(
-  { node, network }: Member<unknown>,
+  member: Member<unknown>,
   service: KvService,
   clock: Clock,
   successor: NodeId | undefined,
 ): Promise<void> {
-  if (node === null || network === null || successor === undefined) return;
-  const responsive = node.status().peers.filter(({ recentlyActive }) => recentlyActive);
+  if (member.node === null || member.network === null || successor === undefined) return;
+  await pauseMembers(member, service, clock);
+  await within(clock, TRANSFER_MS, member.node.transferLeadership(successor));
+}
+
+/** On a leader that has a possible successor: makes all members hold back requests until there is a new leader. */
+export async function pauseMembers(
+  { node, network }: Member<unknown>,
+  service: KvService,
+  clock: Clock,
+): Promise<void> {
+  if (node === null || network === null) return;
+  const { peers, voters } = node.status();
+  const responsive = peers.filter(({ recentlyActive }) => recentlyActive);
+  if (!responsive.some(({ id }) => voters.includes(id))) return;
   const addresses = responsive.flatMap(({ id }) => network.addressOf(id) ?? []);
   const paused = addresses.map((address) => network.ask(address, { ask: PAUSE }, PAUSE_MS));
   // Members of earlier releases refuse the request.
   await within(clock, PAUSE_MS, Promise.allSettled([service.handoverGate.close(node.id), ...paused]));
-  await within(clock, TRANSFER_MS, node.transferLeadership(successor));
 }

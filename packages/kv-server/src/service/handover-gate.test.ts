@@ -10,19 +10,18 @@ describe('a closed handover gate', () => {
   it('waits for the requests in flight, and holds later ones until another node leads', async () => {
     const gate = new HandoverGate(new VirtualClock());
     const steps: string[] = [];
-    let answer = (): void => undefined;
-    void gate.pass(() => new Promise<void>((resolve) => (answer = resolve)));
+    gate.enter(() => undefined);
     const drained = gate.close(OLD).then(() => steps.push('drained'));
-    const held = gate.pass(() => Promise.resolve(steps.push('sent')));
+    gate.enter(() => steps.push('first'));
+    gate.enter(() => steps.push('second'));
     gate.onLeader(null);
     gate.onLeader(OLD);
     await Promise.resolve();
     steps.push('answered');
-    answer();
+    gate.leave();
     await drained;
     gate.onLeader(NEW);
-    await held;
-    expect(steps).toEqual(['answered', 'drained', 'sent']);
+    expect(steps).toEqual(['answered', 'drained', 'first', 'second']);
   });
 
   it('opens by itself if the handover fails', async () => {

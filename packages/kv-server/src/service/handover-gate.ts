@@ -5,7 +5,7 @@ const MAX_CLOSED_MS = 2000;
 
 /**
  * Holds back requests while the leader hands over. Raft refuses a write during a transfer, and loses track of one
- * that was forwarded just before it. The client library and etcd's API retry within a session; plain HTTP clients cannot.
+ * that was forwarded just before it. Only a client with a session could retry that; etcd's clients never retry a write.
  */
 export class HandoverGate {
   readonly #clock: Clock;
@@ -27,15 +27,16 @@ export class HandoverGate {
     return new Promise((resolve) => this.#whenOpen.push(resolve));
   }
 
-  /** Runs `request` once the gate is open. */
-  async pass<Result>(request: () => Promise<Result>): Promise<Result> {
-    while (this.isClosed) await this.opened();
+  /** Runs `request` once the gate is open, in the order of the calls. It is in flight until {@link leave} is called. */
+  enter(request: () => void): void {
+    if (this.isClosed) return void this.#whenOpen.push(() => this.enter(request));
     this.#inFlight++;
-    try {
-      return await request();
-    } finally {
-      if (--this.#inFlight === 0) for (const resolve of this.#whenDrained.splice(0)) resolve();
-    }
+    request();
+  }
+
+  leave(): void {
+    if (--this.#inFlight > 0 || this.#whenDrained.length === 0) return;
+    for (const resolve of this.#whenDrained.splice(0)) resolve();
   }
 
   /** Closes the gate until another node than `leader` leads. Resolves when the requests that have passed are answered. */

@@ -8,7 +8,6 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
@@ -23,12 +22,18 @@ import { whyTooLong } from './command-length.ts';
 import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
-import { FeatureLevelMonitor } from './leader/feature-level-monitor.ts';
-import { LogTimeTicker } from './leader/log-time-ticker.ts';
-import { LogTime } from './leader/log-time.ts';
+import { LeaderTasks } from './leader/leader-tasks.ts';
 import { Proposer, type Proposals, type WritesDone } from './proposer.ts';
 import { answerRead, type Read } from './read.ts';
-import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
+import {
+  notLeading,
+  RECOVERING,
+  refusal,
+  refusalOf,
+  TOO_MANY_WRITES,
+  whyNoKey,
+  withoutLength,
+} from './refusals.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
@@ -54,13 +59,13 @@ export class KvService extends DeprecatedMethods {
   readonly bulkThrottle: BulkThrottle;
   /** The APIs check every request against it; null if no rate limit is set. */
   readonly rates: RateLimiter | null;
-  /** @internal The HTTP API sends its requests through it. */
+  /** @internal Writes and linearizable reads pass through it. */
   readonly handoverGate: HandoverGate;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
+  /** @internal The monotonic time at which this server had recovered its data, and whether it has known a leader since. */
+  readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
-  readonly #logTime: LogTime;
-  readonly #logTimeTicker: LogTimeTicker;
-  readonly #featureLevel: FeatureLevelMonitor;
+  readonly #leaderTasks: LeaderTasks;
   readonly #watches: Watches;
   readonly #stalls: StallDetector;
   readonly #scans: ScanScheduler;
@@ -88,8 +93,9 @@ export class KvService extends DeprecatedMethods {
     this.memory = new RequestMemory(options.clock, memoryBytes, this.bulkThrottle);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.handoverGate = new HandoverGate(options.clock);
-    this.#logTime = new LogTime(options.clock);
-    this.#featureLevel = new FeatureLevelMonitor({ memberLevel: () => NEWEST_LEVEL, ...options });
+    this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
+      this.#write('close-session', tick, done, TRUSTED),
+    );
     this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
     if (options.isReplaying !== undefined) this.#watches.isReplaying = options.isReplaying;
     this.#stalls = new StallDetector({
@@ -121,10 +127,11 @@ export class KvService extends DeprecatedMethods {
     this.#proposer = new Proposer({
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
+      gate: this.handoverGate,
       done: this.writesDone,
       // Only the leader stamps log time. A forwarded write carries none; the leader's ticker advances it
       // instead.
-      logTime: () => (this.#leads ? this.#logTime.stamp(options.stateMachine.logTime) : 0),
+      logTime: () => (this.#leads ? this.#leaderTasks.stamp() : 0),
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
       onRead: (read, outcome) => {
@@ -135,14 +142,6 @@ export class KvService extends DeprecatedMethods {
     this.#sortedIndex = new SortedIndexBuilder(options.clock, options.stateMachine, (done) =>
       this.#write('txn', encodeCommand({ op: 'txn', body: EMPTY_TRANSACTION }), done, TRUSTED),
     );
-    this.#logTimeTicker = new LogTimeTicker({
-      clock: options.clock,
-      stateMachine: options.stateMachine,
-      now: () => this.#logTime.stamp(options.stateMachine.logTime),
-      // Closing no session changes nothing, and can be read by all releases.
-      writeTime: (done) =>
-        this.#write('close-session', encodeCommand({ op: 'close-session' }), done, TRUSTED),
-    });
   }
 
   /** Requests that wait for their answers. */
@@ -212,6 +211,7 @@ export class KvService extends DeprecatedMethods {
   /** Begins to serve, now that the node has recovered. */
   attach(node: KvNode): void {
     this.#node = node;
+    this.startup.recoveredAt = this.#options.clock.monotonicNow();
     this.#proposer.node = node;
     node.subscribe((event) => {
       if (event.type === 'role') this.#onRole(node, event.role, event.leader);
@@ -347,7 +347,7 @@ export class KvService extends DeprecatedMethods {
     const why =
       this.#whyNoWrites(forwardWrites) ??
       this.#whyTooLate(encoded.length, isLightClient, scanCost) ??
-      whyTooLong(encoded, this.#featureLevel.isPending, this.#options);
+      whyTooLong(encoded, this.#leaderTasks.isPending, this.#options);
     if (why !== null) return this.#refuse(respond, why);
     if (caller === 'trusted' || !(this.#guard.isOn || op === 'open-session'))
       return this.#write(op, encoded, respond, context, scanCost);
@@ -370,8 +370,8 @@ export class KvService extends DeprecatedMethods {
   #whenUpToDate(respond: ReplyCallback, run: () => void): void {
     const why = this.#whyClosed();
     if (why !== null) return this.#refuse(respond, why);
-    if (this.#leads && !this.#featureLevel.isPending) return run();
-    this.#node?.read((outcome) => {
+    if (this.#leads && !this.#leaderTasks.isPending) return run();
+    this.#proposer.barrier((outcome) => {
       if (outcome.ok) run();
       else this.#refuseFor(respond, outcome.error);
     });
@@ -411,9 +411,8 @@ export class KvService extends DeprecatedMethods {
   }
 
   #stopTimers(): void {
-    this.#logTimeTicker.stop();
+    this.#leaderTasks.stop();
     this.#stalls.stop();
-    this.#featureLevel.stop();
   }
 
   /** Resolves when no request is in flight. */
@@ -422,7 +421,7 @@ export class KvService extends DeprecatedMethods {
   }
 
   #whyClosed(): ErrorReply | null {
-    if (this.#node === null) return refusal('busy', 'this server is still recovering its data');
+    if (this.#node === null) return RECOVERING;
     if (this.#stopping) return refusal('shutting_down', 'this server is stopping');
     const { maxInFlight = DEFAULT_MAX_IN_FLIGHT } = this.#options;
     if (this.inFlight < maxInFlight) return null;
@@ -470,14 +469,12 @@ export class KvService extends DeprecatedMethods {
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {
     this.#leads = role === 'leader';
     this.#leader = leader;
-    this.handoverGate.onLeader(leader);
+    this.startup.hasHadLeader ||= leader !== null;
     this.#watches.follow(leader !== null);
-    this.#logTimeTicker.stop();
-    this.#featureLevel.stop();
-    if (!this.#leads) return;
-    this.#logTime.begin(this.#options.stateMachine.logTime);
-    this.#logTimeTicker.start();
-    this.#featureLevel.start(node);
+    this.#leaderTasks.stop();
+    if (this.#leads) this.#leaderTasks.start(node);
+    // Last, because the writes that were held back need the new leader's log time.
+    this.handoverGate.onLeader(leader);
   }
 
   #refuseFor(respond: ReplyCallback, error: RaftError): void {

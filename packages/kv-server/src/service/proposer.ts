@@ -7,6 +7,7 @@ import { LoadShedder, type LoadShedderOptions, type Ticket } from '../admission/
 import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
+import type { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 
@@ -48,6 +49,7 @@ export interface Proposals {
 export interface ProposerOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
+  readonly gate: HandoverGate;
   /** Counters that the proposer updates. */
   readonly done: WritesDone;
   /** The log time for an entry proposed now; 0 unless this node is the leader. */
@@ -183,8 +185,19 @@ export class Proposer<Read> {
       });
   }
 
+  /** Calls `settle` once the local state may answer a linearizable read. */
+  barrier(settle: (outcome: ReadOutcome) => void): void {
+    const { gate } = this.#options;
+    gate.enter(() =>
+      this.node?.read((outcome) => {
+        gate.leave();
+        settle(outcome);
+      }),
+    );
+  }
+
   #confirm(reads: readonly Read[]): void {
-    this.node?.read((outcome) => {
+    this.barrier((outcome) => {
       for (const read of reads) {
         this.#inFlight--;
         this.#options.onRead(read, outcome);
@@ -214,14 +227,14 @@ export class Proposer<Read> {
   }
 
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd?: () => void): void {
-    const { clock, done, logTime, onReply, onFailure } = this.#options;
+    const { clock, gate, done, logTime, onReply, onFailure } = this.#options;
     const entry = batch.encode();
-    // Stamp now, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
+    // Stamp when proposing, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
     // paused leader may be deposed by then, and would forward a time far ahead of its successor's: leases
     // would expire early.
     const stamp = (): void => batch.stamp(entry, logTime());
-    stamp();
     const onOutcome = (outcome: ProposalOutcome<Replies>): void => {
+      gate.leave();
       if (outcome.ok) {
         const now = clock.monotonicNow();
         shedder.done(ticket, now);
@@ -241,7 +254,10 @@ export class Proposer<Read> {
       });
       this.#noticeDrained();
     };
-    this.node?.propose(entry, onOutcome, stamp);
+    gate.enter(() => {
+      stamp();
+      this.node?.propose(entry, onOutcome, stamp);
+    });
   }
 
   #noticeDrained(): void {

@@ -17,6 +17,9 @@ export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are 
 /** The end of a query that nobody waits for any more. */
 export const CLIENT_GONE: ErrorReply = refusal('busy', 'the client is gone');
 
+/** The refusal of a server that has no Raft node yet. */
+export const RECOVERING: ErrorReply = refusal('busy', 'this server is still recovering its data');
+
 /** Whether something that was thrown is a refusal of the service. */
 export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;

@@ -143,7 +143,9 @@ export class TestCluster {
     // Saves the wait for an election timeout.
     if (!this.#nodes.some(({ server }) => server?.service.leads)) this.#nodes[0]?.server?.node?.campaign();
     await this.#waitFor('all nodes to offer every operation', () => {
-      const isCurrent = this.#nodes.every(({ server }) => server?.featureLevel === NEWEST_LEVEL);
+      const isCurrent = this.#nodes.every(
+        ({ server }) => server?.featureLevel === NEWEST_LEVEL && server.isReady,
+      );
       return isCurrent && this.#leader();
     });
   }

@@ -131,6 +131,12 @@ export class Member<Result> {
     return commonLevel(this.#node, this.#transport, this.#program.traits.newestLevel);
   }
 
+  /** The highest feature level that no member has ruled out by its report. */
+  get possibleLevel(): number {
+    const { newestLevel } = this.#program.traits;
+    return commonLevel(this.#node, this.#transport, newestLevel, newestLevel);
+  }
+
   /** Opens disk and network. A node without data that has peers goes on to bootstrap in the background. */
   async open(): Promise<void> {
     const { id, random, waitToBeAdded } = this.#options;

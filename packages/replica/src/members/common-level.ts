@@ -4,16 +4,21 @@ import { roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import { factsFrom, levelOf } from './peers.ts';
 
-/** The highest feature level that all members have reported. */
+/** The highest feature level that all members have reported. One that has not reported counts as `unreported`. */
 export function commonLevel(
   node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
   transport: Transport | null,
   newestLevel: number,
+  unreported = 1,
 ): number {
   if (node === null || transport === null) return 1;
   // The level of an unstarted member is checked when its node connects.
   const others = membersOf(node.status().configuration).filter(
     (id) => id !== node.id && roleOfUnstarted(id) === null,
   );
-  return Math.min(newestLevel, ...others.map((id) => levelOf(factsFrom(transport.peerFacts(id)))));
+  const levels = others.map((id) => {
+    const facts = transport.peerFacts(id);
+    return facts === undefined ? unreported : levelOf(factsFrom(facts));
+  });
+  return Math.min(newestLevel, ...levels);
 }

@@ -73,6 +73,8 @@ export class Membership implements PeerHooks {
   #explanation: string | null = null;
   /** Whether the node was told to stop; peers see it. */
   isStopping = false;
+  /** Whether the node serves, as far as its program knows. A peer that is about to stop counts on it only then. */
+  isServing = (): boolean => true;
 
   constructor(options: MembershipOptions, record: MemberRecordStore) {
     this.#options = options;
@@ -547,7 +549,7 @@ export class Membership implements PeerHooks {
       memberIdentity,
       node: this.#node?.inspect(),
       logState: this.#logState,
-      isCaughtUp: this.isCaughtUp,
+      isCaughtUp: this.isCaughtUp && this.isServing(),
       isStopping: this.isStopping,
       bootstrap: this.#bootstrap,
       peerAddresses: this.#peerAddresses,

@@ -25,7 +25,7 @@ function setUp() {
       ),
     );
   const app = new Hono();
-  new EtcdHealth({ store, alarms, isVoter: () => true }).addRoutes(app);
+  new EtcdHealth({ store, alarms, isVoter: () => true, readiness: () => [] }).addRoutes(app);
   const get = async (path: string): Promise<string> => await (await app.request(path)).text();
   return { ...etcd, ask, get };
 }

@@ -16,7 +16,7 @@ import type { ChangeMembers } from '../http/member-routes.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
-import { isTransient, type EtcdStore } from './store.ts';
+import type { EtcdStore } from './store.ts';
 
 /** The members of the cluster, as etcd's clients know them. */
 export class EtcdMembers {
@@ -82,7 +82,7 @@ export async function asEtcd<Result>(
   try {
     return await store.retryWithoutLeader(
       unlessCancelled(call, run),
-      (error) => isRefusal(error) && isTransient(error.code, call),
+      (error) => isRefusal(error) && store.isTransient(error, call),
     );
   } catch (error) {
     throw isRefusal(error) ? errorOf(error, call.caller.authorization !== undefined) : error;

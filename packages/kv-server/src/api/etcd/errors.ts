@@ -1,5 +1,7 @@
 import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
+import { AWAITS_ROOT } from '../../service/auth/access-guard.ts';
+import { RECOVERING } from '../../service/refusals.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
 /** An error with etcd's message. Clients compare these texts exactly, so they must not change. */
@@ -44,8 +46,25 @@ function detailOf(code: ErrorCode, message: string): string {
   return isOurs ? `: ${message}` : '';
 }
 
+/**
+ * The code by which etcd's API treats a refusal. A server that is starting says `busy`, which etcd's clients would
+ * take for overload and not retry.
+ */
+export function codeOf(refusal: ErrorReply): ErrorCode {
+  if (refusal === RECOVERING) return 'not_leader';
+  return refusal.message === AWAITS_ROOT ? 'upgrade_incomplete' : refusal.code;
+}
+
+/** Rethrows the error of a call that has changed the store, without inviting the client to repeat that call. */
+export function failAfterChange(error: unknown): never {
+  const isRetryable = error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'busy');
+  throw isRetryable ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
+}
+
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
-export function errorOf({ code, message, leader }: ErrorReply, hasCredentials: boolean): GrpcError {
+export function errorOf(refusal: ErrorReply, hasCredentials: boolean): GrpcError {
+  const { message, leader } = refusal;
+  const code = codeOf(refusal);
   if (code === 'not_leader')
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !hasCredentials)

@@ -1,7 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
 import type { Headroom } from '../../admission/headroom.ts';
-import type { NodeLocation, ServerStatus } from '../../health/status.ts';
+import type { Check, NodeLocation, ServerStatus } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
@@ -28,6 +28,8 @@ export interface EtcdOptions {
   readonly clock: Clock;
   readonly location: () => NodeLocation;
   readonly status: () => ServerStatus | null;
+  /** The server's own checks of `/readyz`. */
+  readonly readiness: () => readonly Check[];
   /** Whether the data of this member differs from that of the majority. */
   readonly isOutvoted: () => boolean;
   readonly changeMembers: ChangeMembers;
@@ -37,6 +39,7 @@ export interface EtcdOptions {
 }
 
 const SERVING = 1;
+const NOT_SERVING = 2;
 
 export interface EtcdApi {
   /** All methods of etcd's v3 API, by the paths that gRPC gives them. */
@@ -48,7 +51,12 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
   const store = new EtcdStore(options);
   const alarms = new EtcdAlarms(store, options.isOutvoted);
   const members = new EtcdMembers(store, options.changeMembers);
-  const { accounts, backups, status } = options;
+  const { accounts, backups, status, readiness } = options;
+  const isVoter = (): boolean => {
+    const found = status();
+    return found?.voters.includes(found.node) === true;
+  };
+  const health = new EtcdHealth({ store, alarms, isVoter, readiness });
   const methods = new Map<string, Method>();
   const add = (service: string, all: Readonly<Record<string, Method>>): void => {
     for (const [name, method] of Object.entries(all)) methods.set(`/${service}/${name}`, method);
@@ -70,12 +78,9 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
   add('grpc.health.v1.Health', {
     Check: unary(messages.nothing, messages.healthResponse, () => {
       if (status() === null) throw new GrpcError('unavailable', 'this server is still recovering its data');
-      return Promise.resolve({ status: SERVING });
+      const isReady = [...readiness(), ...health.readiness].every(({ ok }) => ok);
+      return Promise.resolve({ status: isReady ? SERVING : NOT_SERVING });
     }),
   });
-  const isVoter = (): boolean => {
-    const found = status();
-    return found?.voters.includes(found.node) === true;
-  };
-  return { methods, health: new EtcdHealth({ store, alarms, isVoter }) };
+  return { methods, health };
 }

@@ -8,11 +8,15 @@ import type { EtcdStore } from './store.ts';
 
 /** A read that takes longer fails its check. */
 const READ_TIMEOUT_MS = 5_000;
+/** The checks of `/readyz` whose failure a read does not reveal. */
+const BEYOND_READS: ReadonlySet<string> = new Set(['disk', 'feature-level', 'root-user', 'not-stopping']);
 
 export interface EtcdHealthOptions {
   readonly store: EtcdStore;
   readonly alarms: EtcdAlarms;
   readonly isVoter: () => boolean;
+  /** The server's own checks of `/readyz`. */
+  readonly readiness: () => readonly Check[];
 }
 
 /** etcd's plain HTTP paths: `/version`, `/health`, and the single checks under `/livez` and `/readyz`. */
@@ -63,13 +67,17 @@ export class EtcdHealth {
   }
 
   async #whyUnhealthy(excluded: readonly string[], serializable: boolean): Promise<string | null> {
-    const { store, alarms } = this.#options;
+    const { store, alarms, readiness } = this.#options;
     if (!serializable && store.service.leader === null) return 'RAFT NO LEADER';
     // The read comes first, so that this member has applied the alarms that were acknowledged.
     const why = await this.#whyNoRead(serializable);
     const alarm = alarms.all.find(({ kind }) => !excluded.includes(kind));
     if (alarm !== undefined) return `ALARM ${alarm.kind}`;
-    return why === null ? null : `RANGE ERROR:${why}`;
+    if (why !== null) return `RANGE ERROR:${why}`;
+    const failed = serializable
+      ? undefined
+      : readiness().find(({ name, ok }) => !ok && BEYOND_READS.has(name));
+    return failed === undefined ? null : `${failed.name}: ${failed.detail}`;
   }
 
   #whyNoRead(serializable: boolean): Promise<string | null> {

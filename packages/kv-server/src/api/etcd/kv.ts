@@ -5,7 +5,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
 import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
-import { etcdError } from './errors.ts';
+import { etcdError, failAfterChange } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
 import { isReversed, pastDeadline, type EtcdStore } from './store.ts';
@@ -149,16 +149,21 @@ async function deleteInPieces(
 ): Promise<messages.DeleteResponse> {
   let deleted = 0;
   let attemptCall = call;
+  const fail = (error: unknown): never => {
+    if (deleted > 0) failAfterChange(error);
+    throw error;
+  };
   for (let { key } = all; ;) {
     // A page of keys also ends by its bytes, so long keys make smaller batches.
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
-    const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, attemptCall);
+    const found = await store
+      .query(only({ ...page, range: { key, end: all.end } }), false, attemptCall)
+      .catch(fail);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
-    const { outcomes, revision } = await store.transact(
-      only({ do: 'delete', range: piece, previous: false }),
-      attemptCall,
-    );
+    const { outcomes, revision } = await store
+      .transact(only({ do: 'delete', range: piece, previous: false }), attemptCall)
+      .catch(fail);
     // After the first batch, ignore the deadline, so that the range is not left half deleted.
     attemptCall = pastDeadline(call);
     deleted += (outcomes[0] as Extract<Outcome, { did: 'delete' }>).deleted;
@@ -181,7 +186,11 @@ export async function txn(
   const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {
     const written = outcomes.some(isChange) ? [] : null;
     const at = { written, store, call, revision, isChanged: written === null, answered: { bytes: 0 } };
-    return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
+    const finished = plan.finish(succeeded, outcomes, at);
+    return {
+      header: store.header(revision),
+      ...(await (written === null ? finished : finished.catch(failAfterChange))),
+    };
   };
   const run = async (
     transaction: Transaction,

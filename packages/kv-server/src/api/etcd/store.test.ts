@@ -25,6 +25,8 @@ function setUp(...replies: readonly Reply[]) {
   const left = [...replies];
   const service = {
     leader: 'n1',
+    startup: { hasHadLeader: true },
+    handoverGate: { isClosed: false },
     isFull: () => false,
     execute: (command: Uint8Array, respond: (reply: Reply) => void) =>
       respond(peekOperation(command) === 'open-session' ? BUSY : (left.shift() ?? ANSWER)),

@@ -24,7 +24,7 @@ import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
 import { query, transact, type Done } from '../shared/store-calls.ts';
-import { errorOf, etcdError } from './errors.ts';
+import { codeOf, errorOf, etcdError } from './errors.ts';
 import { HistoryPins } from './history-pins.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
@@ -117,7 +117,29 @@ export class EtcdStore {
 
   /** Throws a `GrpcError` if a caller that needs a leader would find none. */
   checkLeader({ needsLeader }: CallContext): void {
-    if (needsLeader && this.service.leader === null) throw etcdError('unavailable', 'no leader');
+    if (needsLeader && this.service.leader === null && !this.#expectsLeader)
+      throw etcdError('unavailable', 'no leader');
+  }
+
+  /** Whether to retry a refused call soon. */
+  isTransient(refusal: ErrorReply, call: CallContext): boolean {
+    const code = codeOf(refusal);
+    if (isTransient(code, call)) return true;
+    // A leader may have appeared since the refusal.
+    return (
+      code === 'not_leader' &&
+      (this.#expectsLeader || (refusal.leader === null && this.service.leader !== null))
+    );
+  }
+
+  /** At a start and during a handover, the lack of a leader does not mean that this server is cut off. */
+  get #expectsLeader(): boolean {
+    return this.service.handoverGate.isClosed || (!this.service.startup.hasHadLeader && this.#isYoung);
+  }
+
+  /** Counted from the recovery, which may take long, and before which gRPC clients cannot connect. */
+  get #isYoung(): boolean {
+    return this.clock.monotonicNow() < (this.service.startup.recoveredAt ?? this.#startedAt) + TIMEOUT_MS;
   }
 
   /**
@@ -125,8 +147,7 @@ export class EtcdStore {
    * to wait. Callers share one promise, so they resume in arrival order.
    */
   firstLeader(): Promise<void> | null {
-    const mustWait = (): boolean =>
-      this.service.leader === null && this.clock.monotonicNow() < this.#startedAt + TIMEOUT_MS;
+    const mustWait = (): boolean => this.service.leader === null && this.#isYoung;
     if (this.#firstLeader === null && mustWait())
       this.#firstLeader = new Promise((resolve) => {
         const check = (): void => {
@@ -179,7 +200,7 @@ export class EtcdStore {
       const attemptCall = unknown === null ? call : pastDeadline(call);
       const { result, isFull } = await this.#attempt(operation, idempotencyKey, attemptCall, endsAt);
       if (!('code' in result)) return result;
-      const { code } = result;
+      const code = codeOf(result);
       const isLate = clock.monotonicNow() >= endsAt;
       if (code === 'outcome_unknown' && idempotencyKey.session !== 0) unknown = result;
       if (unknown !== null) {
@@ -203,7 +224,7 @@ export class EtcdStore {
         continue;
       } else {
         const isBriefly = code === 'busy' && !isFull && attempts < ATTEMPTS;
-        if (isLate || !(isBriefly || isTransient(code, call))) fail(result);
+        if (isLate || !(isBriefly || this.isTransient(result, call))) fail(result);
       }
       await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve));
     }

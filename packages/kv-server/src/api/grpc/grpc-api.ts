@@ -29,6 +29,7 @@ export interface GrpcApiOptions {
 export class GrpcApi {
   readonly #options: GrpcApiOptions;
   readonly #connections = new Set<GrpcConnection>();
+  #isDraining = false;
 
   constructor(options: GrpcApiOptions) {
     this.#options = options;
@@ -69,7 +70,18 @@ export class GrpcApi {
       },
     });
     connection.attach(session);
+    if (this.#isDraining) connection.drain();
     return connection;
+  }
+
+  /** Sends GOAWAY, and goes on serving the calls that clients have made before they see it. */
+  drain(): void {
+    this.#isDraining = true;
+    for (const connection of this.#connections) connection.drain();
+  }
+
+  get isDrained(): boolean {
+    return [...this.#connections].every((connection) => connection.isDrained);
   }
 
   /**

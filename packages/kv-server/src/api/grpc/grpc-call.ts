@@ -75,14 +75,13 @@ export class GrpcCall implements StreamListener, Outgoing {
   #sharedBytes = 0;
 
   constructor(options: GrpcCallOptions) {
-    const { api, method, headers } = options;
+    const { api, headers } = options;
     const { clock, service } = api;
     this.#options = options;
-    const isLongRunning = method.kind === 'stream' || method.isLongRunning;
     const now = clock.monotonicNow();
     this.#begunAt = now;
     this.#deadline = now + headers.timeoutMs;
-    this.#endsAt = isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
+    this.#endsAt = this.isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
     this.#reader = new MessageReader(
       service.memory,
       headers.encoding,
@@ -200,10 +199,15 @@ export class GrpcCall implements StreamListener, Outgoing {
     );
   }
 
+  /** Whether the call is a stream, or may wait for as long as the client likes. */
+  get isLongRunning(): boolean {
+    const { method } = this.#options;
+    return method.kind === 'stream' || method.isLongRunning;
+  }
+
   /** On shutdown, fails a streaming or long-running call. Other calls run to completion. */
   stop(): void {
-    if (this.#options.method.kind === 'stream' || this.#options.method.isLongRunning)
-      this.fail(new GrpcError('unavailable', 'etcdserver: server stopped'));
+    if (this.isLongRunning) this.fail(new GrpcError('unavailable', 'etcdserver: server stopped'));
   }
 
   #onLast(): void {

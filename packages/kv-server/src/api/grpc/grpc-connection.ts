@@ -145,6 +145,16 @@ export class GrpcConnection implements TrackedConnection {
     }
   }
 
+  /** Tells the client to make its next calls elsewhere. */
+  drain(): void {
+    this.#session?.drain();
+  }
+
+  /** Whether the client will make no further call, and only streaming and long-running ones are open. */
+  get isDrained(): boolean {
+    return this.#session?.takesRequests !== true && [...this.#calls].every((call) => call.isLongRunning);
+  }
+
   /** Graceful shutdown: fails streaming and long-running calls, and lets the other calls finish. */
   finish(): void {
     this.#session?.close();

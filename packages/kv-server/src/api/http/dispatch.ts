@@ -6,7 +6,6 @@ import {
   type ErrorReply,
   type IdempotencyKey,
   NO_SESSION,
-  peekOperation,
   type Request as Operation,
   type Reply,
 } from '@seaworthy/client/wire';
@@ -76,12 +75,8 @@ export function executorOf(
 }
 
 export async function send(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
-  const request = (): Promise<Answer> => sendNow(service, context, encoded);
-  // A watch survives a handover, and may wait for longer than the leader can.
-  return await (peekOperation(encoded) === 'watch' ? request() : service.handoverGate.pass(request));
-}
-
-async function sendNow(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
+  // A redirect during a handover would lead to the node that is stopping.
+  if (service.handoverGate.isClosed) await service.handoverGate.opened();
   const forwardWrites = shouldForward(service, context);
   const isCancelled = (): boolean => isClosed(context);
   return await new Promise<Answer>((resolve, reject) => {

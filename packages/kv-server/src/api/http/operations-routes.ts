@@ -35,6 +35,7 @@ const healthQuery = z.object({
 /** etcd's names for checks of `/readyz`. */
 const ETCD_NAMES: Readonly<Record<string, string>> = {
   leader: 'linearizable_read',
+  reads: 'linearizable_read',
   'caught-up': 'non_learner',
 };
 const statusQuery = z.object({ hash: z.enum(['true', 'false']).optional() });

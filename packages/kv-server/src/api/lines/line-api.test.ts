@@ -316,7 +316,12 @@ describe('a connection', () => {
     ]);
     service.refuseNew();
     await api.close();
-    expect(await peer.end()).toMatchObject([{}, {}, { watch: 1, code: 'shutting_down', retryable: true }]);
+    expect(await peer.end()).toMatchObject([
+      {},
+      {},
+      { watch: 1, code: 'shutting_down', retryable: true },
+      { code: 'shutting_down', retryable: true },
+    ]);
   });
 
   it('is held to the rates of all clients', async () => {

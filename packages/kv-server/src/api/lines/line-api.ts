@@ -80,6 +80,11 @@ export class LineApi {
     return { host, port };
   }
 
+  /** Stops accepting connections; the open ones are still served. */
+  stopListening(): void {
+    this.#server.close();
+  }
+
   /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));

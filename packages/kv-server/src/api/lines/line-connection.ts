@@ -34,6 +34,7 @@ export const SLOW_READER_MS = 30_000;
 /** Lingering close: time for the client to read the last response, during which its input is discarded. */
 const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;
+const STOPPING = new ApiError('shutting_down', 'this server is stopping');
 
 export interface LineConnectionOptions {
   readonly socket: Socket;
@@ -79,6 +80,7 @@ export class LineConnection implements LineClient {
   #waiting = 0;
   #lastRequestAt: number | null = null;
   #isClosing = false;
+  #isStopping = false;
 
   constructor(options: LineConnectionOptions) {
     this.#options = options;
@@ -141,8 +143,12 @@ export class LineConnection implements LineClient {
     this.#end();
   }
 
-  /** Ends the connection once its requests are answered. */
+  /**
+   * Ends the connection once its requests are answered, with a last line that tells a client whose next request
+   * crosses the close that this request had no effect.
+   */
   close(): void {
+    this.#isStopping = !this.#isClosing;
     this.#isClosing = true;
     this.#endIfDone();
   }
@@ -320,7 +326,10 @@ export class LineConnection implements LineClient {
   }
 
   #endIfDone(): void {
-    if (this.#isClosing && !this.isWaiting) this.#end();
+    if (!this.#isClosing || this.isWaiting) return;
+    const { socket } = this.#options;
+    if (this.#isStopping && socket.writable) socket.write([...lineOf(STOPPING.body)].join(''));
+    this.#end();
   }
 
   #end(): void {

@@ -32,6 +32,9 @@ export class Acceptor {
   turnedAway = 0;
   readonly #clock: Clock;
   readonly #connections = new WeakMap<object, HttpConnection>();
+  readonly #open = new Set<HttpConnection>();
+  /** When an HTTP connection last closed. */
+  #closedAt = -Infinity;
   readonly #silent = new Set<Socket>();
 
   constructor(clock: Clock, count: number) {
@@ -49,8 +52,20 @@ export class Acceptor {
     const tracked = new HttpConnection(socket, this.#clock);
     if (!this.limiter.take(tracked)) return this.#serveHealthCheckOnly(socket, serve);
     this.#connections.set(socket, tracked);
-    socket.once('close', () => this.limiter.leave(tracked));
+    this.#open.add(tracked);
+    socket.once('close', () => {
+      this.#open.delete(tracked);
+      if (!tracked.isUpgraded) this.#closedAt = this.#clock.monotonicNow();
+      this.limiter.leave(tracked);
+    });
     serve();
+  }
+
+  /** Whether all HTTP connections have been without a request for `quietMs`. */
+  isDrained(quietMs: number): boolean {
+    // A client with a pool goes on to its next connection, however long that one has been idle.
+    const isRecent = this.#clock.monotonicNow() - this.#closedAt < quietMs;
+    return [...this.#open].every((one) => one.isUpgraded || (!isRecent && one.isDrained(quietMs)));
   }
 
   /**

@@ -6,7 +6,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import { type AddressInfo, Server as NetServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
@@ -87,6 +87,10 @@ export interface ClientApis {
   readonly connections?: number;
   /** Total number of connections rejected at the limit. */
   readonly turnedAway?: number;
+  /** @internal Stops accepting connections, and tells the clients of HTTP and gRPC to go elsewhere. They are still served. */
+  drain?(): void;
+  /** @internal After `drain`: whether those clients have their answers, except on streams, and have sent nothing for `quietMs`. */
+  isDrained?(quietMs: number): boolean;
   /** Stops accepting connections, and resolves when the open ones have drained. */
   close(): Promise<void>;
   /** Ends the connections that are still open. */
@@ -135,6 +139,19 @@ export class ClientListener implements ClientApis {
 
   get turnedAway(): number {
     return this.#acceptor?.turnedAway ?? 0;
+  }
+
+  /** @internal */
+  drain(): void {
+    this.#bound ??= this.#server.address();
+    // The HTTP server's own `close` would also end the idle connections, on which a request may be under way.
+    NetServer.prototype.close.call(this.#server);
+    this.#grpc?.drain();
+  }
+
+  /** @internal */
+  isDrained(quietMs: number): boolean {
+    return this.#acceptor?.isDrained(quietMs) !== false && this.#grpc?.isDrained !== false;
   }
 
   /** Stops accepting connections, and resolves when the open ones have drained. */
@@ -195,7 +212,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     pipelines.take(request.socket, response, () => handle(request, response));
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     acceptor.onRequest(request.socket, response);
-    if (options.isDraining?.() === true) response.setHeader('connection', 'close');
+    if (!server.listening || options.isDraining?.() === true) response.setHeader('connection', 'close');
     readThrottle.begins(request, response);
     unreadBodies.expect(request, response);
     if (options.origins?.answerPreflight(request, response) === true) return;

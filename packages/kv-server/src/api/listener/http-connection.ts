@@ -15,11 +15,15 @@ export class HttpConnection implements TrackedConnection {
   readonly #clock: Clock;
   #lastRequestAt: number | null = null;
   #waiting = 0;
+  /** The response to the latest request, until all responses have ended. */
+  #response: ServerResponse | null = null;
+  #idleSince: number;
   #webSocket: TrackedConnection | null = null;
 
   constructor(socket: Socket, clock: Clock) {
     this.#socket = socket;
     this.#clock = clock;
+    this.#idleSince = clock.monotonicNow();
   }
 
   get lastRequestAt(): number | null {
@@ -34,13 +38,27 @@ export class HttpConnection implements TrackedConnection {
     return this.#socket.isPaused();
   }
 
+  get isUpgraded(): boolean {
+    return this.#webSocket !== null;
+  }
+
+  /** Whether no HTTP request waits for its response, and none has for `quietMs`. A stream that has begun does not count. */
+  isDrained(quietMs: number): boolean {
+    return this.#response?.headersSent ?? this.#clock.monotonicNow() - this.#idleSince >= quietMs;
+  }
+
   /** Counts a request as in flight until `response` closes. */
   onRequest(response: ServerResponse): void {
     this.#waiting++;
+    this.#response = response;
     this.#lastRequestAt = this.#clock.monotonicNow();
     const credit = creditOf(this.#socket);
     credit.setOccupied(true, this.#lastRequestAt);
-    response.once('close', () => credit.setOccupied(--this.#waiting > 0, this.#clock.monotonicNow()));
+    response.once('close', () => {
+      this.#idleSince = this.#clock.monotonicNow();
+      if (--this.#waiting === 0) this.#response = null;
+      credit.setOccupied(this.#waiting > 0, this.#idleSince);
+    });
   }
 
   upgradeTo(webSocket: TrackedConnection): void {

@@ -80,6 +80,12 @@ export class NativeApi {
     return this.#connections.size;
   }
 
+  /** @internal Whether a client that is still connected has sent a request within the last `ms`. */
+  wasUsedWithin(ms: number): boolean {
+    const since = this.#options.clock.monotonicNow() - ms;
+    return [...this.#connections.values()].some(({ lastRequestAt }) => (lastRequestAt ?? since) > since);
+  }
+
   /** Takes over a connection that asks for a WebSocket, or refuses it in HTTP. */
   upgrade(
     request: IncomingMessage,

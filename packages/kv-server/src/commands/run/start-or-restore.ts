@@ -86,10 +86,16 @@ async function removeBlankFiles(directory: string): Promise<void> {
 async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | null> {
   let onNewCluster = (): void => undefined;
   const isFirst = new Promise<boolean>((resolve) => (onNewCluster = () => resolve(true)));
-  const server = await startServer({ ...options, onNewCluster });
+  let onLeader = (): void => undefined;
+  const hasLeader = new Promise<void>((resolve) => (onLeader = resolve));
+  const onEvent: KvServerOptions['onEvent'] = (event) => {
+    if (event.type === 'role' && event.leader !== null) onLeader();
+    options.onEvent?.(event);
+  };
+  const server = await startServer({ ...options, onNewCluster, onEvent });
   if (server.hasData) return server;
   // `onFailure` reports why a server ends before it is ready.
-  const settled = server.ready().catch(() => undefined);
+  const settled = Promise.race([hasLeader, server.ready().catch(() => undefined)]);
   if (!(await Promise.race([isFirst, settled.then(() => false)]))) return server;
   await server.stop();
   return null;

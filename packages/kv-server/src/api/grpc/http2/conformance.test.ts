@@ -367,6 +367,15 @@ describe('the server', () => {
     expect(streams).toHaveLength(1);
   });
 
+  it('6.8 serves the streams that cross a graceful GOAWAY, until the client has answered its PING', () => {
+    const { frames, session, streams, say } = open();
+    session.drain();
+    const [ping] = ofType(frames, 'ping');
+    say(headersFrame(3), frame('ping', 0, ping?.payload ?? 8, FLAG.ack), headersFrame(5));
+    expect(ofType(frames, 'goAway').map(({ payload }) => payload.readUInt32BE(0))).toEqual([2 ** 31 - 1, 3]);
+    expect(streams).toHaveLength(2);
+  });
+
   it('6.8 answers the open streams of a client that sends GOAWAY', () => {
     const { frames, stream, say } = open();
     say(frame('goAway', 0, 8));

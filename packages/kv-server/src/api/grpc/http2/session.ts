@@ -52,6 +52,10 @@ const HANDSHAKE_MS = 10_000;
 /** Keepalive: a client is pinged after `SILENCE_MS` of silence, and must respond within `ANSWER_MS`. */
 export const SILENCE_MS = 60_000;
 export const ANSWER_MS = 20_000;
+/** Section 6.8: a first GOAWAY names the highest stream id, so that the requests that cross it are still served. */
+const ANY_STREAM = 2 ** 31 - 1;
+/** The PING that follows that GOAWAY. Its acknowledgement comes after the client's last request. */
+const DRAIN_PING = Buffer.from('draining');
 /** Time for a client to read the GOAWAY after a protocol violation. */
 const LINGER_MS = 1_000;
 /**
@@ -85,6 +89,7 @@ export class Http2Session implements StreamLink {
   #idleFrames = 0;
   #idleSince = 0;
   #dataFramesAtPing = 0;
+  #isDraining = false;
   #isClosing = false;
   #isOver = false;
   readonly #cancelHandshake: Cancel;
@@ -121,6 +126,20 @@ export class Http2Session implements StreamLink {
   /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
     return this.#outbox.unsentBytes;
+  }
+
+  /** Whether the client may open further streams. */
+  get takesRequests(): boolean {
+    return !this.#isClosing && !this.#isOver;
+  }
+
+  /** Tells the client to open no more streams, and calls {@link close} once it has confirmed that. */
+  drain(): void {
+    if (this.#isDraining || !this.takesRequests) return;
+    this.#isDraining = true;
+    this.#outbox.send(FRAME.goAway, 0, 0, numbers(ANY_STREAM, HTTP2_CODES.none));
+    this.#outbox.send(FRAME.ping, 0, 0, DRAIN_PING);
+    this.#outbox.flush();
   }
 
   /** Graceful shutdown: sends GOAWAY, and closes when the open streams are done. */
@@ -413,7 +432,10 @@ export class Http2Session implements StreamLink {
   }
 
   #onPing(frame: Frame): void {
-    if ((frame.flags & FLAG.ack) !== 0) return;
+    if ((frame.flags & FLAG.ack) !== 0) {
+      if (this.#isDraining && DRAIN_PING.equals(frame.payload)) this.close();
+      return;
+    }
     // gRPC clients ping after each response to estimate the bandwidth-delay product; such pings are not a
     // flood.
     if (this.#outbox.dataFrames === this.#dataFramesAtPing) this.#countIdle();

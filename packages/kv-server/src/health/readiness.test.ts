@@ -1,0 +1,68 @@
+import { MemoryLogStore, VirtualClock } from '@seaworthy/core/testing';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+
+import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { FakeNode } from '../testing/fake-node.ts';
+import { isLevelDue } from './is-level-due.ts';
+import { MonitoredLogStore } from './monitored-log-store.ts';
+import { NodeMonitor } from './node-monitor.ts';
+
+describe('readiness', () => {
+  let clock: VirtualClock;
+  let monitor: NodeMonitor;
+  const failing = (): string[] => monitor.readiness().flatMap(({ name, ok }) => (ok ? [] : name));
+
+  beforeEach(() => {
+    clock = new VirtualClock();
+    const stateMachine = new KvStateMachine();
+    monitor = new NodeMonitor({ clusterId: 'c', clock, stateMachine, findUrl: () => null });
+    monitor.node = Object.assign(new FakeNode(stateMachine, clock), { inspect: vi.fn() });
+    monitor.reads = { isServing: true, sinceFirstMs: 0 };
+  });
+
+  it('fails on a node that knows its leader and answers no reads', () => {
+    monitor.reads = { isServing: false, sinceFirstMs: 60_000 };
+    expect([failing(), monitor.isServing]).toEqual([['reads'], false]);
+  });
+
+  it('fails once a write has waited for the disk for 5 s, although reads succeed', () => {
+    const disk = new MemoryLogStore();
+    vi.spyOn(disk, 'append').mockReturnValue(new Promise(() => undefined));
+    monitor.log = new MonitoredLogStore(disk, clock);
+    void monitor.log.append({ hardState: null, entries: [] });
+    clock.advance(4999);
+    expect(failing()).toEqual([]);
+    clock.advance(1);
+    expect([failing(), monitor.isServing]).toEqual([['disk'], false]);
+  });
+
+  it('waits for the feature level at the start, but not for ever', () => {
+    monitor.isLevelDue = () => true;
+    expect(failing()).toEqual(['feature-level']);
+    monitor.reads = { isServing: true, sinceFirstMs: 5000 };
+    expect(failing()).toEqual([]);
+  });
+
+  it('lasts when the last member is upgraded', () => {
+    expect(failing()).toEqual([]);
+    monitor.isLevelDue = () => true;
+    expect(failing()).toEqual([]);
+  });
+});
+
+describe('the feature level', () => {
+  const settings = INITIAL_SETTINGS;
+
+  it('is due unless a member runs an older release', () => {
+    expect(isLevelDue({ level: 2, settings }, NEWEST_LEVEL, settings)).toBe(true);
+    expect(isLevelDue({ level: 2, settings }, 2, settings)).toBe(false);
+  });
+
+  it('is due until the settings that need it are in force', () => {
+    const own = { ...settings, maxTransactionKeys: 50_000 };
+    expect(isLevelDue({ level: NEWEST_LEVEL, settings }, NEWEST_LEVEL, own)).toBe(true);
+    expect(isLevelDue({ level: NEWEST_LEVEL, settings: own }, NEWEST_LEVEL, own)).toBe(false);
+  });
+});

@@ -1,0 +1,51 @@
+import { pause, within, type Member } from '@seaworthy/replica/internal';
+
+import type { ClientApis } from '../api/listener/client-listener.ts';
+import type { NativeApi } from '../api/native/native-api.ts';
+import type { KvService } from '../service/kv-service.ts';
+import { pauseMembers } from './prepare-stop.ts';
+import type { CompleteOptions } from './server-options.ts';
+
+/** The limit for all of {@link finishRequests}, of which the handover takes 2.75 s at most. */
+const TOTAL_MS = 4500;
+/** How long clients are served after they were told to go elsewhere. */
+const LEAVE_MS = 1500;
+/** A connection that was used this recently may carry a request that would cross its close. */
+const QUIET_MS = { usually: 250, atMost: 750 };
+const CHECK_MS = 5;
+
+export interface ServerParts {
+  readonly member: Member<unknown>;
+  readonly service: KvService;
+  readonly native: NativeApi;
+  readonly apis: ClientApis | null;
+}
+
+/**
+ * The part of a stop that clients must not notice. etcd's clients do not retry a write that a server has refused, so
+ * this server refuses nothing until it has handed over, and those clients have moved to other servers.
+ */
+export async function finishRequests(
+  { member, service, native, apis }: ServerParts,
+  { clock, electionTimeoutMs }: Pick<CompleteOptions, 'clock' | 'electionTimeoutMs'>,
+): Promise<void> {
+  const endsAt = clock.monotonicNow() + TOTAL_MS;
+  // The election timeout tells how slow the network may be.
+  const quietMs =
+    electionTimeoutMs === undefined ? QUIET_MS.usually : Math.min(electionTimeoutMs / 2, QUIET_MS.atMost);
+  const waitWhile = async (isNeeded: () => boolean, limitMs: number): Promise<void> => {
+    const deadline = Math.min(endsAt, clock.monotonicNow() + limitMs);
+    while (isNeeded() && clock.monotonicNow() < deadline) await pause(clock, CHECK_MS);
+  };
+  await pauseMembers(member, service, clock);
+  await member.handOver();
+  // No successor took over, so this node carries out the requests that it has held back.
+  if (service.leads) service.handoverGate.open();
+  apis?.drain?.();
+  const isHolding = (): boolean => service.handoverGate.isClosed && service.inFlight > 0;
+  await waitWhile(() => apis?.isDrained?.(quietMs) === false || isHolding(), LEAVE_MS);
+  service.refuseNew();
+  // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.
+  await waitWhile(() => native.wasUsedWithin(quietMs), quietMs);
+  await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
+}

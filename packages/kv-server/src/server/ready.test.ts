@@ -1,0 +1,69 @@
+import { connect } from 'node:http2';
+import { buffer } from 'node:stream/consumers';
+
+import { type Clock, systemClock } from '@seaworthy/core';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+
+import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
+
+const DELAY_MS = 123_456;
+const [SERVING, NOT_SERVING] = [1, 2];
+
+let cluster: ServerCluster;
+
+beforeEach(async () => {
+  cluster = await ServerCluster.create();
+});
+
+afterEach(async () => {
+  await cluster.close();
+});
+
+it('resolves `ready` on each member of a new cluster once it offers every operation', async () => {
+  const servers = await cluster.startThree();
+  const levels = await Promise.all(servers.map((server) => server.ready().then(() => server.featureLevel)));
+  expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
+});
+
+it('resolves `ready` once the user root exists, before which clients are refused', async () => {
+  const server = await cluster.start('n1', { rootPassword: 'a long enough password' });
+  await server.ready();
+  expect(server.service.privileges.guard.awaitsUsers).toBe(false);
+});
+
+it('fails every health route of a server that is stopping', async () => {
+  // The delay ends when the test says so.
+  let endDelay = (): void => undefined;
+  const schedule: Clock['schedule'] = (ms, run) => {
+    if (ms !== DELAY_MS) return systemClock.schedule(ms, run);
+    const before = endDelay;
+    endDelay = () => {
+      before();
+      run();
+    };
+    return () => undefined;
+  };
+  const server = await cluster.start('n1', {
+    shutdownDelayMs: DELAY_MS,
+    clock: { ...systemClock, schedule },
+  });
+  await server.ready();
+  const ask = async (): Promise<unknown[]> =>
+    await Promise.all([statusAt('/readyz'), statusAt('/health'), grpcHealth()]);
+  const statusAt = async (path: string): Promise<number> => (await fetch(server.clientUrl + path)).status;
+  const grpcHealth = async (): Promise<number | undefined> => {
+    const session = connect(server.clientUrl);
+    const headers = {
+      ':method': 'POST',
+      ':path': '/grpc.health.v1.Health/Check',
+      'content-type': 'application/grpc',
+    };
+    const answer = await buffer(session.request(headers).end(Buffer.alloc(5)));
+    session.close();
+    return answer.at(-1);
+  };
+  expect(await ask()).toEqual([200, 200, SERVING]);
+  void server.stop();
+  expect(await ask().finally(() => endDelay())).toEqual([503, 503, NOT_SERVING]);
+});

@@ -1,0 +1,52 @@
+import { encodeCommand } from '@seaworthy/client/wire';
+
+import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
+import type { KvNode } from '../kv-node.ts';
+import type { KvServiceOptions } from '../service-options.ts';
+import { FeatureLevelMonitor } from './feature-level-monitor.ts';
+import { LogTimeTicker } from './log-time-ticker.ts';
+import { LogTime } from './log-time.ts';
+
+/** What a server does only while it leads: it keeps the log time, and replicates its settings and the feature level. */
+export class LeaderTasks {
+  readonly #options: KvServiceOptions;
+  readonly #logTime: LogTime;
+  readonly #ticker: LogTimeTicker;
+  readonly #featureLevel: FeatureLevelMonitor;
+
+  /** `write` proposes a command, and calls `done` when it is applied or refused. */
+  constructor(options: KvServiceOptions, write: (command: Uint8Array, done: () => void) => void) {
+    this.#options = options;
+    this.#logTime = new LogTime(options.clock);
+    this.#featureLevel = new FeatureLevelMonitor({ memberLevel: () => NEWEST_LEVEL, ...options });
+    this.#ticker = new LogTimeTicker({
+      clock: options.clock,
+      stateMachine: options.stateMachine,
+      now: () => this.stamp(),
+      // Closing no session changes nothing, and can be read by all releases.
+      writeTime: (done) => write(encodeCommand({ op: 'close-session' }), done),
+    });
+  }
+
+  /** Whether a previous leader's settings may still be in force. */
+  get isPending(): boolean {
+    return this.#featureLevel.isPending;
+  }
+
+  /** The log time for an entry proposed now. */
+  stamp(): number {
+    return this.#logTime.stamp(this.#options.stateMachine.logTime);
+  }
+
+  /** Call when this node becomes leader. */
+  start(node: KvNode): void {
+    this.#logTime.begin(this.#options.stateMachine.logTime);
+    this.#ticker.start();
+    this.#featureLevel.start(node);
+  }
+
+  stop(): void {
+    this.#ticker.stop();
+    this.#featureLevel.stop();
+  }
+}
