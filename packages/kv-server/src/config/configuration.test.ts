@@ -320,12 +320,7 @@ describe('readConfiguration', () => {
       /^wait-to-be-added: cannot be combined with --join/,
     ],
     ['neither true nor false', { env: { SEAWORTHY_INSECURE: 'maybe' } }, /^insecure: expected true or false/],
-    [
-      'a path that clients would not use',
-      { argv: ['--advertise-clients=http://x/kv'] },
-      /only a host and a port/,
-    ],
-    ['a password that would not be sent', { argv: ['--trace-url=http://u:secret@x'] }, /got "http:..…@x"/],
+    ['a URL with a password', { argv: ['--trace-url=ftp://u:secret@x'] }, /got "ftp:..…@x"/],
     ['a URL that is none', { argv: ['--advertise-clients=ftp://x'] }, /^advertise-clients: expected a URL/],
     [
       'open to the network',
@@ -372,6 +367,21 @@ describe('readConfiguration', () => {
       ],
       'each',
     ]);
+  });
+
+  it('warns of the parts of a URL that it does not use', () => {
+    expect(
+      read({ argv: ['--advertise-clients=http://x/kv', '--trace-url=http://u:secret@y/otlp'] }),
+    ).toMatchObject({
+      configuration: { advertiseClients: 'http://x' },
+      warnings: [
+        'advertise-clients: the URL is used without anything but its scheme, host and port',
+        'trace-url: the URL is used without a user, a password or a fragment',
+      ],
+    });
+    expect(read({ argv: ['--advertise-clients=http://x/', '--trace-url=http://y/otlp?a=1'] })).toMatchObject({
+      warnings: [],
+    });
   });
 
   it('says which variable was meant', () => {

@@ -151,8 +151,20 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
     ...orchestrationOptions(reading.values as Options, input.env),
     rootPassword,
   };
-  warnings.push(...memoryWarnings(configuration));
+  warnings.push(...urlWarnings(reading), ...memoryWarnings(configuration));
   return { ok: true, configuration, effective: reading.effective, warnings };
+}
+
+/** Names the URLs of which a part is not used. The warning leaves that part out, as it may be a password. */
+function urlWarnings({ values, effective }: Reading): readonly Mistake[] {
+  return (['advertise-clients', 'trace-url'] as const).flatMap((name) => {
+    const [used, given] = [values[name], effective[name]?.value];
+    if (used === undefined || typeof given !== 'string' || new URL(given).href === new URL(used).href)
+      return [];
+    const parts =
+      name === 'trace-url' ? 'a user, a password or a fragment' : 'anything but its scheme, host and port';
+    return `${name}: the URL is used without ${parts}`;
+  });
 }
 
 function memoryWarnings(configuration: Configuration): readonly Mistake[] {

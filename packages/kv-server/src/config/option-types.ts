@@ -144,28 +144,22 @@ export function origins(): OptionType<readonly string[]> {
   );
 }
 
-/** An HTTP URL without the parts that no request carries: a user, a password and a fragment. */
 function parseWebUrl(input: unknown): URL | undefined {
-  if (typeof input !== 'string' || !URL.canParse(input)) return undefined;
-  const url = new URL(input);
-  const isWeb = url.protocol === 'http:' || url.protocol === 'https:';
-  return isWeb && `${url.username}${url.password}${url.hash}` === '' ? url : undefined;
+  const url = typeof input === 'string' && URL.canParse(input) ? new URL(input) : undefined;
+  return url?.protocol === 'http:' || url?.protocol === 'https:' ? url : undefined;
 }
 
 /** The URL of a server. Clients and redirects use only its scheme, host and port. */
 export function serverUrl(): OptionType<string> {
-  return readAs('a URL with only a host and a port, such as http://host:7400', (input) => {
-    const url = parseWebUrl(input);
-    return url?.pathname === '/' && url.search === '' ? url.origin : undefined;
-  });
+  return readAs('a URL such as http://host:7400', (input) => parseWebUrl(input)?.origin);
 }
 
-/** A URL that may have a path and a query. */
+/** A URL with its path and query, but without what no request carries: a user, a password and a fragment. */
 export function webUrl(): OptionType<string> {
-  return readAs(
-    'a URL without a user, a password or a fragment, such as http://host:4318/otlp',
-    (input) => parseWebUrl(input)?.href,
-  );
+  return readAs('a URL such as http://host:4318/otlp', (input) => {
+    const url = parseWebUrl(input);
+    return url && `${url.origin}${url.pathname}${url.search}`;
+  });
 }
 
 /** The members of a cluster and where their peers reach them. */
