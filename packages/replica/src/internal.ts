@@ -36,6 +36,7 @@ export type { Departure } from './members/orchestration/departure.ts';
 export type { ObsoleteData } from './members/orchestration/judge-data.ts';
 export type { Orchestrator } from './members/orchestration/orchestrator.ts';
 export type { Change } from './members/peer-requests.ts';
+export { peerTimeoutsFor } from './members/peer-timeouts.ts';
 export type { PeerHooks } from './members/peers.ts';
 export { Certificates, type ClientTls, type PeerTls } from './tls/certificates.ts';
 export { transportTls } from './tls/credentials.ts';

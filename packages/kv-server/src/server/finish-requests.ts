@@ -6,7 +6,7 @@ import type { KvService } from '../service/kv-service.ts';
 import { pauseMembers } from './prepare-stop.ts';
 import type { CompleteOptions } from './server-options.ts';
 
-/** The limit for all of {@link finishRequests}, of which the handover takes 2.75 s at most. */
+/** The limit for all of {@link finishRequests}, of which the handover takes 2.75 s at most, or 4.25 s between distant members. */
 const TOTAL_MS = 4500;
 /** How long clients are served after they were told to go elsewhere. */
 const LEAVE_MS = 1500;
@@ -37,7 +37,7 @@ export async function finishRequests(
     const deadline = Math.min(endsAt, clock.monotonicNow() + limitMs);
     while (isNeeded() && clock.monotonicNow() < deadline) await pause(clock, CHECK_MS);
   };
-  await pauseMembers(member, service, clock);
+  await pauseMembers(member, service, { clock, electionTimeoutMs });
   await member.handOver();
   // No successor took over, so this node carries out the requests that it has held back.
   if (service.leads) service.handoverGate.open();

@@ -1,16 +1,29 @@
 import type { Clock, NodeId } from '@seaworthy/core';
-import { pause, within, type Departure, type Member, type PeerHooks } from '@seaworthy/replica/internal';
+import {
+  pause,
+  peerTimeoutsFor,
+  within,
+  type Departure,
+  type Member,
+  type PeerHooks,
+} from '@seaworthy/replica/internal';
 
 import type { KvService } from '../service/kv-service.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 const PAUSE = 'pause-for-handover';
-/** How long the leader waits for the members' requests in flight, and then for its successor. */
-const PAUSE_MS = 750;
+/** The longest that the leader waits for the members' requests in flight: a stop has 8 s in all. */
+const MAX_PAUSE_MS = 2250;
+/** How long it then waits for its successor. */
 const TRANSFER_MS = 1000;
 const RETRY_MS = 250;
 
-type Options = Pick<CompleteOptions, 'clock' | 'shutdownDelayMs' | 'shutdownWaitMs' | 'onWarning'>;
+interface Timing {
+  readonly clock: Clock;
+  readonly electionTimeoutMs?: number | undefined;
+}
+
+type Options = Timing & Pick<CompleteOptions, 'shutdownDelayMs' | 'shutdownWaitMs' | 'onWarning'>;
 
 /** Adds the peer request by which a leader announces its handover. */
 export function withHandover(hooks: PeerHooks, service: KvService): PeerHooks {
@@ -30,11 +43,12 @@ export function withHandover(hooks: PeerHooks, service: KvService): PeerHooks {
 export async function prepareStop(
   member: Member<unknown>,
   service: KvService,
-  { clock, shutdownDelayMs, shutdownWaitMs, onWarning }: Options,
+  { clock, electionTimeoutMs, shutdownDelayMs, shutdownWaitMs, onWarning }: Options,
 ): Promise<void> {
   const departure = member.depart();
   if (departure === null) return;
-  const handOver = (): Promise<void> => handOverPaused(member, service, clock, departure.successor);
+  const handOver = (): Promise<void> =>
+    handOverPaused(member, service, { clock, electionTimeoutMs }, departure.successor);
   let isOver = false;
   let lastReason: string | null = null;
   const report = (reason: string): void => {
@@ -70,26 +84,27 @@ async function attempt(departure: Departure, handOver: () => Promise<void>): Pro
 async function handOverPaused(
   member: Member<unknown>,
   service: KvService,
-  clock: Clock,
+  timing: Timing,
   successor: NodeId | undefined,
 ): Promise<void> {
   if (member.node === null || member.network === null || successor === undefined) return;
-  await pauseMembers(member, service, clock);
-  await within(clock, TRANSFER_MS, member.node.transferLeadership(successor));
+  await pauseMembers(member, service, timing);
+  await within(timing.clock, TRANSFER_MS, member.node.transferLeadership(successor));
 }
 
 /** On a leader that has a possible successor: makes all members hold back requests until there is a new leader. */
 export async function pauseMembers(
   { node, network }: Member<unknown>,
   service: KvService,
-  clock: Clock,
+  { clock, electionTimeoutMs }: Timing,
 ): Promise<void> {
   if (node === null || network === null) return;
   const { peers, voters } = node.status();
   const responsive = peers.filter(({ recentlyActive }) => recentlyActive);
   if (!responsive.some(({ id }) => voters.includes(id))) return;
   const addresses = responsive.flatMap(({ id }) => network.addressOf(id) ?? []);
-  const paused = addresses.map((address) => network.ask(address, { ask: PAUSE }, PAUSE_MS));
+  const pauseMs = Math.min(3 * peerTimeoutsFor(electionTimeoutMs).roundTripMs, MAX_PAUSE_MS);
+  const paused = addresses.map((address) => network.ask(address, { ask: PAUSE }, pauseMs));
   // Members of earlier releases refuse the request.
-  await within(clock, PAUSE_MS, Promise.allSettled([service.handoverGate.close(node.id), ...paused]));
+  await within(clock, pauseMs, Promise.allSettled([service.handoverGate.close(node.id, pauseMs), ...paused]));
 }

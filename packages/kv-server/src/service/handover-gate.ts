@@ -39,10 +39,13 @@ export class HandoverGate {
     for (const resolve of this.#whenDrained.splice(0)) resolve();
   }
 
-  /** Closes the gate until another node than `leader` leads. Resolves when the requests that have passed are answered. */
-  async close(leader: NodeId): Promise<void> {
+  /**
+   * Closes the gate until another node than `leader` leads; the transfer may begin `leadMs` from now. Resolves when the
+   * requests that have passed are answered.
+   */
+  async close(leader: NodeId, leadMs = 0): Promise<void> {
     this.#closed?.cancel();
-    this.#closed = { by: leader, cancel: this.#clock.schedule(MAX_CLOSED_MS, () => this.open()) };
+    this.#closed = { by: leader, cancel: this.#clock.schedule(leadMs + MAX_CLOSED_MS, () => this.open()) };
     if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#whenDrained.push(resolve));
   }
 

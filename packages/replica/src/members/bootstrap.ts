@@ -13,7 +13,6 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
-import type { PeerTimeouts } from './peer-timeouts.ts';
 
 /** How a node without data finds or forms its cluster. */
 export type BootstrapMode =
@@ -50,7 +49,7 @@ export interface BootstrapOptions {
   readonly listAddsMembers: boolean;
   readonly remedies: Remedies;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
-  readonly timeouts: PeerTimeouts;
+  readonly timeouts: { readonly changeMs: number };
   readonly clock: Clock;
   readonly random: Random;
   /** Called with the reason whenever the node begins to wait for something else. */

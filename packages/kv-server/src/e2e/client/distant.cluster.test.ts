@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from '@seaworthy/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { findLeader, ProcessCluster, type Machine } from '../testing/process-cluster.ts';
+import { findLeader, ProcessCluster, type Machine } from '../../testing/process-cluster.ts';
 
 const ONE_WAY_MS = 150;
 
