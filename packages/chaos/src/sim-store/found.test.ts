@@ -1,7 +1,7 @@
 import { shareOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { choosePlan } from './choose-plan.ts';
+import { chooseOrdinaryPlan, choosePlan } from './choose-plan.ts';
 import type { Plan } from './plan.ts';
 import { simulate } from './simulate.ts';
 
@@ -217,9 +217,9 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
 
 describe('the simulator no longer finds that', () => {
   it.each(shareOf(FOUND))('%s', async (_what, seed, plan) => {
-    // These seeds were found without such transactions, which would change the fate of every message.
-    const { transactionLoad: _, ...found } = choosePlan(seed, plan);
-    expect(found.slowClients, 'a pinned seed keeps its kind of plan').toEqual(plan.slowClients);
+    // A pinned seed keeps the kind of plan that it was found with, whatever kind `choosePlan` gives it by now.
+    const drawn = choosePlan(seed, plan);
+    const found = drawn.features === undefined ? chooseOrdinaryPlan(seed, plan) : drawn;
     const { violation } = await simulate(found);
     expect(violation).toBeNull();
   });

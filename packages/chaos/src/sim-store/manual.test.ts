@@ -3,6 +3,8 @@ import { describe, expect, it } from 'vitest';
 
 import { SAFETY_PROPERTIES } from '../sim/safety/safety-checker.ts';
 import { choosePlan } from './choose-plan.ts';
+import { RETRY_PROPERTIES } from './clients/retry-check.ts';
+import { CONTRACT_PROPERTIES } from './contracts/properties.ts';
 import { FEATURE_PROPERTIES } from './features/properties.ts';
 import { SLOW_CLIENT_PROPERTIES } from './slow-clients/properties.ts';
 
@@ -11,6 +13,8 @@ describe('the manual on simulations', () => {
     const rows = ManualPage.read('internals/simulator-properties.md').rows();
     for (const [name, meaning] of Object.entries({
       ...SAFETY_PROPERTIES,
+      ...CONTRACT_PROPERTIES,
+      ...RETRY_PROPERTIES,
       ...FEATURE_PROPERTIES,
       ...SLOW_CLIENT_PROPERTIES,
     }))

@@ -9,6 +9,7 @@ const limits = z.strictObject({
   sessionTtlMs: z.number().int().min(1),
   maxSessions: z.number().int().min(1),
   maxSessionAnswers: z.number().int().min(1),
+  maxAnswerMemoryBytes: z.number().int().min(1).exactOptional(),
   spareBytes: z.number().int().min(0),
   chunkBytes: z.number().int().min(1),
   historyMs: z.number().int().min(0).exactOptional(),
@@ -32,9 +33,11 @@ const transactionLoad = z.strictObject({
 
 const load = z.strictObject({
   pipeline: z.number().int().min(1).max(1_000),
+  peakEvery: z.number().int().min(1).exactOptional(),
   impatience: chance,
   valueBytes: z.number().int().min(0).max(1_000_000),
   operationsPerKey: z.number().int().min(1),
+  checksRetries: z.boolean().exactOptional(),
 });
 
 const featureEvent = z.discriminatedUnion(
@@ -58,20 +61,24 @@ const features = z.strictObject({
   events: z.array(featureEvent).max(100_000),
 });
 
+const periods = z.array(z.strictObject({ atMs: ms, forMs: ms })).max(1_000);
+
 const slowClients = z.strictObject({
   bitsPerSecond: z.number().min(64_000),
   roundTripMs: z.number().min(0).max(1_000),
   valueBytes: z.number().int().min(0).max(1_000_000),
   parallelCalls: z.number().int().min(0).max(100),
   waiters: z.number().int().min(0).max(10_000),
-  cuts: z.array(z.strictObject({ atMs: ms, forMs: ms })).max(1_000),
+  cuts: periods,
 });
 
 const plan = clusterPlan
   .extend({
     limits: limits.exactOptional(),
     compareEveryMs: z.number().int().min(1).exactOptional(),
+    scrubEveryMs: z.number().int().min(1).exactOptional(),
     load: load.exactOptional(),
+    lostAnswers: periods.exactOptional(),
     keysLoad: keysLoad.exactOptional(),
     transactionLoad: transactionLoad.exactOptional(),
     features: features.exactOptional(),

@@ -8,6 +8,8 @@ export interface Limits {
   readonly sessionTtlMs: number;
   readonly maxSessions: number;
   readonly maxSessionAnswers: number;
+  /** Default: the server's, which no run reaches. */
+  readonly maxAnswerMemoryBytes?: number;
   /** See `StateLayout` of the server. */
   readonly spareBytes: number;
   readonly chunkBytes: number;
@@ -41,12 +43,16 @@ export interface TransactionLoad {
 export interface Load {
   /** Calls that each client of the library has open at a time, in bursts. */
   readonly pipeline: number;
+  /** With `lulls`, these calls come in every so many of the bursts around faults. Default 6. */
+  readonly peakEvery?: number;
   /** Chance that a client cancels a call before its response arrives. */
   readonly impatience: number;
   /** The size of every eighth value, in bytes. */
   readonly valueBytes: number;
   /** A key is replaced by a fresh one after so many operations. */
   readonly operationsPerKey: number;
+  /** Whether calls must succeed between faults, which needs links without loss. Default false. */
+  readonly checksRetries?: boolean;
 }
 
 /** Something that the operator does in a plan with {@link Features}, or a quiet time. */
@@ -109,8 +115,15 @@ export interface Plan extends ClusterPlan {
   readonly limits?: Limits;
   /** The interval at which the servers compare their states. Default: they do not. */
   readonly compareEveryMs?: number;
+  /** The interval at which the servers verify their disks. Default: the server's, which no run reaches. */
+  readonly scrubEveryMs?: number;
   /** Default: one call at a time, small values. */
   readonly load?: Load;
+  /**
+   * Times in which nothing that servers send reaches a client of the library. A connection that lost something breaks at
+   * the end. Without effect with `hasConnections`. Default: none.
+   */
+  readonly lostAnswers?: readonly { readonly atMs: number; readonly forMs: number }[];
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
   /** Default: no such transactions. */

@@ -55,6 +55,10 @@ async function simplifySlowClients(search: ShrinkSearch<Plan>): Promise<void> {
 }
 
 async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {
+  for (const period of search.plan.lostAnswers ?? [])
+    await search.stillFails({
+      lostAnswers: (search.plan.lostAnswers ?? []).filter((other) => other !== period),
+    });
   const { keysLoad } = search.plan;
   for (const clients of [1, 2, 4])
     if (keysLoad !== undefined && clients < keysLoad.clients)

@@ -8,6 +8,7 @@ import {
 
 import type { ProcessContext, Program } from '../sim/world/program.ts';
 import type { SimulatedNode } from '../sim/world/simulated-node.ts';
+import type { ContractChecks } from './contracts/contract-checks.ts';
 import type { Limits, Plan } from './plan.ts';
 
 /** Where the server listens for clients, if it listens. */
@@ -19,20 +20,28 @@ export type StoreNode = SimulatedNode<KvServer>;
 export class StoreProgram implements Program<KvServer> {
   readonly #limits: Limits | undefined;
   readonly #compareEveryMs: number;
+  readonly #scrubEveryMs: number | undefined;
   /** Called when a server reports that the members' states differ, or that it could not hash its own. */
   onDiverged: (message: string) => void = () => undefined;
+  /** Called when a server's scrubbing reports damage on `host`. */
+  onDamageFound: (host: string, message: string) => void = () => undefined;
+  checks: ContractChecks | null = null;
   /** The native API of the latest server on each host, if it has no listeners. */
   readonly #natives = new Map<string, NativeApi>();
 
-  constructor({ limits, compareEveryMs = 0 }: Plan) {
+  constructor({ limits, compareEveryMs = 0, scrubEveryMs }: Plan) {
+    this.#scrubEveryMs = scrubEveryMs;
     this.#compareEveryMs = compareEveryMs;
     this.#limits = limits;
   }
 
-  start({ host, options, createTransport, onWarning }: ProcessContext): Promise<KvServer> {
+  start(context: ProcessContext): Promise<KvServer> {
+    const { host, options, createTransport, onWarning } = context;
     return startServer({
       ...options,
+      ...this.checks?.of(context)?.options,
       compareEveryMs: this.#compareEveryMs,
+      ...(this.#scrubEveryMs !== undefined && { scrubEveryMs: this.#scrubEveryMs }),
       advertiseClients: `http://${host}:${createTransport === null ? CLIENT_PORT : 1}`,
       ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
       ...(createTransport === null
@@ -40,6 +49,7 @@ export class StoreProgram implements Program<KvServer> {
         : { createTransport, ...this.#withoutListeners(host) }),
       onWarning: ({ component, code, message }) => {
         if (code === 'diverged' || code === 'digest_failed') this.onDiverged(`${host} says that ${message}`);
+        if (code === 'damage_found') this.onDamageFound(host, message);
         if (component === 'server') onWarning(message);
       },
     });

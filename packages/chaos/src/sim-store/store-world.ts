@@ -2,9 +2,11 @@ import type { SocketHandlers } from '@seaworthy/client';
 import type { KvServer } from '@seaworthy/kv-server';
 
 import type { EventLoop } from '../sim/world/event-loop.ts';
+import { LEAD_MS } from '../sim/world/load-throttle.ts';
 import { World, type WorldOptions } from '../sim/world/world.ts';
 import type { SendCommand } from './clients/direct-client.ts';
 import { Connection } from './clients/simulated-sockets.ts';
+import { ContractChecks } from './contracts/contract-checks.ts';
 import type { Plan } from './plan.ts';
 import { StoreProgram, type StoreNode } from './store-program.ts';
 import { nothingExercised } from './tally.ts';
@@ -12,6 +14,8 @@ import { nothingExercised } from './tally.ts';
 interface OpenConnection {
   readonly node: number;
   readonly connection: Connection;
+  /** Whether an answer was lost, so that no later one may arrive. */
+  hasGap: boolean;
 }
 
 /** A world whose nodes run the store's server, with the in-memory connections of its clients. */
@@ -31,6 +35,24 @@ export class StoreWorld extends World<KvServer, Plan> {
     this.#program = program;
     // Either the states differ or the alarm is false, and both are bugs.
     program.onDiverged = (message) => this.violate('state-hash', message);
+    program.onDamageFound = (host, message) => {
+      if (this.nodes.find((node) => node.host === host)?.damaged === false)
+        this.violate('false-damage', `${host} found damage on a disk without an injected fault: ${message}`);
+    };
+    // A restore or a recovery begins another log.
+    if (features === undefined) program.checks = new ContractChecks(this);
+    for (const { atMs, forMs } of options.plan.lostAnswers ?? []) {
+      this.scheduler.schedule(atMs - LEAD_MS, () => this.throttle.startBurst());
+      this.scheduler.schedule(atMs + forMs, () =>
+        this.#breakWhere(({ hasGap }) => hasGap, 'answers were lost'),
+      );
+    }
+  }
+
+  /** Whether one of the plan's `lostAnswers` is in force. */
+  get losesAnswers(): boolean {
+    const { nowMs } = this.scheduler;
+    return this.plan.lostAnswers?.some(({ atMs, forMs }) => atMs <= nowMs && nowMs < atMs + forMs) ?? false;
   }
 
   /** Connects a client to the node that `url` names. */
@@ -38,13 +60,17 @@ export class StoreWorld extends World<KvServer, Plan> {
     const number = Number(/n(\d+)/.exec(url)?.[1]);
     const node = this.nodes[number - 1] as StoreNode;
     const connection: Connection = new Connection(
-      { delayMs: () => this.clientDelayMs(), reaches: () => !this.#breaks(entry) },
+      {
+        delayMs: () => this.clientDelayMs(),
+        reaches: () => !this.#breaks(entry),
+        losesAnswer: () => (entry.hasGap ||= this.losesAnswers),
+      },
       client,
       number,
       { near: loop, far: node.loop, nowMs: () => this.scheduler.nowMs },
       handlers,
     );
-    const entry: OpenConnection = { node: number, connection };
+    const entry: OpenConnection = { node: number, connection, hasGap: false };
     this.#connections.add(entry);
     this.scheduler.schedule(this.clientDelayMs(), () => {
       const native = this.#program.nativeOf(node);
@@ -88,10 +114,13 @@ export class StoreWorld extends World<KvServer, Plan> {
 
   protected override onDown(node: StoreNode): void {
     super.onDown(node);
-    for (const entry of [...this.#connections]) {
-      if (entry.node !== node.number) continue;
+    this.#breakWhere((entry) => entry.node === node.number, `${node.id} is gone`);
+  }
+
+  #breakWhere(isBroken: (entry: OpenConnection) => boolean, reason: string): void {
+    for (const entry of [...this.#connections].filter(isBroken)) {
       this.#connections.delete(entry);
-      entry.connection.break(`${node.id} is gone`);
+      entry.connection.break(reason);
     }
   }
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { MOMENTS, type ClusterPlan } from './plan.ts';
+import { DISK_PARTS, MOMENTS, type ClusterPlan } from './plan.ts';
 
 export const chance = z.number().min(0).max(1);
 export const ms = z.number().min(0).max(86_400_000);
@@ -45,7 +45,13 @@ const fault = z.discriminatedUnion(
     z.strictObject({ type: z.literal('disk-full'), ...lasting, node: target }),
     z.strictObject({ type: z.literal('sync-failure'), ...common, node: target }),
     z.strictObject({
-      type: z.enum(['bit-rot', 'torn-write', 'misdirected-write']),
+      type: z.literal('bit-rot'),
+      ...common,
+      node: target,
+      where: z.enum(DISK_PARTS).exactOptional(),
+    }),
+    z.strictObject({
+      type: z.enum(['torn-write', 'misdirected-write']),
       ...common,
       node: target,
     }),

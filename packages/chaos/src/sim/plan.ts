@@ -40,6 +40,11 @@ export const MOMENTS = [
 
 export type Moment = (typeof MOMENTS)[number];
 
+/** What bit rot can be aimed at: any segment of the log, the header or the end of its last, the watermark, the newest snapshot. */
+export const DISK_PARTS = ['log', 'log-header', 'log-end', 'watermark', 'snapshot'] as const;
+
+export type DiskPart = (typeof DISK_PARTS)[number];
+
 /**
  * A fault or operator action at a point of virtual time, lasting `forMs` if it has a duration. With `when`,
  * it waits from `atMs` until some node reaches that trigger point. A `Fault` is plain data, so that a failing
@@ -84,6 +89,8 @@ type Act =
       readonly type: 'bit-rot' | 'torn-write' | 'misdirected-write';
       readonly atMs: number;
       readonly node: Target;
+      /** Only for `bit-rot`: a bit of this part is inverted while the node is down. Default: any bit, while it runs. */
+      readonly where?: DiskPart;
     }
   | { readonly type: 'transfer'; readonly atMs: number; readonly to: Target }
   | { readonly type: 'snapshot'; readonly atMs: number; readonly node: Target }

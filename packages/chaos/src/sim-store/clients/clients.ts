@@ -15,6 +15,7 @@ import type { StoreWorld } from '../store-world.ts';
 import { DirectClient, type Schedule } from './direct-client.ts';
 import { randomFor, KeysClients, type MakeProcess } from './keys-clients.ts';
 import { shorten, withLongValues } from './long-values.ts';
+import { RetryCheck } from './retry-check.ts';
 import { simulatedAgent } from './simulated-agent.ts';
 import { TransactionClients } from './transaction-clients.ts';
 
@@ -55,6 +56,7 @@ export class Clients {
   readonly #cancelRandom: SeededRandom;
   readonly #keys: KeysClients | null;
   readonly #transactions: TransactionClients | null;
+  readonly #retries: RetryCheck | null;
   #stopped = false;
   #open = 0;
 
@@ -63,6 +65,7 @@ export class Clients {
     this.#world = world;
     this.#recorder = recorder;
     this.#load = plan.load ?? USUAL_LOAD;
+    this.#retries = this.#load.checksRetries === true ? new RetryCheck(world, TIMEOUT_MS) : null;
     this.#cancelRandom = new SeededRandom(plan.seed ^ 0x1ea);
     const { operationsPerKey, pipeline } = this.#load;
     this.#workload = new KvWorkload({ seed: plan.seed, keys: plan.keys, operationsPerKey });
@@ -219,7 +222,7 @@ export class Clients {
     else if ((plan.lulls ?? 1) === 1) {
       const waitMs = Math.max(0, BURST_EVERY_MS - (nowMs % BURST_EVERY_MS) - BURST_MS);
       scheduler.schedule(waitMs + pace.next(nowMs + waitMs), call);
-    } else if (throttle.burst !== null && throttle.burst % PEAK_EVERY_BURSTS === 0)
+    } else if (throttle.burst !== null && throttle.burst % (this.#load.peakEvery ?? PEAK_EVERY_BURSTS) === 0)
       scheduler.schedule(pace.next(nowMs), call);
     else throttle.onNextBurst(() => this.#next(process));
   }
@@ -243,6 +246,7 @@ export class Clients {
   #execute({ number, client, loop, signal }: Process, invocation: Invocation, then: () => void): void {
     loop.enter();
     const operation = withLongValues(toStoreOperation(invocation), this.#load.valueBytes);
+    const beganMs = this.#world.scheduler.nowMs;
     this.#open++;
     this.#recorder.invoke(number, invocation);
     this.#world.note(
@@ -256,6 +260,7 @@ export class Clients {
       this.#world.note(`client ${number} ${JSON.stringify(completion)}`);
       if (completion.type === 'ok') this.#world.exercised.operations++;
       if (completion.type === 'info') this.#world.exercised.unknownOperations++;
+      if (client instanceof LibraryClient) this.#retries?.ended(number, beganMs, answer);
       then();
     });
   }

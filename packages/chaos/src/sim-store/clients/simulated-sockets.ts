@@ -8,6 +8,8 @@ export interface ClientNetwork {
   delayMs(): number;
   /** Whether client `client` and node `node` can reach each other now. */
   reaches(client: number, node: number): boolean;
+  /** Whether what the node sends now is lost. */
+  losesAnswer(): boolean;
 }
 
 /** One connection between a client and a node, each behind a loop of its own. Nothing is reordered on it. */
@@ -111,7 +113,7 @@ export class Connection {
   }
 
   #toClient(run: () => void): void {
-    if (!this.#network.reaches(this.#client, this.#node)) return;
+    if (!this.#network.reaches(this.#client, this.#node) || this.#network.losesAnswer()) return;
     this.#toClientAtMs = Math.max(this.#toClientAtMs, this.#now() + this.#network.delayMs());
     this.#near.schedule(this.#server, this.#toClientAtMs - this.#now(), run);
   }

@@ -2,7 +2,6 @@ import { decodeChanges, encodeCommand, encodeWatch, type Reply } from '@seaworth
 
 import type { HistoryEvent } from '../../history/event.ts';
 import type { EventLoop } from '../../sim/world/event-loop.ts';
-import { ViolationError } from '../../sim/world/world.ts';
 import type { StoreNode } from '../store-program.ts';
 import type { StoreWorld } from '../store-world.ts';
 import { ExactlyOnceCheck } from './exactly-once-check.ts';
@@ -52,7 +51,7 @@ export class WriteWatcher {
       const onReply = (reply: Reply, continues: boolean): void => {
         if (this.#watch !== leaderWatch || loop.isClosed) return;
         if (!continues) this.#watch = null;
-        this.#check(() => this.#onReply(reply));
+        this.#world.check(() => this.#onReply(reply));
       };
       leaderWatch.end = server.service.openWatch(command, onReply, { caller: 'trusted' })?.end;
     });
@@ -60,7 +59,7 @@ export class WriteWatcher {
 
   /** Compares the applied writes with the responses that clients received. */
   end(history: readonly HistoryEvent[]): void {
-    this.#check(() => this.#exactlyOnce.compare(history));
+    this.#world.check(() => this.#exactlyOnce.compare(history));
   }
 
   #onReply(reply: Reply): void {
@@ -73,14 +72,5 @@ export class WriteWatcher {
     for (const { item } of result === undefined ? [] : decodeChanges(result))
       if (item.version > 0) this.#exactlyOnce.written(lastToken(item.value), item.modRevision);
     this.#next = Math.max(this.#next, revision + 1);
-  }
-
-  #check(check: () => void): void {
-    try {
-      check();
-    } catch (error) {
-      if (!(error instanceof ViolationError)) throw error;
-      this.#world.violate(error.property, error.message);
-    }
   }
 }

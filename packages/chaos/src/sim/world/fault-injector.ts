@@ -1,7 +1,8 @@
 import type { MembershipChange } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Fault } from '../plan.ts';
+import type { DiskPart, Fault } from '../plan.ts';
+import { rotIn } from './aimed-rot.ts';
 import { INSTANT } from './instant.ts';
 import { LEAD_MS } from './load-throttle.ts';
 import { Operators } from './operators.ts';
@@ -163,7 +164,7 @@ export class FaultInjector {
       case 'torn-write':
       case 'misdirected-write':
         exercised.diskFaults++;
-        this.#with(fault.node, (node) => this.#damage(node, fault.type));
+        this.#with(fault.node, (node) => this.#damage(node, fault.type, fault.where));
         return;
       case 'transfer':
         exercised.transfers++;
@@ -287,17 +288,18 @@ export class FaultInjector {
    * Corrupts stored data or the next write, then restarts the node so that it reads the disk again. The
    * damaged node, always a minority, is only required not to treat corrupt data as valid.
    */
-  #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write'): void {
+  #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write', where?: DiskPart): void {
     const world = this.#world;
     if (node.state !== 'up' || this.#operators?.canSpare(node) === false) return;
     const random = new SeededRandom(world.random.uint32());
     node.damaged = true;
-    if (kind === 'bit-rot') node.disk.rot({ random });
-    else if (kind === 'torn-write') node.disk.tearNext({ random });
-    else node.disk.misdirectNext({ random });
+    if (kind === 'torn-write') node.disk.tearNext({ random });
+    else if (kind === 'misdirected-write') node.disk.misdirectNext({ random });
+    else if (where === undefined) node.disk.rot({ random });
     world.scheduler.schedule(RECRASH_MS, () => {
       if (node.state !== 'up') return;
       node.crash({ random: new SeededRandom(world.random.uint32()), chance: 1 });
+      if (where !== undefined) rotIn(node.disk, where, random);
       world.scheduler.schedule(RECRASH_MS, () => node.start());
     });
   }

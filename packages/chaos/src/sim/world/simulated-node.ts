@@ -96,6 +96,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   isOldRelease = false;
   /** Whether the disk is suspect and no leader has accepted the node since. */
   awaitsAdmission = false;
+  /** Whether the storage has reported a damaged log since the server was last started. */
+  hasRepairedLog = false;
   /** Whether a sync was made to fail, so that the server must end. */
   #expectsFailure = false;
   /** Whether the server found damage at its start, and gets what it lost from its peers. */
@@ -133,6 +135,11 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   get hasIntactDisk(): boolean {
     const hasData = !this.#isEmptied || this.configuration !== null;
     return hasData && !this.damaged && !this.isSuspect && this.#state !== 'lost';
+  }
+
+  /** Whether damage may have hit what has no second copy. Aimed bit rot never does, and the disk does not record it. */
+  get mayBeBeyondRepair(): boolean {
+    return this.damaged && this.disk.damage.length > 0;
   }
 
   /** The configuration that the member uses, or used last. */
@@ -194,6 +201,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     this.#hasEnded = false;
     this.#incarnation++;
     this.#isRepaired = false;
+    this.hasRepairedLog = false;
     const { program, scheduler, random, onStep, onRepaired } = this.#options;
     const loop = new EventLoop(scheduler, () => onStep());
     this.#loop = loop;
@@ -211,7 +219,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
         this.#process = process;
         this.#state = 'up';
         if (this.#isRepaired) onRepaired();
-        else if (this.#hasLostLogTail()) this.#markLost();
+        else if (this.#hasLostLogTail()) this.#onShorterLog();
         onStep();
       },
       (error: unknown) => {
@@ -279,6 +287,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
       onWarning: ({ code, message }) => {
         if (code !== 'log_damaged' && code !== 'snapshot_damaged') return;
         this.#isRepaired = true;
+        this.hasRepairedLog ||= code === 'log_damaged';
         if (!this.damaged)
           this.#options.onViolation(
             'false-damage',
@@ -309,6 +318,12 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   #hasLostLogTail(): boolean {
     const { last = 0, term = 0 } = this.#process?.node?.status() ?? {};
     return this.damaged && (last < this.#before.durable || term < this.#before.term);
+  }
+
+  /** A node that knows of its loss goes on: an earlier process repaired the log, and ended while it started. */
+  #onShorterLog(): void {
+    if ((this.#process?.node?.inspect().view.lost ?? null) === null) this.#markLost();
+    else this.#options.onRepaired();
   }
 
   #markLost(): void {
@@ -426,7 +441,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
       return error.code === 'outdated' && this.damaged && !this.isSuspect
         ? this.#markLost()
         : this.#refuse(error);
-    const expected = this.damaged || this.#expectsFailure;
+    const expected = this.mayBeBeyondRepair || this.#expectsFailure;
     this.#end();
     if (!expected) {
       this.#options.onUnexpected(error);

@@ -354,7 +354,7 @@ export class World<
       this.#traced.set(node, line);
       this.changeListener?.changed(node);
     }
-    this.#check(() => this.#checker.observe([observation]));
+    this.check(() => this.#checker.observe([observation]));
   }
 
   /** A node with a suspect disk counts as accepted, and is checked again, as soon as it has a leader. */
@@ -363,11 +363,12 @@ export class World<
     this.note(`${node.id} takes part with the disk that it has`);
     node.awaitsAdmission = false;
     this.nodeListener?.admitted(node);
-    this.#check(() => this.#checker.returned(observation));
+    this.check(() => this.#checker.returned(observation));
     return true;
   }
 
-  #check(check: () => void): void {
+  /** Runs a check, and records the {@link ViolationError} that it throws. */
+  check(check: () => void): void {
     try {
       check();
     } catch (error) {
@@ -377,7 +378,7 @@ export class World<
   }
 
   #voted(node: SimulatedNode<Process>, term: number, candidate: string): void {
-    this.#check(() => this.#checker.voted(node.id, term, candidate));
+    this.check(() => this.#checker.voted(node.id, term, candidate));
   }
 
   #onEvent(node: SimulatedNode<Process>, event: NodeEvent): void {

@@ -1,0 +1,61 @@
+import type { Effect, Input, LogPosition, LostEntries, RaftView } from '@seaworthy/core';
+
+import { describePosition, reaches } from './log-store-check.ts';
+import { assertContract } from './properties.ts';
+
+/**
+ * Follows one process whose log may lack entries that it had acknowledged. A wrong vote of such a node loses data only if
+ * it decides an election, which is rare; this check reports the vote itself.
+ */
+export class LossCheck {
+  /** Where the log ended before the damage, as the simulator saw it; null once it reaches that far again. */
+  #owed: LogPosition | null;
+  /** What the node itself took for lost before the current step. */
+  #lost: LostEntries | null;
+
+  constructor(owed: LogPosition | null, { lost }: RaftView) {
+    this.#owed = owed;
+    this.#lost = lost;
+  }
+
+  /** Whether any entries are missing, so that steps need to be checked. */
+  get isNeeded(): boolean {
+    return this.#owed !== null || this.#lost !== null;
+  }
+
+  /** `last`: where the log ends after the step. */
+  look(input: Input, effects: readonly Effect[], view: RaftView, last: LogPosition): void {
+    if (input.type === 'receive' && 'last' in input.message && effects.some(grantsVote))
+      this.#assertMaySupport(view, input.from, input.message.last);
+    if (this.#owed !== null && reaches(last, this.#owed)) this.#owed = null;
+    this.#lost = view.lost;
+    const owed = this.#owed;
+    if (owed !== null)
+      assertContract(
+        view.lost !== null,
+        'loss-known',
+        () =>
+          `${view.id} had acknowledged ${describePosition(owed)}, and takes its log for whole at ${describePosition(last)}`,
+      );
+    assertContract(
+      view.lost === null || view.role === 'follower',
+      'vote-after-loss',
+      () => `${view.id} is a ${view.role}, though its log lacks entries that it had acknowledged`,
+    );
+  }
+
+  #assertMaySupport({ id }: RaftView, candidate: string, last: LogPosition): void {
+    const ends = [this.#owed ?? [], this.#lost === null ? [] : [this.#lost.last]].flat();
+    for (const end of ends)
+      assertContract(
+        end !== null && reaches(last, end),
+        'vote-after-loss',
+        () =>
+          `${id} has lost entries up to ${end === null ? 'an unknown index' : describePosition(end)}, and supports ${candidate}, whose log ends at ${describePosition(last)}`,
+      );
+  }
+}
+
+function grantsVote(effect: Effect): boolean {
+  return effect.type === 'send' && 'granted' in effect.message && effect.message.granted;
+}

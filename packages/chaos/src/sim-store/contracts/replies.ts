@@ -1,0 +1,12 @@
+import { createHash } from 'node:crypto';
+
+import { encodeAnswer, type Reply } from '@seaworthy/client/wire';
+
+/** A short text that is equal for equal replies: the code of a refusal, or the revision and a digest of an answer. */
+export function describeReply(reply: Reply): string {
+  if (!reply.ok) return reply.refusal.code;
+  const { succeeded, revision, current, session, result } = reply.answer;
+  const plain = `${succeeded ? 'success' : 'no match'} at revision ${revision}`;
+  if (current === null && session === 0 && result === undefined) return plain;
+  return `${plain} (${createHash('sha256').update(encodeAnswer(reply.answer)).digest('hex').slice(0, 8)})`;
+}
