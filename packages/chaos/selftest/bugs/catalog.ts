@@ -1,4 +1,5 @@
 import { ELECTION_BUGS } from './elections.ts';
+import { EPISODE_BUGS } from './episodes.ts';
 import { FEATURE_BUGS } from './features.ts';
 import { ISOLATION_BUGS } from './isolation.ts';
 import { KEYS_BUGS } from './keys.ts';
@@ -28,4 +29,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...FEATURE_BUGS,
   ...MIRROR_BUGS,
   ...SLOW_CLIENT_BUGS,
+  ...EPISODE_BUGS,
 ];

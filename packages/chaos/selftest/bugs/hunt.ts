@@ -1,4 +1,4 @@
-import { chooseOrdinaryPlan } from '../../src/sim-store/choose-plan.ts';
+import { chooseOrdinaryPlan, choosePlan } from '../../src/sim-store/choose-plan.ts';
 import { chooseTransactionLoad } from '../../src/sim-store/choose-transactions.ts';
 import { chooseFeaturePlan } from '../../src/sim-store/features/choose-features.ts';
 import type { Plan } from '../../src/sim-store/plan.ts';
@@ -12,8 +12,12 @@ export interface Hunt {
   readonly needsFeatures: boolean;
   /** The same for a `transactionLoad`. */
   readonly needsTransactions: boolean;
+  /** The same for episodes. */
+  readonly needsEpisodes: boolean;
   /** Whether every seed gets a plan with `slowClients`. */
   readonly needsSlowClients: boolean;
+  /** Whether every seed gets its default plan, of whatever kind, unless one of the kinds above is needed. */
+  readonly isGenerated: boolean;
   readonly from: number;
   readonly to: number;
 }
@@ -28,9 +32,16 @@ export interface Catch {
   readonly wallMs: number;
 }
 
-const { overrides, needsFeatures, needsTransactions, needsSlowClients, from, to } = JSON.parse(
-  process.argv[2] ?? '{}',
-) as Hunt;
+const {
+  overrides,
+  needsFeatures,
+  needsTransactions,
+  needsEpisodes,
+  needsSlowClients,
+  isGenerated,
+  from,
+  to,
+} = JSON.parse(process.argv[2] ?? '{}') as Hunt;
 const beganMs = performance.now();
 let virtualMs = 0;
 let caught: Catch | null = null;
@@ -48,7 +59,8 @@ process.stdout.write(`${JSON.stringify(caught)}\n`);
 function planOf(seed: number): Plan | null {
   if (needsSlowClients) return { ...chooseSlowClientsPlan(seed), ...overrides };
   if (needsFeatures) return chooseFeaturePlan(seed);
-  if (!needsTransactions) return chooseOrdinaryPlan(seed, overrides);
+  if (needsEpisodes) return [choosePlan(seed)].find(({ lostAnswers }) => lostAnswers !== undefined) ?? null;
+  if (!needsTransactions) return isGenerated ? choosePlan(seed) : chooseOrdinaryPlan(seed, overrides);
   const transactionLoad = chooseTransactionLoad(seed);
   return transactionLoad === undefined ? null : chooseOrdinaryPlan(seed, { transactionLoad, ...overrides });
 }

@@ -9,9 +9,11 @@ function huntedWith({
   needsFeatures = false,
   needsTransactions = false,
   needsSlowClients = false,
+  needsEpisodes = false,
 }: PlantedBug): string {
   if (overrides?.faults !== undefined) return 'a hand-written schedule of faults';
   if (overrides !== undefined) return 'generated faults, but a prescribed network or cluster size';
+  if (needsEpisodes) return 'generated plans of episodes';
   if (needsSlowClients) return 'generated plans that have `slowClients`';
   if (needsTransactions) return 'generated plans that have a `transactionLoad`';
   return needsFeatures ? 'generated plans that have `features`' : 'generated plans';

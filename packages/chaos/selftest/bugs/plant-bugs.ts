@@ -13,6 +13,7 @@ const HUNT = 'chaos/selftest/bugs/hunt.ts';
 const MAX_SEEDS = 60;
 /** About `MAX_SEEDS` of so many seeds have plans with features. */
 const MAX_FEATURE_SEEDS = 480;
+const MAX_EPISODE_SEEDS = 300;
 
 /**
  * The result for one bug: when and by which check it was caught, and any violation of the unmodified code on
@@ -98,8 +99,11 @@ async function tryBug(
     needsFeatures: bug.needsFeatures ?? false,
     needsSlowClients: bug.needsSlowClients ?? false,
     needsTransactions: bug.needsTransactions ?? false,
+    needsEpisodes: bug.needsEpisodes ?? false,
+    isGenerated: options.generated ?? false,
   };
-  const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : MAX_SEEDS);
+  const usual = plans.needsEpisodes ? MAX_EPISODE_SEEDS : MAX_SEEDS;
+  const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : usual);
   try {
     await bundle({ packages, entry: HUNT, outfile: file, bug });
     const caught = await hunt(file, { ...plans, from, to: from + seeds - 1 });

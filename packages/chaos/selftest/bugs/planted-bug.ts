@@ -13,6 +13,8 @@ export interface PlantedBug extends Bug {
   readonly needsTransactions?: boolean;
   /** Whether it shows only in plans with `slowClients`; every seed then gets such a plan. Default false. */
   readonly needsSlowClients?: boolean;
-  /** How many seeds are tried. Default 60, or 480 with `needsFeatures`. */
+  /** Whether it is hunted only with the default plans that have episodes; other seeds are passed over. Default false. */
+  readonly needsEpisodes?: boolean;
+  /** How many seeds are tried. Default 60, 300 with `needsEpisodes`, or 480 with `needsFeatures`. */
   readonly seeds?: number;
 }

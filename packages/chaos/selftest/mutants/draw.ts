@@ -1,4 +1,5 @@
 import { ChaosError } from '../../src/errors.ts';
+import { AREAS } from '../marks/areas.ts';
 import { chooseMutants } from './choose.ts';
 import { Compiler } from './compiler.ts';
 import { findMutants } from './find-mutants.ts';
@@ -21,7 +22,8 @@ export interface Draw {
 
 /** Finds the mutants that are named, or draws as many as are wanted in each package. */
 export function drawMutants(packages: string, options: MutantOptions): Draw {
-  const sources = PACKAGES.map((each) => readSources(packages, each));
+  const mutated = options.marks === null ? PACKAGES : AREAS;
+  const sources = mutated.map((each) => readSources(packages, each));
   const texts = new Map(sources.flat().map(({ file, text }) => [file, text]));
   const complete = (mutant: Mutant): Drawn => {
     const sound = texts.get(mutant.file) ?? '';
@@ -46,7 +48,7 @@ export function drawMutants(packages: string, options: MutantOptions): Draw {
     if (!isAccepted) refused.push(mutant.id);
     return isAccepted;
   };
-  const drawn = PACKAGES.flatMap(({ name }, position) => {
+  const drawn = mutated.flatMap(({ name }, position) => {
     if (!options.packages.includes(name)) return [];
     const { seed, each: count } = options;
     const firstRule = (position * count) % RULES.length;

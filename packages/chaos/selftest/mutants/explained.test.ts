@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, it } from 'vitest';
 
-import { EXPLAINED } from './explained.ts';
+import { EXPLAINED, HARMLESS } from './explained.ts';
 import { findMutants } from './find-mutants.ts';
 import { shortName } from './mutant.ts';
 import { PACKAGES, readSources } from './sources.ts';
@@ -10,7 +10,7 @@ import { PACKAGES, readSources } from './sources.ts';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url)).replace(/[\\/]$/, '');
 
 it('explains mutants that exist, each once', () => {
-  const names = EXPLAINED.map(({ id }) => id);
+  const names = [...EXPLAINED, ...HARMLESS].map(({ id }) => id);
   expect(new Set(names).size).toBe(names.length);
   const files = new Set(names.map((id) => id.split(':')[0]));
   const existing = PACKAGES.flatMap((each) => readSources(ROOT, each))

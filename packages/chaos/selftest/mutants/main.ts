@@ -3,18 +3,20 @@ import { dirname } from 'node:path';
 
 import { ChaosError } from '../../src/errors.ts';
 import { EXIT } from '../../src/run/exit-codes.ts';
+import type { Reach } from '../marks/reach.ts';
+import { readReach } from '../marks/read-reach.ts';
 import { Copy } from './copy.ts';
 import { drawMutants, type Drawn } from './draw.ts';
-import { EXPLAINED } from './explained.ts';
+import { EXPLAINED, HARMLESS, type Explained } from './explained.ts';
 import { readOptions, USAGE, type MutantOptions } from './options.ts';
 import { describeSummary, ENOUGH, lineOf, nameOf, summarize, type Outcome } from './report.ts';
 import { Simulator } from './simulator.ts';
-import { UnitTests, type Changed } from './unit-tests.ts';
+import { UnitTests } from './unit-tests.ts';
 
 /** These few catch most of what the simulator catches at all. */
 const FIRST_SEEDS = 4;
 
-type Hunter = (changed: Changed) => Promise<Outcome['caught']>;
+type Hunter = (drawn: Drawn) => Promise<Outcome['caught']>;
 
 /** Runs the command and returns its exit code. `packages` is the directory of all packages. */
 export async function runMutants(
@@ -43,18 +45,21 @@ async function runInCopy(
 ): Promise<number> {
   const copy = await Copy.of(dirname(packages));
   try {
+    const reach = options.marks === null ? null : readReach(options.marks, copy.packages);
     const { drawn, refused } = drawMutants(copy.packages, options);
     if (options.list) {
       for (const { mutant } of drawn) print(nameOf(mutant));
       return EXIT.valid;
     }
-    const simulator = await Simulator.of(copy, options.seeds, signal);
+    const simulator = await Simulator.of(copy, options.workers, signal);
     const tests = new UnitTests(copy, signal);
-    const hunters = huntersFor(options, simulator, tests);
+    const hunters =
+      reach === null ? huntersFor(options, simulator, tests) : [guidedHunter(options, simulator, reach)];
     const outcomes: Outcome[] = [];
+    const explanations = reach === null ? EXPLAINED : [...EXPLAINED, ...HARMLESS];
     const isNamed = options.only.length > 0;
     for (const each of drawn) {
-      const outcome = explain(each, isNamed) ?? (await hunt(each, copy, hunters));
+      const outcome = explain(each, isNamed ? [] : explanations) ?? (await hunt(each, copy, hunters));
       outcomes.push(outcome);
       print(`${String(outcomes.length).padStart(3)}/${drawn.length} ${lineOf(outcome)}`);
       // Written after each mutant, so that the results survive an interruption.
@@ -74,29 +79,39 @@ async function runInCopy(
 /** Orders the hunters by cost: those that take seconds before those that take minutes. */
 function huntersFor(options: MutantOptions, simulator: Simulator, tests: UnitTests): readonly Hunter[] {
   const ifWanted = (hunter: Hunter): Hunter[] => (options.tests ? [hunter] : []);
-  const first = [...ifWanted((changed) => tests.huntNearby(changed)), () => simulator.hunt(1, FIRST_SEEDS)];
+  const seeds = Array.from({ length: options.seeds }, (_, position) => position + 1);
+  const first = [
+    ...ifWanted(({ mutant: { file }, ...texts }) => tests.huntNearby({ file, ...texts })),
+    () => simulator.hunt(seeds.slice(0, FIRST_SEEDS)),
+  ];
   if (options.quick) return first;
-  return [...first, ...ifWanted((changed) => tests.hunt(changed)), () => simulator.hunt(FIRST_SEEDS + 1)];
+  return [
+    ...first,
+    ...ifWanted(({ mutant: { file }, ...texts }) => tests.hunt({ file, ...texts })),
+    () => simulator.hunt(seeds.slice(FIRST_SEEDS)),
+  ];
 }
 
-/** Skips an explained mutant, unless it was named with `--only`. */
-function explain({ mutant }: Drawn, isNamed: boolean): Outcome | null {
-  const explained = EXPLAINED.find(({ id }) => id === mutant.id);
-  if (explained === undefined || isNamed) return null;
+/** Runs only seeds that reach the change, and that `chaos:sim-marks` saw pass without it. */
+function guidedHunter({ seeds }: MutantOptions, simulator: Simulator, reach: Reach): Hunter {
+  return ({ mutant }) => simulator.hunt(reach.seedsFor(mutant, seeds), true);
+}
+
+/** Skips an explained mutant. One that was named with `--only` has no `explanations`. */
+function explain({ mutant }: Drawn, explanations: readonly Explained[]): Outcome | null {
+  const explained = explanations.find(({ id }) => id === mutant.id);
+  if (explained === undefined) return null;
   return { mutant, explained: explained.why, caught: null, wallMs: 0 };
 }
 
-async function hunt(
-  { mutant, sound, text }: Drawn,
-  copy: Copy,
-  hunters: readonly Hunter[],
-): Promise<Outcome> {
+async function hunt(drawn: Drawn, copy: Copy, hunters: readonly Hunter[]): Promise<Outcome> {
+  const { mutant, sound, text } = drawn;
   const { file } = mutant;
   const beganMs = performance.now();
   await copy.write(file, text);
   try {
     let caught: Outcome['caught'] = null;
-    for (const hunter of hunters) caught ??= await hunter({ file, sound, text });
+    for (const hunter of hunters) caught ??= await hunter(drawn);
     return { mutant, explained: null, caught, wallMs: performance.now() - beganMs };
   } finally {
     await copy.write(file, sound);

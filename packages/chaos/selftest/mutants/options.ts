@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 
 import { ChaosError, messageOf } from '../../src/errors.ts';
+import { AREAS } from '../marks/areas.ts';
 import { PACKAGES } from './sources.ts';
 
 export const USAGE = `Usage: node mutants.mjs [options]
@@ -13,6 +14,9 @@ Mutation testing: applies one small change at a time, and reports whether the si
   --only ID       only this mutant; may be repeated
   --seeds N       how many seeds the simulator runs for each, 0 for none (default 300)
   --no-tests      only the simulator hunts
+  --marks FILE    only the simulator hunts, in the code that chaos:sim-marks measured into FILE, and only
+                  with seeds that reach the change; --seeds is then the most for each mutant
+  --workers N     how many seeds run at a time (default 2)
   --quick         only the first seeds hunt, and the tests in the directory of the change
   --json FILE     write all results to a file
   --list          print the mutants, and try none
@@ -27,6 +31,9 @@ export interface MutantOptions {
   readonly seeds: number;
   /** Whether unit tests hunt for what the simulator does not notice. */
   readonly tests: boolean;
+  /** The file of `chaos:sim-marks`, if it is to choose the code and the seeds. */
+  readonly marks: string | null;
+  readonly workers: number;
   readonly quick: boolean;
   readonly json: string | null;
   readonly list: boolean;
@@ -40,6 +47,8 @@ const FLAGS = {
   only: { type: 'string', multiple: true },
   seeds: { type: 'string' },
   'no-tests': { type: 'boolean', default: false },
+  marks: { type: 'string' },
+  workers: { type: 'string' },
   quick: { type: 'boolean', default: false },
   json: { type: 'string' },
   list: { type: 'boolean', default: false },
@@ -48,11 +57,12 @@ const FLAGS = {
 
 /** Reads the command line. Throws `bad_arguments`. */
 export function readOptions(args: readonly string[]): MutantOptions {
-  const { only = [], package: packages = [], json = null, ...flags } = parse(args);
+  const { only = [], package: packages = [], json = null, marks = null, ...flags } = parse(args);
   const drawn = ['seed', 'each', 'package'].filter((flag) => args.some((arg) => isFlag(arg, flag)));
   if (only.length > 0 && drawn.length > 0)
     throw refusal(`--only names the mutants; leave out --${drawn.join(', --')}`);
-  const names = PACKAGES.map(({ name }) => name);
+  if (marks !== null && flags.quick) throw refusal('--marks chooses the seeds; leave out --quick');
+  const names = (marks === null ? PACKAGES : AREAS).map(({ name }) => name);
   for (const name of packages)
     if (!names.includes(name))
       throw refusal(`--package: expected one of ${names.join(', ')}, found ${JSON.stringify(name)}`);
@@ -61,7 +71,9 @@ export function readOptions(args: readonly string[]): MutantOptions {
     seed: whole('seed', flags.seed ?? '1', 0, 4_294_967_295),
     each: whole('each', flags.each ?? '10', 1, 1_000),
     seeds: whole('seeds', flags.seeds ?? '300', 0, 1_000_000),
-    tests: !flags['no-tests'],
+    tests: !flags['no-tests'] && marks === null,
+    marks,
+    workers: whole('workers', flags.workers ?? '2', 1, 1_000),
     packages: packages.length === 0 ? names : names.filter((name) => packages.includes(name)),
     only,
     json,
