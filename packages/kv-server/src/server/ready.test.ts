@@ -1,7 +1,8 @@
 import { connect } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 
-import { type Clock, systemClock } from '@seaworthy/core';
+import { type Clock, nodeId, systemClock, systemRandom } from '@seaworthy/core';
+import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
@@ -24,6 +25,22 @@ it('resolves `ready` on each member of a new cluster once it offers every operat
   const servers = await cluster.startThree();
   const levels = await Promise.all(servers.map((server) => server.ready().then(() => server.featureLevel)));
   expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
+});
+
+it('resolves `ready` in a cluster whose level cannot rise, because members report an older release', async () => {
+  const network = new MemoryNetwork({ clock: systemClock, random: systemRandom });
+  const members = new Map(['n1', 'n2', 'n3'].map((name) => [name, { host: `${name}.invalid`, port: 7500 }]));
+  const start = (name: string) =>
+    cluster.start(name, {
+      members,
+      createTransport: (hooks) => {
+        const facts = () => ({ ...hooks?.facts(), level: '3' });
+        return network.transport(nodeId(name), { ...hooks, facts, address: `${name}.invalid:7500` });
+      },
+    });
+  const servers = await Promise.all([...members.keys()].map(start));
+  const levels = await Promise.all(servers.map((server) => server.ready().then(() => server.featureLevel)));
+  expect(levels).toEqual([3, 3, 3]);
 });
 
 it('resolves `ready` once the user root exists, before which clients are refused', async () => {
