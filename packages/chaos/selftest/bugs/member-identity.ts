@@ -157,7 +157,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: '  return recent[index] !== null;',
       },
       {
-        file: MEMBERSHIP,
+        file: 'replica/src/members/judge-peer.ts',
         find: 'if (holdsAll && ',
         replace: 'if (',
       },
@@ -165,6 +165,11 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         file: 'replica/src/members/stale-data-check.ts',
         find: 'if (isBehind || ',
         replace: 'if (',
+      },
+      {
+        file: 'replica/src/members/rollback-guard.ts',
+        find: 'const last = endOfLog();',
+        replace: 'const last = undefined;',
       },
     ],
     overrides: COPIED,

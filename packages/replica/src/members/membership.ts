@@ -1,26 +1,19 @@
 import type { Configuration, LogPosition, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
 import { pause } from '../util/pause.ts';
-import {
-  acknowledgedBy,
-  committedOn,
-  formatLogState,
-  lacks,
-  parseLogState,
-  type LogState,
-} from './acknowledged.ts';
+import { acknowledgedBy, committedOn, formatLogState, type LogState } from './acknowledged.ts';
 import { Bootstrap } from './bootstrap.ts';
 import { markOf, parseMarks, type CommitMarks } from './commit-marks.ts';
 import { discover } from './discover.ts';
 import { MembershipError, refusalCode } from './errors.ts';
-import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
-import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { formatIncarnations } from './incarnation-history.ts';
+import { judgePeer } from './judge-peer.ts';
+import { loadIdentity } from './load-identity.ts';
 import { MemberChanges } from './member-changes.ts';
-import { nameOf } from './member-id.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
-import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
-import { allPeerAddresses, PeerAddresses } from './peer-addresses.ts';
+import type { MemberIdentity } from './member-record.ts';
+import { PeerAddresses } from './peer-addresses.ts';
 import { endOfLog, peerInfoOf } from './peer-info.ts';
 import {
   encodeRefusal,
@@ -34,16 +27,14 @@ import {
 import {
   factsFrom,
   isConnected,
-  levelOf,
   type MemberFacts,
   type PeerRejection,
   type PeerHooks,
   type PeerNetwork,
 } from './peers.ts';
-import { releaseTooOld } from './refusals.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
-import { checkStaleData, checkJoinTarget, checkListedNodes, outdated } from './stale-data-check.ts';
+import { outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
@@ -132,7 +123,8 @@ export class Membership implements PeerHooks {
   /** Rejects a peer that must not take part, and any peer whose marks show that this node must not. */
   readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
     const { identity, marks } = factsFrom(facts);
-    return this.#judgePeer(peer, facts) ?? this.#judgeSelf(peer, identity, parseMarks(marks));
+    const own = { record: this.#record, level: this.#options.level(), inspect: () => this.#node?.inspect() };
+    return judgePeer(peer, facts, own) ?? this.#judgeSelf(peer, identity, parseMarks(marks));
   };
 
   /** Stops this node if a member's marks show that it has lost entries, or has some that the members have lost. */
@@ -145,35 +137,6 @@ export class Membership implements PeerHooks {
     clock.defer(() => onRefused(error));
     // The code `outdated` would make the peer stop.
     return { code: 'wrong_cluster', message: `${name} stops, because a disk was rolled back; see its log` };
-  }
-
-  /** Rejects a peer that belongs to another cluster, runs too old a release, or has lost data. */
-  #judgePeer(peer: NodeId, facts: PeerFacts): PeerRejection | null {
-    const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
-    const own = this.#record.memberIdentity?.identity;
-    // A peer without an identity is waiting for a program to add it, and is accepted.
-    const isUndecided = identity === undefined && peerAddress !== undefined;
-    // A release that knows no identities works with clusters that have none.
-    if (own !== undefined && !isUndecided && (identity ?? '') !== own)
-      return {
-        code: 'wrong_cluster',
-        message: `${peer} belongs to a different cluster with the same name`,
-      };
-    // The peer would skip log entries that it cannot read.
-    if (levelOf(factsFrom(facts)) < this.#options.level())
-      return {
-        code: 'wrong_cluster',
-        message: releaseTooOld(peer),
-      };
-    const incarnations = starts === undefined ? null : parseIncarnations(starts);
-    if (incarnations === null) return null;
-    const isNewIncarnation = this.#record.isNewIncarnation(peer, incarnations);
-    const node = isNewIncarnation ? this.#node?.inspect() : undefined;
-    const holdsAll =
-      Number(reached) >= committedOn(peer, node) &&
-      !lacks(parseLogState(logState), acknowledgedBy(peer, node));
-    if (holdsAll && this.#record.recognises(peer, incarnations)) return null;
-    return { code: 'outdated', message: `${peer} has lost data that it had before` };
   }
 
   /** Called when a peer has rejected this node. */
@@ -202,94 +165,18 @@ export class Membership implements PeerHooks {
    */
   async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     this.#logState = stored.logState;
-    const memberIdentity = await this.#loadIdentity(stored);
+    const memberIdentity = await loadIdentity(
+      {
+        ...this.#options,
+        record: this.#record,
+        send: this.#sendCheck.bind(this),
+        endOfLog: this.#endOfLog(),
+        detectPeers: () => this.#detectPeers(),
+      },
+      stored,
+    );
     this.#isDecided = true;
     return memberIdentity;
-  }
-
-  async #loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
-    const { memberIdentity } = this.#record;
-    if (memberIdentity === null) {
-      // Repair gives even an empty log a term. Mistaken for data of release 0.1.0, the node would vote as its
-      // predecessor.
-      if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
-      return await this.#adoptLegacyData(stored);
-    }
-    if (memberIdentity.removed && this.#options.rejoins === true) return memberIdentity;
-    if (memberIdentity.removed)
-      throw new MembershipError(
-        'removed',
-        `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, ${this.#options.remedies.addAgain}`,
-      );
-    if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
-      throw new MembershipError(
-        'contradiction',
-        'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
-      );
-    if (this.#options.listAddsMembers) {
-      await checkListedNodes(
-        { ...this.#options, send: this.#sendCheck.bind(this) },
-        memberIdentity,
-        stored.configuration,
-      );
-      await this.#checkStaleData(memberIdentity, stored.configuration);
-      return memberIdentity;
-    }
-    checkList(memberIdentity, stored.configuration, this.#options.listed, this.#options.address());
-    await this.#checkStaleData(memberIdentity, stored.configuration);
-    const names = new Set([...memberIdentity.names, ...this.#options.listed.keys()]);
-    if (names.size > memberIdentity.names.length) await this.#record.amend({ names: [...names] });
-    return this.#record.memberIdentity;
-  }
-
-  async #adoptLegacyData(stored: StoredState): Promise<MemberIdentity> {
-    const { name, listed, random, address, adoptsLegacyData } = this.#options;
-    if (!adoptsLegacyData)
-      throw new MembershipError(
-        'contradiction',
-        'this directory contains a log, but its file "note" does not say of which member. Start with an empty directory: the node then rejoins as a new member',
-      );
-    if (stored.configuration === null && listed.size < 2) {
-      checkVote(name, stored.votedFor);
-      await this.#detectPeers();
-    }
-    const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
-    checkList(memberIdentity, stored.configuration, listed, address());
-    await this.#record.saveIdentity(memberIdentity);
-    return memberIdentity;
-  }
-
-  /** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */
-  async #checkStaleData(
-    { id, identity, addresses, founders }: MemberIdentity,
-    configuration: Configuration | null,
-  ): Promise<void> {
-    const { listed, mode, remedies } = this.#options;
-    const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
-    const whereIs = (member: string): readonly string[] => {
-      const known = [
-        listed.get(nameOf(member)),
-        configuration?.addresses[member as NodeId],
-        addresses[member],
-      ];
-      return known.filter((address) => address !== undefined);
-    };
-    const ofMembers = members.filter((member) => member !== id).flatMap(whereIs);
-    const discovered = await discover(this.#options);
-    const send = this.#sendCheck.bind(this);
-    if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
-    await checkStaleData({
-      id,
-      identity,
-      directoryId: this.#record.directoryId,
-      starts: this.#record.starts,
-      logState: this.#logState,
-      endOfLog: this.#endOfLog(),
-      others: allPeerAddresses(this.#options, [...ofMembers, ...Object.values(addresses), ...discovered]),
-      own: whereIs(id),
-      remedies,
-      send,
-    });
   }
 
   #endOfLog(): LogPosition | undefined {

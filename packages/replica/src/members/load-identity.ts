@@ -1,0 +1,109 @@
+import type { NodeId } from '@seaworthy/core';
+
+import { discover } from './discover.ts';
+import { MembershipError } from './errors.ts';
+import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { nameOf } from './member-id.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
+import { allPeerAddresses } from './peer-addresses.ts';
+import {
+  checkJoinTarget,
+  checkListedNodes,
+  checkStaleData,
+  type StaleDataCheckOptions,
+} from './stale-data-check.ts';
+import type { StoredState } from './stored-state.ts';
+import type { MembershipOptions } from './types.ts';
+
+interface LoadOptions extends MembershipOptions, Pick<StaleDataCheckOptions, 'send' | 'endOfLog'> {
+  readonly record: MemberRecordStore;
+  /** Rejects if another cluster counts this node as a member. */
+  readonly detectPeers: () => Promise<void>;
+}
+
+/**
+ * The identity stored in the data directory, checked against the options and the peers; null if there is none yet.
+ * Rejects with a {@link MembershipError}.
+ */
+export async function loadIdentity(
+  options: LoadOptions,
+  stored: StoredState,
+): Promise<MemberIdentity | null> {
+  const { record } = options;
+  const { memberIdentity } = record;
+  if (memberIdentity === null) {
+    // Repair gives even an empty log a term. Mistaken for data of release 0.1.0, the node would vote as its
+    // predecessor.
+    if (stored.isBlank || (stored.isRepairedToNothing && record.hasWaited)) return null;
+    return await adoptLegacyData(options, stored);
+  }
+  if (memberIdentity.removed && options.rejoins === true) return memberIdentity;
+  if (memberIdentity.removed)
+    throw new MembershipError(
+      'removed',
+      `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, ${options.remedies.addAgain}`,
+    );
+  if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
+    throw new MembershipError(
+      'contradiction',
+      'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
+    );
+  if (options.listAddsMembers) {
+    await checkListedNodes(options, memberIdentity, stored.configuration);
+    await checkWithPeers(options, memberIdentity, stored);
+    return memberIdentity;
+  }
+  checkList(memberIdentity, stored.configuration, options.listed, options.address());
+  await checkWithPeers(options, memberIdentity, stored);
+  const names = new Set([...memberIdentity.names, ...options.listed.keys()]);
+  if (names.size > memberIdentity.names.length) await record.amend({ names: [...names] });
+  return record.memberIdentity;
+}
+
+async function adoptLegacyData(options: LoadOptions, stored: StoredState): Promise<MemberIdentity> {
+  const { name, listed, random, address, adoptsLegacyData, record, detectPeers } = options;
+  if (!adoptsLegacyData)
+    throw new MembershipError(
+      'contradiction',
+      'this directory contains a log, but its file "note" does not say of which member. Start with an empty directory: the node then rejoins as a new member',
+    );
+  if (stored.configuration === null && listed.size < 2) {
+    checkVote(name, stored.votedFor);
+    await detectPeers();
+  }
+  const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
+  checkList(memberIdentity, stored.configuration, listed, address());
+  await record.saveIdentity(memberIdentity);
+  return memberIdentity;
+}
+
+/** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */
+async function checkWithPeers(
+  options: LoadOptions,
+  { id, identity, addresses, founders }: MemberIdentity,
+  { configuration, logState }: StoredState,
+): Promise<void> {
+  const { listed, mode, remedies, record, send, endOfLog } = options;
+  const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
+  const whereIs = (member: string): readonly string[] => {
+    const known = [listed.get(nameOf(member)), configuration?.addresses[member as NodeId], addresses[member]];
+    return known.filter((address) => address !== undefined);
+  };
+  const ofMembers = members.filter((member) => member !== id).flatMap(whereIs);
+  const discovered = await discover(options);
+  if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
+  await checkStaleData({
+    id,
+    identity,
+    directoryId: record.directoryId,
+    starts: record.starts,
+    logState,
+    endOfLog,
+    others: allPeerAddresses(options, [...ofMembers, ...Object.values(addresses), ...discovered]),
+    own: whereIs(id),
+    remedies,
+    send,
+  });
+}
