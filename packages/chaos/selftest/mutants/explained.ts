@@ -105,6 +105,50 @@ export const EXPLAINED: readonly Explained[] = [
     id: 'client/connection/channel:order:0b54ce24',
     why: 'Leaving a link does not read the draining links, and listeners are notified in a later tick.',
   },
+  {
+    id: 'core/raft/replication:order:358ebfbc',
+    why: "The state of a follower's progress is set, and an effect is added to a list that is read after the step.",
+  },
+  {
+    id: 'storage-fs/wal/sync-gauge:order:572450eb',
+    why: 'An average is updated, and a listener is told the duration; it does not read the average.',
+  },
+  {
+    id: 'replica/sessions/session:bound:595033ff',
+    why: 'Raising the floor to where it is forgets no answer.',
+  },
+  {
+    id: 'replica/sessions/answers:order:19cc5a65',
+    why: 'Counters are lowered, and an entry of a map is deleted; neither reads the other.',
+  },
+  {
+    id: 'client/connection/channel:order:c9e5bc02',
+    why: 'A probe is stopped, and an error is stored that the probe does not read.',
+  },
+  {
+    id: 'client/connection/channel:order:7145d30e',
+    why: 'The queue is marked for sorting once more, and is sorted in a later tick, when the call has its order.',
+  },
+  {
+    id: 'client/connection/channel:bound:4eb0d401',
+    why: 'The additional flush finds an empty queue, and sends nothing.',
+  },
+  {
+    id: 'client/connection/session-manager:order:c7f6d0d9',
+    why: 'A submitted call is sent in a later tick, when it has joined its session.',
+  },
+  {
+    id: 'client/wire/session:bound:2af10dbc',
+    why: 'It weakens a check for a sequence number that was never given out, which no caller passes.',
+  },
+  {
+    id: 'storage-fs/wal/scan:forgotten:1d4e9f44',
+    why: 'The scan then asks for the header, gets too few bytes, and ends at the same place.',
+  },
+  {
+    id: 'client/connection/session-manager:order:61341a6a',
+    why: 'A flag is set, and a timer is cancelled; neither reads the other.',
+  },
 ];
 
 /**
@@ -123,5 +167,25 @@ export const HARMLESS: readonly Explained[] = [
   {
     id: 'storage-fs/wal/watermark:order:51cf7140',
     why: 'It can lose only an unsynced note of the position, which may lag behind the log at any time.',
+  },
+  {
+    id: 'storage-fs/wal/wal:bound:6f31ce53',
+    why: 'The next segment is prepared without pauses one write earlier.',
+  },
+  {
+    id: 'core/raft/leader:order:652a5ed0',
+    why: 'The new role is announced after the first appends of the same step, which do not read it.',
+  },
+  {
+    id: 'core/raft/compaction:bound:eb82028d',
+    why: 'The log is also compacted to where it begins already, which removes nothing.',
+  },
+  {
+    id: 'core/raft/leader:bound:9d04b20f',
+    why: 'Heartbeats come every six ticks instead of every five, still well within an election timeout.',
+  },
+  {
+    id: 'storage-fs/wal/segment-reader:bound:39356dcb',
+    why: 'The rest of one segment is read at once instead of in windows, with the same bytes.',
   },
 ];
