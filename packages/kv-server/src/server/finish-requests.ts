@@ -29,7 +29,8 @@ export async function finishRequests(
   { member, service, native, apis }: ServerParts,
   { clock, electionTimeoutMs }: Pick<CompleteOptions, 'clock' | 'electionTimeoutMs'>,
 ): Promise<void> {
-  const endsAt = clock.monotonicNow() + TOTAL_MS;
+  const beganAt = clock.monotonicNow();
+  const endsAt = beganAt + TOTAL_MS;
   // The election timeout tells how slow the network may be.
   const quietMs =
     electionTimeoutMs === undefined ? QUIET_MS.usually : Math.min(electionTimeoutMs / 2, QUIET_MS.atMost);
@@ -45,7 +46,8 @@ export async function finishRequests(
   const isHolding = (): boolean => service.handoverGate.isClosed && service.inFlight > 0;
   await waitWhile(() => apis?.isDrained?.(quietMs) === false || isHolding(), LEAVE_MS);
   service.refuseNew();
-  // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.
-  await waitWhile(() => native.wasUsedWithin(quietMs), quietMs);
   await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
+  // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.
+  // A client whose request was held back during the handover sends its next one only now.
+  await waitWhile(() => native.wasUsedWithin(clock.monotonicNow() - beganAt + quietMs), quietMs);
 }

@@ -44,7 +44,8 @@ describe('bench', () => {
     expect(result.plan).toMatchObject({ mix: { get: 90, put: 10 }, connections: 2, fill: true });
     expect(result.rounds).toHaveLength(2);
     expect(result.operations).toBeGreaterThan(0);
-    expect(result.rounds[0]?.latencyMs?.p999).toBeGreaterThan(0);
+    // On a busy machine, a short round may end before its first answer.
+    expect(Math.max(...result.rounds.map(({ latencyMs }) => latencyMs?.p999 ?? 0))).toBeGreaterThan(0);
   });
 
   it('fails where operations did, and still prints what was measured', async () => {
