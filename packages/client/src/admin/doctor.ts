@@ -316,7 +316,11 @@ function findQuota(reports: readonly MemberReport[]): Finding[] {
   const { bytes, usedBytes, setBy } = quota;
   const used = `${Math.floor((100 * usedBytes) / bytes)} % of ${Math.round(bytes / 2 ** 20)} MiB in use`;
   const started = reports.filter(({ member }) => member.name !== '');
-  if (setBy.length === 0 || started.every(({ member }) => setBy.includes(member.id)))
+  // A member that is too small for the data does not set the quota, but the others must not be blamed for it.
+  const hasSmallMember = reports.some(({ conditions }) =>
+    conditions.some(({ name, ok }) => name === 'small-member' && !ok),
+  );
+  if (hasSmallMember || setBy.length === 0 || started.every(({ member }) => setBy.includes(member.id)))
     return [good('quota', used)];
   return [
     note(

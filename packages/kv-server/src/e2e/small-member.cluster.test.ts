@@ -1,14 +1,14 @@
 import { connect } from '@seaworthy/client';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { cluster, ProcessCluster, untilWhileRunning } from '../testing/process-cluster.ts';
+import { change, cluster, ProcessCluster, untilWhileRunning } from '../testing/process-cluster.ts';
 
 const memory = (mebibytes: number): string[] => ['--memory-bytes', String(mebibytes * 2 ** 20)];
 
 it('a small member sets the quota only while the data fit, and doctor names it', async () => {
   const processCluster = await ProcessCluster.open();
   onTestFinished(() => processCluster.close());
-  const [n1, n2, n3, learner] = await processCluster.machines('n1', 'n2', 'n3', 'n4');
+  const [n1, n2, n3, learner, awaited] = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');
   const voters = [n1, n2, n3];
   for (const each of voters) each.start(...cluster(...voters), ...memory(2048));
   await Promise.all(voters.map((each) => each.ready()));
@@ -32,9 +32,15 @@ it('a small member sets the quota only while the data fit, and doctor names it',
   await learner.kill();
   learner.start(...join, ...memory(256));
   await untilFound(/n4\.\.\w+ has too little memory: it allows a quota of 8 MiB, and the data take 10 MiB/);
+  expect(await kv.examine()).not.toContainEqual(expect.objectContaining({ about: 'quota', level: 'note' }));
   await kv.put('more', new Uint8Array(2 ** 20));
 
   await learner.kill();
   await learner.empty();
   expect(await learner.start(...join, ...memory(256)).refusal()).toMatch(/^n4 has too little memory/);
+
+  await change(n1, 'POST', '/v1/members', { address: awaited.peers, unstarted: true });
+  expect(await awaited.start('--wait-to-be-added', ...memory(256)).refusal()).toMatch(
+    /^n5 has too little memory/,
+  );
 });

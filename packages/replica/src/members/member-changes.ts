@@ -235,7 +235,8 @@ export class MemberChanges {
           : `${who.name} at ${address} has data of ${who.place.removed ? 'a cluster that removed it' : 'another cluster'}; ` +
               'start it with an empty directory',
       );
-    this.#assertLargeEnough(who);
+    // No operator waits for the invitation of an unstarted member, so that node must get the refusal itself.
+    if (replaces === null || roleOfUnstarted(replaces) === null) this.#assertLargeEnough(who);
     const addresses = Object.values(this.#addresses());
     const answer = unlessRefused(
       await this.#reach(address, { ask: 'join', addresses, role, replaces }, this.#options.timeouts.changeMs),
