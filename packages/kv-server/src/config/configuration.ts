@@ -37,6 +37,7 @@ import { Reading } from './reading.ts';
 import { readRootPassword } from './root-password.ts';
 import { defaultSizes, frameBytesFor } from './request-sizes.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
+import { urlWarnings } from './url-warnings.ts';
 
 const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
 /** Variables of the command-line client and the chaos runner, which may be set where a server runs. */
@@ -153,18 +154,6 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   };
   warnings.push(...urlWarnings(reading), ...memoryWarnings(configuration));
   return { ok: true, configuration, effective: reading.effective, warnings };
-}
-
-/** Names the URLs of which a part is not used. The warning leaves that part out, as it may be a password. */
-function urlWarnings({ values, effective }: Reading): readonly Mistake[] {
-  return (['advertise-clients', 'trace-url'] as const).flatMap((name) => {
-    const [used, given] = [values[name], effective[name]?.value];
-    if (used === undefined || typeof given !== 'string' || new URL(given).href === new URL(used).href)
-      return [];
-    const parts =
-      name === 'trace-url' ? 'a user, a password or a fragment' : 'anything but its scheme, host and port';
-    return `${name}: the URL is used without ${parts}`;
-  });
 }
 
 function memoryWarnings(configuration: Configuration): readonly Mistake[] {

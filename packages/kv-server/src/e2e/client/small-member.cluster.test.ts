@@ -1,7 +1,7 @@
 import { connect } from '@seaworthy/client';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { change, cluster, ProcessCluster, untilWhileRunning } from '../testing/process-cluster.ts';
+import { change, cluster, ProcessCluster, untilWhileRunning } from '../../testing/process-cluster.ts';
 
 const memory = (mebibytes: number): string[] => ['--memory-bytes', String(mebibytes * 2 ** 20)];
 

@@ -1,0 +1,14 @@
+import type { Mistake } from './option-reader.ts';
+import type { Reading } from './reading.ts';
+
+/** Names the URLs of which a part is not used. The warning leaves that part out, as it may be a password. */
+export function urlWarnings({ values, effective }: Reading): readonly Mistake[] {
+  return (['advertise-clients', 'trace-url'] as const).flatMap((name) => {
+    const [used, given] = [values[name], effective[name]?.value];
+    if (used === undefined || typeof given !== 'string' || new URL(given).href === new URL(used).href)
+      return [];
+    const parts =
+      name === 'trace-url' ? 'a user, a password or a fragment' : 'anything but its scheme, host and port';
+    return `${name}: the URL is used without ${parts}`;
+  });
+}
