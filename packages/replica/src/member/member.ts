@@ -23,6 +23,7 @@ import type { ProgramTraits } from '../members/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
+import { afterSnapshotWrite } from './after-snapshot-write.ts';
 import { DiskMonitor, diskOf, withDiskReport } from './disk-monitor.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import type { MemberOptions, OpenStorage } from './member-options.ts';
@@ -270,7 +271,9 @@ export class Member<Result> {
       voters,
       committed: this.#membership?.rollbackGuard.marks.committed,
       logStore: log,
-      snapshotStore: storage.snapshotStore,
+      snapshotStore: afterSnapshotWrite(storage.snapshotStore, () =>
+        this.#membership?.rollbackGuard.update(),
+      ),
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
       onEvent: (event) => {

@@ -72,6 +72,11 @@ export class RollbackGuard {
     });
   }
 
+  /** Call before the log is compacted: only the log shows where a term began. */
+  update(): void {
+    this.#advance();
+  }
+
   stop(): void {
     this.#cancel();
     void this.save();
