@@ -1,26 +1,20 @@
-import type { Entry, SnapshotBytes } from '@seaworthy/core';
+import type { Entry } from '@seaworthy/core';
 
 import { messageOf, ReplicaError } from '../errors.ts';
-import {
-  checkJsonSnapshot,
-  describe,
-  expectSynchronous,
-  invalidMachine,
-  isBytes,
-  snapshotOf,
-} from './check-machine.ts';
+import { binarySnapshots } from './binary-snapshots.ts';
+import { describe, expectSynchronous, invalidMachine } from './check-machine.ts';
+import { jsonSnapshots } from './json-snapshots.ts';
+import type { UserSnapshots } from './snapshot.ts';
 import { whyNotJson } from './strict-json.ts';
 import type { ApplyContext, BinaryStateMachine, JsonStateMachine } from './types.ts';
 
 /** A user's state machine of either kind, in terms of bytes. */
-export interface Adapter {
+export interface Adapter extends UserSnapshots {
   /** A copy of the command as bytes. Throws `invalid_argument`. */
   encode(command: unknown): Uint8Array;
   /** The command as `apply` will get it. */
   decode(payload: Uint8Array): unknown;
   apply(entry: Entry, payload: Uint8Array, context: ApplyContext): unknown;
-  snapshot(): SnapshotBytes;
-  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 const utf8 = new TextDecoder();
@@ -44,24 +38,7 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
       expectSynchronous('apply', result);
       return result;
     },
-    snapshot() {
-      const snapshot = snapshotOf(machine);
-      checkJsonSnapshot(snapshot);
-      return Buffer.from(JSON.stringify(snapshot));
-    },
-    async restore(chunks) {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of chunks) parts.push(chunk);
-      const snapshot = decode(Buffer.concat(parts));
-      const untrusted: { restore(snapshot: unknown): unknown } = machine;
-      let returned: unknown;
-      try {
-        returned = untrusted.restore(snapshot);
-      } catch (cause) {
-        throw restoreFailed(cause);
-      }
-      expectSynchronous('restore', returned);
-    },
+    ...jsonSnapshots(machine),
   };
 }
 
@@ -90,36 +67,7 @@ export function binaryAdapter(machine: BinaryStateMachine): Adapter {
       expectSynchronous('apply', results[0]);
       return results[0] as unknown;
     },
-    snapshot() {
-      const snapshot = snapshotOf(machine);
-      if (!isBytes(snapshot))
-        throw invalidMachine(
-          `snapshot() returned bytes at the start, and now ${describe(snapshot)}; always return bytes`,
-        );
-      return snapshot;
-    },
-    async restore(chunks) {
-      const reading = { hasBegun: false, hasFailed: false };
-      async function* watched(): AsyncGenerator<Uint8Array> {
-        reading.hasBegun = true;
-        try {
-          yield* chunks;
-        } catch (error) {
-          reading.hasFailed = true;
-          throw error;
-        }
-      }
-      try {
-        await machine.restore(watched());
-      } catch (cause) {
-        // An error of the store is not the state machine's mistake.
-        throw reading.hasFailed ? cause : restoreFailed(cause);
-      }
-      if (!reading.hasBegun)
-        throw invalidMachine(
-          'restore() did not read the snapshot. It gets the bytes in parts: async restore(chunks) { for await (const chunk of chunks) … }',
-        );
-    },
+    ...binarySnapshots(machine),
   };
 }
 
@@ -128,12 +76,5 @@ function applyFailed(index: number, command: string, cause: unknown): ReplicaErr
     'apply_failed',
     `apply() threw at index ${index}, on the command ${command}: ${messageOf(cause)}. The command is committed, so every member stops at it, also after a restart. Change apply() to return a refusal for it, and start the members again; validate() keeps such commands out of the log`,
     { cause },
-  );
-}
-
-function restoreFailed(cause: unknown): ReplicaError {
-  return invalidMachine(
-    `restore() threw: ${messageOf(cause)}. It must take what snapshot() of this and of earlier releases returned`,
-    cause,
   );
 }

@@ -104,6 +104,13 @@ export function invalidMachine(message: string, cause?: unknown): ReplicaError {
   return new ReplicaError('invalid_state_machine', message, { cause });
 }
 
+export function restoreFailed(cause: unknown): ReplicaError {
+  return invalidMachine(
+    `restore() threw: ${messageOf(cause)}. It must take what snapshot() of this and of earlier releases returned`,
+    cause,
+  );
+}
+
 function isAsync(method: unknown): boolean {
   return Object.prototype.toString.call(method) === '[object AsyncFunction]';
 }

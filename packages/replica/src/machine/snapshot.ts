@@ -10,6 +10,12 @@ import { LogClock, type LogClockState } from './log-clock.ts';
 /** The prefix, and the length of the header. */
 const START_BYTES = 7;
 
+/** Stores and restores the user's part of a snapshot. */
+export interface UserSnapshots {
+  snapshot(): SnapshotBytes;
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+}
+
 /** What a replica keeps beside the user's state. */
 export interface ReplicaState {
   level: number;
