@@ -17,6 +17,7 @@ export interface ProposalId {
  * - `level_not_reached`: not all members know the command's level yet.
  * - `session_expired`: the session, or its answer for this sequence number, is forgotten. An earlier try may have run.
  * - `proposal_conflict`: the session and sequence number were used for another command.
+ * - `snapshot_failed`: `takeSnapshot` could not make or store a snapshot; `cause` says why.
  * - `invalid_argument`: the call itself is wrong.
  * - `invalid_state_machine`: the state machine does not keep to its interface.
  * - `apply_failed`: the state machine threw in `apply`; the replica stops.
@@ -33,6 +34,7 @@ export type ReplicaErrorCode =
   | 'level_not_reached'
   | 'session_expired'
   | 'proposal_conflict'
+  | 'snapshot_failed'
   | 'invalid_argument'
   | 'invalid_state_machine'
   | 'apply_failed'

@@ -21,6 +21,7 @@ export type {
 } from './machine/types.ts';
 export type {
   CallOptions,
+  Leadership,
   ProposalId,
   ProposeOptions,
   Replica,

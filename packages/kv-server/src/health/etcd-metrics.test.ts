@@ -1,3 +1,4 @@
+import { doubling, Histogram } from '@seaworthy/replica/internal';
 import { connect, constants, type ClientHttp2Stream } from 'node:http2';
 
 import { until } from '@seaworthy/test-support';
@@ -5,7 +6,6 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { putRequest, watchRequest } from '../api/etcd/messages.ts';
 import { startAlone } from '../testing/server-cluster.ts';
-import { doubling, Histogram } from './histogram.ts';
 
 it('counts a duration in the first bucket whose bound is not below it', () => {
   const histogram = new Histogram(doubling(0.001, 3));

@@ -1,10 +1,10 @@
 import type { NodeId, NodeStatus } from '@seaworthy/core';
+import { add, addCounter, addGauge, addHistograms, type MetricRegistry } from '@seaworthy/replica/internal';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { ETCD_VERSION } from '../version.ts';
 import type { MethodMeter } from './grpc-meter.ts';
-import { add, addCounter, addGauge, addHistograms, type MetricRegistry } from './metric-registry.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { PeerTraffic } from './peer-meter.ts';
 
@@ -48,7 +48,7 @@ function observeServer(registry: MetricRegistry, { status, monitor, service }: E
   // 0 instead of absent without a Raft node: a node that waits for its cluster must raise the alert.
   gauge('has_leader', '1 if this node knows a leader', () => Number((status()?.leader ?? null) !== null));
   gauge('is_leader', '1 if this node is the leader', () => Number(status()?.role === 'leader'));
-  count('leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => monitor.leaderChanges);
+  count('leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => monitor.leaderChanges.count);
   // Gauges in etcd too, despite their names.
   gauge('proposals_committed_total', 'As seaworthy_raft_commit_index', () => status()?.commit);
   gauge('proposals_applied_total', 'As seaworthy_raft_applied_index', () => status()?.applied);

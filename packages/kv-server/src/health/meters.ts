@@ -1,5 +1,6 @@
+import { doubling, Histogram } from '@seaworthy/replica/internal';
+
 import { GrpcMeter } from './grpc-meter.ts';
-import { doubling, Histogram } from './histogram.ts';
 import { PeerMeter } from './peer-meter.ts';
 
 const SYNC_BOUNDS = doubling(0.001, 14);

@@ -1,17 +1,21 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
-import type { NodeStatus } from '@seaworthy/core';
-import type { Certificates, DigestMonitor, Scrubber } from '@seaworthy/replica/internal';
+import {
+  add,
+  addCounter,
+  addGauge,
+  MetricRegistry,
+  observeMember,
+  type MemberMetricSources,
+} from '@seaworthy/replica/internal';
 
 import { usedBytes } from '../util/used-bytes.ts';
 import { observeAsEtcd, type EtcdMetricSources } from './etcd-metrics.ts';
-import { add, addCounter, addGauge, MetricRegistry } from './metric-registry.ts';
 
 /** The sources that the metrics are read from at each scrape. */
-export interface MetricSources extends EtcdMetricSources {
+export interface MetricSources extends EtcdMetricSources, Pick<MemberMetricSources, 'certificates'> {
   readonly native: { readonly connections: number };
   readonly apis: () => { readonly connections?: number; readonly turnedAway?: number } | null;
-  readonly certificates: () => readonly Pick<Certificates, 'use' | 'expiry'>[];
 }
 
 const EVENT_LOOP_RESOLUTION_MS = 20;
@@ -26,9 +30,7 @@ export class Metrics {
 
   constructor(sources: MetricSources) {
     this.#loop = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION_MS });
-    observeRaft(this.#registry, sources);
-    observeScrubber(this.#registry, sources);
-    observeDigests(this.#registry, sources);
+    observeMember(this.#registry, sources);
     observeConditions(this.#registry, sources);
     observeService(this.#registry, sources);
     observeAsEtcd(this.#registry, sources);
@@ -70,82 +72,10 @@ export class Metrics {
   }
 }
 
-function observeRaft(registry: MetricRegistry, { status, monitor }: MetricSources): void {
-  const raft = (name: string, help: string, read: (status: NodeStatus) => number): void =>
-    addGauge(registry, `seaworthy_raft_${name}`, help, () => {
-      const now = status();
-      return now === null ? undefined : read(now);
-    });
-  raft('term', 'Current term', ({ term }) => term);
-  raft('is_leader', '1 if this node is the leader', ({ role }) => (role === 'leader' ? 1 : 0));
-  raft('has_leader', '1 if this node knows a leader', ({ leader }) => (leader === null ? 0 : 1));
-  raft('snapshot_index', 'Last log index in the snapshot', ({ snapshot }) => snapshot);
-  raft('applied_index', 'Last applied log index', ({ applied }) => applied);
-  raft('commit_index', 'Last log index known to be committed', ({ commit }) => commit);
-  raft('last_index', 'Last log index', ({ last }) => last);
-  raft('has_lost_entries', '1 while entries lost to damage are missing', ({ lost }) =>
-    lost === null ? 0 : 1,
-  );
-  const match = 'seaworthy_raft_match_index';
-  add(
-    registry,
-    'gauge',
-    match,
-    'On the leader: last log index known to be replicated to a peer',
-    (observe) => {
-      for (const { id, match: upTo } of status()?.peers ?? []) observe(upTo, { peer: id });
-    },
-  );
-  const count = (name: string, help: string, read: () => number): void =>
-    addCounter(registry, `seaworthy_${name}`, help, read);
-  count('raft_leader_changes', 'Changes of the leader', () => monitor.leaderChanges);
-  count('log_writes', 'Durable writes to the log', () => monitor.log?.writes ?? 0);
-  count('log_write_seconds', 'Total time of these writes', () => {
-    return (monitor.log?.waitedMs ?? 0) / MS_PER_SECOND;
-  });
-}
-
-function observeScrubber(registry: MetricRegistry, { monitor }: MetricSources): void {
-  const scrubs = (name: string, help: string, read: (scrubber: Scrubber) => number): void =>
-    addCounter(registry, `seaworthy_${name}`, help, () => {
-      const scrubber = monitor.scrubber();
-      return scrubber === null ? undefined : read(scrubber);
-    });
-  scrubs('scrubs', 'Complete checks of the stored data', ({ finished }) => finished);
-  scrubs('scrub_failures', 'Checks that failed, or could not repair damage', ({ failed }) => failed);
-  scrubs('scrub_damages', 'Damaged files found by these checks', ({ damages }) => damages);
-}
-
-function observeDigests(registry: MetricRegistry, { monitor }: MetricSources): void {
-  const gauge = (name: string, help: string, read: (digests: DigestMonitor) => number): void =>
-    addGauge(registry, `seaworthy_${name}`, help, () =>
-      monitor.digests === null ? undefined : read(monitor.digests),
-    );
-  gauge(
-    'diverged_members',
-    'Members whose data differs from that of the others',
-    ({ diverged }) => diverged.size,
-  );
-  gauge(
-    'compared_index',
-    'Last log index at which the data was compared with another member',
-    ({ comparedAt }) => comparedAt,
-  );
-  gauge(
-    'state_hash_seconds',
-    'Processor time of the last hash for a comparison',
-    ({ lastCostMs }) => lastCostMs / MS_PER_SECOND,
-  );
-}
-
-function observeConditions(registry: MetricRegistry, { monitor, certificates }: MetricSources): void {
+function observeConditions(registry: MetricRegistry, { monitor }: MetricSources): void {
   const help = '1 while something needs an operator; /readyz?verbose says what to do';
   add(registry, 'gauge', 'seaworthy_condition', help, (observe) => {
     for (const { name, ok } of monitor.conditions?.all ?? []) observe(ok ? 0 : 1, { name });
-  });
-  const expiry = 'Time at which a certificate expires, in seconds since 1970';
-  add(registry, 'gauge', 'seaworthy_certificate_expiry_timestamp_seconds', expiry, (observe) => {
-    for (const { use, expiry } of certificates()) observe(expiry.endsAt / MS_PER_SECOND, { use });
   });
 }
 

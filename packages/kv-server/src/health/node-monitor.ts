@@ -1,5 +1,6 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
 import {
+  LeaderChanges,
   runInSlices,
   type DigestMonitor,
   type Disk,
@@ -59,8 +60,7 @@ export class NodeMonitor {
   /** Why the node failed and cannot continue. */
   failure: Error | null = null;
   stopping = false;
-  leaderChanges = 0;
-  #leader: string | null = null;
+  readonly leaderChanges = new LeaderChanges();
   #term = 0;
   #hasSettledLevel = false;
   /** Resolves when the digest in progress is done. */
@@ -92,9 +92,7 @@ export class NodeMonitor {
     this.events.add(event, this.#options.clock.wallNow());
     if (event.type === 'failed') this.failure = event.error;
     if (event.type === 'role') this.#term = event.term;
-    if (event.type !== 'role' || event.leader === null || event.leader === this.#leader) return;
-    this.#leader = event.leader;
-    this.leaderChanges++;
+    this.leaderChanges.see(event);
   }
 
   /** Which node this is, of which cluster, and in which term. */

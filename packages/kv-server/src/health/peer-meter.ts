@@ -1,7 +1,6 @@
 import type { NodeId, Transport } from '@seaworthy/core';
+import { doubling, Histogram } from '@seaworthy/replica/internal';
 import type { WebSocketTransport } from '@seaworthy/transport-ws';
-
-import { doubling, Histogram } from './histogram.ts';
 
 const ROUND_TRIP_BOUNDS = doubling(0.0001, 16);
 

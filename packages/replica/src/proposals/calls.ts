@@ -62,11 +62,16 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#tryDelayed();
   }
 
-  async propose(command: CommandOf<Machine>, given?: ProposeOptions): Promise<ResultOf<Machine>> {
+  /** `fence` runs right before the node takes each try, and keeps it out of the log by throwing. */
+  async propose(
+    command: CommandOf<Machine>,
+    given?: ProposeOptions,
+    fence?: () => void,
+  ): Promise<ResultOf<Machine>> {
     const { options, id, level } = checkProposeOptions(given, this.#machine.newestLevel);
     const payload = this.#machine.encodeCommand(command);
     return await this.#pending.add(options, payload.length, (call) =>
-      this.#proposer.add(call, payload, id, level),
+      this.#proposer.add(call, payload, id, level, fence),
     );
   }
 

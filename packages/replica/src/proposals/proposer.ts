@@ -26,6 +26,8 @@ interface Proposal {
   readonly payload: Uint8Array;
   readonly level: number;
   readonly calledAt: number;
+  /** Runs right before the node takes an attempt, and keeps it out of the log by throwing. */
+  readonly fence: (() => void) | undefined;
   /** Whether the caller gave the id. */
   readonly isNamed: boolean;
   id: ProposalId | null;
@@ -84,7 +86,7 @@ export class Proposer {
     this.#cancelPoll?.();
   }
 
-  add(call: Call, payload: Uint8Array, id: ProposalId | null, level: number): void {
+  add(call: Call, payload: Uint8Array, id: ProposalId | null, level: number, fence?: () => void): void {
     const calledAt = this.#options.clock.monotonicNow();
     const isNamed = id !== null;
     // The caller's id may have been tried before, on any member.
@@ -93,6 +95,7 @@ export class Proposer {
       payload,
       level,
       calledAt,
+      fence,
       isNamed,
       id,
       isSent: false,
@@ -213,6 +216,7 @@ export class Proposer {
     node.propose(
       encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload }),
       (outcome) => this.#settle(proposal, outcome),
+      proposal.fence,
     );
   }
 

@@ -10,14 +10,18 @@ import { Member, type MemberProgram } from '../member/member.ts';
 import type { MemberList } from '../members/member-list.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { releaseTooOld } from '../members/refusals.ts';
+import { TimedLogStore } from '../metrics/timed-log-store.ts';
 import { Calls } from '../proposals/calls.ts';
 import { checkCallOptions } from '../proposals/check-options.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
 import { EventSink } from './event-sink.ts';
+import { LeaderWork } from './leader-work.ts';
+import { ReplicaMetrics } from './replica-metrics.ts';
 import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
-import type { Replica, ReplicaMember } from './types.ts';
+import { takeSnapshot } from './take-snapshot.ts';
+import type { Leadership, Replica, ReplicaMember } from './types.ts';
 
 /** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
 const DRAIN_MS = 2_500;
@@ -35,6 +39,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #member: Member<Outcome>;
   readonly #calls: Calls<Machine>;
   readonly #digests: DigestMonitor;
+  readonly #leaderWork: LeaderWork<Machine>;
+  readonly #metrics: ReplicaMetrics;
   #isOpen = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
@@ -73,6 +79,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         }),
       onEvent: events.emit,
     });
+    this.#leaderWork = new LeaderWork(this.#calls, clock);
+    this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
     machine.onDigest = (index) => this.#digests.onCheckpoint(index);
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
@@ -109,6 +117,19 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   ready(options?: CallOptions): Promise<void> {
     return this.#calls.ready(options);
+  }
+
+  whileLeader(work: (leadership: Leadership<Machine>) => unknown): Promise<void> {
+    return this.#leaderWork.add(work);
+  }
+
+  async takeSnapshot(): Promise<void> {
+    if (this.node === null) await this.ready();
+    await takeSnapshot(this.node as RaftNode<Outcome>, () => this.#stopped !== null);
+  }
+
+  metrics(): string {
+    return this.#metrics.toText();
   }
 
   status(): NodeStatus | null {
@@ -178,6 +199,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         listAddsMembers: true,
         adoptsLegacyData: false,
       },
+      openLog: ({ logStore }) => (this.#metrics.log = new TimedLogStore(logStore, this.#clock)),
+      onCertificates: (certificates) => this.#metrics.certificates.push(certificates),
       extendHooks: (hooks) => withDigests(hooks, this.#digests),
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
@@ -189,11 +212,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const { network, membership } = this.#member;
     this.#cancelWarning();
     this.#calls.attach(node);
+    this.#leaderWork.attach(node);
     if (network !== null)
       this.#digests.attach({ node, network, identity: membership?.memberIdentity?.identity ?? '' });
   }
 
   #onEvent(event: NodeEvent): void {
+    this.#metrics.leaderChanges.see(event);
     if (event.type === 'failed') this.#fail(event.error);
     else this.#events.emit(event);
   }
@@ -212,6 +237,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#failure = error;
     // Before that, `open` closes the replica and throws the error.
     if (!this.#isOpen) return;
+    this.#leaderWork.close();
     this.#calls.close(error);
     this.#stopped ??= this.#close();
     this.#events.emit({ type: 'failed', error });
@@ -238,6 +264,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   async #stop(): Promise<void> {
+    this.#leaderWork.close();
     // Calls that wait for a cluster have not begun, and are not waited for.
     await this.#calls.drain(this.node === null ? 0 : DRAIN_MS);
     await this.#member.handOver();

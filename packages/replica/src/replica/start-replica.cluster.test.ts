@@ -82,6 +82,32 @@ function filesOf(directory: string): Record<string, string> {
 }
 
 describe.concurrent('startReplica', () => {
+  it('takes a snapshot on request, reports metrics, and ends the work of the leader at its stop', async (context) => {
+    const { start } = await setUp(context, 'a');
+    const stateMachine = new ListMachine();
+    const a = await start('a', { stateMachine });
+    const signals: AbortSignal[] = [];
+    const working = a.whileLeader(async ({ signal, propose }) => {
+      await propose(7);
+      signals.push(signal);
+    });
+    await until('the work to run', () => signals.length > 0);
+    const applied = a.status()?.applied;
+    await a.takeSnapshot();
+    expect(a.status()?.snapshot).toBeGreaterThanOrEqual(applied as number);
+    expect(a.metrics()).toContain(`\nseaworthy_raft_snapshot_index ${a.status()?.snapshot}\n`);
+    expect(a.metrics()).toContain('\nseaworthy_raft_leader_changes_total 1\n');
+    expect(a.metrics()).toMatch(/^seaworthy_log_writes_total [1-9]/m);
+    await a.propose(8, PATIENT);
+    stateMachine.snapshot = () => expect.fail('no room');
+    const failure = { code: 'snapshot_failed', message: expect.stringContaining('no room') as unknown };
+    await expect(a.takeSnapshot()).rejects.toMatchObject(failure);
+    await a.stop();
+    await working;
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+    await expect(a.takeSnapshot()).rejects.toMatchObject({ code: 'stopped' });
+  });
+
   it('runs each command once although the leader is killed, and lets its process end', async (context) => {
     const { start, spawn } = await setUp(context);
     const [b, c] = [spawn('b'), spawn('c')];

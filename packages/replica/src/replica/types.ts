@@ -96,6 +96,21 @@ export interface ReplicaMember {
   readonly active: boolean;
 }
 
+/** One term in which a member leads. Its fields may be destructured. */
+export interface Leadership<Machine extends AnyStateMachine> {
+  readonly term: number;
+  /** Fires when this member learns that its term is over, or stops. Another member may lead a little earlier. */
+  readonly signal: AbortSignal;
+  /**
+   * As {@link Replica.propose}, but the command enters the log in this term or not at all, so it never runs after the work
+   * of a later term has started. It waits for as long as the term lasts, and its `outcome_unknown` has no `retry`.
+   */
+  readonly propose: (
+    command: CommandOf<Machine>,
+    options?: Pick<ProposeOptions, 'level'>,
+  ) => Promise<ResultOf<Machine>>;
+}
+
 /** One member of a replicated state machine. Every method works on any member. */
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
   /** The local copy, which may be behind; {@link Replica.read} is not. Only `apply` may change it. */
@@ -110,6 +125,15 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   openSession(options?: CallOptions): Promise<number>;
   /** Resolves once this member belongs to a cluster that has a leader. */
   ready(options?: CallOptions): Promise<void>;
+  /**
+   * Calls `work` in each term in which this member leads, once it has applied all commands of earlier terms. Resolves when
+   * the replica stops. If `work` fails before its signal has fired, this rejects with that error, and calls it no more.
+   */
+  whileLeader(work: (leadership: Leadership<Machine>) => unknown): Promise<void>;
+  /** Resolves once a snapshot of all that this member has applied is on its disk, which shortens its log. */
+  takeSnapshot(): Promise<void>;
+  /** This member's metrics, in the text format of Prometheus. */
+  metrics(): string;
   /** Null until this member belongs to a cluster. */
   status(): NodeStatus | null;
   /** The members. Without a leader, they are those that this member knows, and no other counts as active. */

@@ -31,6 +31,7 @@ const EXPECTED: ReadonlySet<string | undefined> = new Set([
   'busy',
   'stopped',
   'level_not_reached',
+  'snapshot_failed',
 ]);
 /** After so many calls in one round, answers come at the pace of rounds: a workload may have a loop of its own. */
 const QUICK_CALLS = 6;
@@ -191,7 +192,7 @@ export class Client {
         return result;
       },
       (error: ReplicaError) => {
-        if (error.retry !== undefined || codeOf(error) === 'invalid_result') {
+        if (codeOf(error) === 'outcome_unknown' || codeOf(error) === 'invalid_result') {
           const retry = `${error.retry?.session}:${error.retry?.sequence}`;
           for (const record of records) record.mayHaveRun = true;
           seen.unknownOutcomes++;

@@ -1,4 +1,5 @@
 import { ReplicaError, type CallOptions } from '@seaworthy/replica';
+import { whyNotJson } from '@seaworthy/replica/internal';
 
 import type { Scheduler } from '../../sim/world/scheduler.ts';
 import type { SimulatedNode } from '../../sim/world/simulated-node.ts';
@@ -36,6 +37,12 @@ export function callMember<Value>(
         .catch(reject);
     });
   });
+}
+
+/** A replica copies a command at the call, which a paused process gets late. A malformed one is left for it to refuse. */
+export function copyOfCommand(command: unknown): unknown {
+  if (command instanceof Uint8Array) return Uint8Array.from(command);
+  return whyNotJson(command, 'command') === null ? JSON.parse(JSON.stringify(command)) : command;
 }
 
 export function notRunning(host: string): ReplicaError {

@@ -3,17 +3,18 @@ import {
   ReplicaError,
   type AnyStateMachine,
   type CallOptions,
+  type Leadership,
   type ProposeOptions,
   type Replica,
   type ReplicaMember,
 } from '@seaworthy/replica';
-import { whyNotJson } from '@seaworthy/replica/internal';
 
 import type { SimulatedNode } from '../../sim/world/simulated-node.ts';
 import type { ReplicaProcess } from '../machine-world.ts';
 import { show, toTree } from '../machine/value-tree.ts';
 import type { Client } from './client.ts';
-import { callMember, notRunning } from './member-calls.ts';
+import { callMember, copyOfCommand, notRunning } from './member-calls.ts';
+import { whileLeader } from './while-leader.ts';
 
 /** While there are faults, no call waits longer, or one member without a leader would hold up a client for a whole run. */
 const PATIENCE_MS = 700;
@@ -44,7 +45,7 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
 
   propose(command: unknown, options?: ProposeOptions): Promise<unknown> {
     const client = this.#client;
-    const copy = copyOf(command);
+    const copy = copyOfCommand(command);
     const isLost = client.losesAnswer();
     const text = `propose(${show(toTree(command))}${options?.session === undefined ? '' : `, session ${options.session} sequence ${options.sequence}`})`;
     return client.recordProposal(command, options, () =>
@@ -78,6 +79,20 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
 
   ready(options?: CallOptions): Promise<void> {
     return this.#call('ready()', options, PATIENCE_MS, ({ replica }, bounded) => replica.ready(bounded));
+  }
+
+  /** Goes on across the member's restarts, and resolves when the faults are over. */
+  whileLeader(work: (leadership: Leadership<AnyStateMachine>) => unknown): Promise<void> {
+    const [node, client] = [this.#node, this.#client];
+    return client.wait(`${node.host}.whileLeader()`, () => whileLeader(node, client, work));
+  }
+
+  takeSnapshot(): Promise<void> {
+    return this.#call('takeSnapshot()', undefined, PATIENCE_MS, ({ replica }) => replica.takeSnapshot());
+  }
+
+  metrics(): string {
+    return this.#running().replica.metrics();
   }
 
   status(): NodeStatus | null {
@@ -125,12 +140,6 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
       ),
     );
   }
-}
-
-/** A replica copies a command at the call, which a paused process gets late. A malformed one is left for it to refuse. */
-function copyOf(command: unknown): unknown {
-  if (command instanceof Uint8Array) return Uint8Array.from(command);
-  return whyNotJson(command, 'command') === null ? JSON.parse(JSON.stringify(command)) : command;
 }
 
 function refuse(method: string): Promise<never> {

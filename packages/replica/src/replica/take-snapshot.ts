@@ -1,0 +1,19 @@
+import type { RaftNode } from '@seaworthy/core';
+
+import { ReplicaError } from '../errors.ts';
+
+/** Takes a snapshot, and turns the event that says why the node could not into an error. */
+export async function takeSnapshot(
+  node: Pick<RaftNode<unknown>, 'takeSnapshot' | 'subscribe'>,
+  isStopped: () => boolean,
+): Promise<void> {
+  const seen: { cause?: Error } = {};
+  const unsubscribe = node.subscribe((event) => {
+    if (event.type === 'snapshot-postponed') seen.cause = event.error;
+  });
+  const isTaken = await node.takeSnapshot().finally(unsubscribe);
+  if (isStopped()) throw new ReplicaError('stopped', 'this replica has stopped');
+  if (isTaken) return;
+  const why = seen.cause?.message ?? 'the member is installing one from the leader, or cannot read its own';
+  throw new ReplicaError('snapshot_failed', `no snapshot was taken, and the log is kept: ${why}`, seen);
+}
