@@ -1,11 +1,11 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import { logIndex, term, type Entry } from '../raft/types.ts';
-import { VirtualClock } from '../testing/virtual-clock.ts';
-import { Applier } from './applier.ts';
+import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';
+import { Applier, type ApplierPace } from './applier.ts';
 
 it('frees the entries of a long replay as it applies them', async () => {
   setFlagsFromString('--expose-gc');
@@ -17,7 +17,7 @@ it('frees the entries of a long replay as it applies them', async () => {
   };
   const ignore = (): void => undefined;
   const events = { onApplied: ignore, onRestored: ignore, onError: ignore };
-  const applier = new Applier(machine, new VirtualClock(), logIndex(0), events);
+  const applier = new Applier(machine, { clock: new VirtualClock(), sliceMs: 50 }, logIndex(0), events);
   const replay = (): WeakRef<Entry>[] => {
     const entries = Array.from({ length: 2_000 }, (_, at): Entry => {
       return { index: logIndex(at + 1), term: term(1), kind: 'command', data: new Uint8Array(1) };
@@ -31,4 +31,125 @@ it('frees the entries of a long replay as it applies them', async () => {
   collectGarbage();
   expect(applier.applied).toBe(1_024);
   expect(entries.filter((entry) => entry.deref() !== undefined).length).toBeLessThan(1_000);
+});
+
+/** An applier whose machine takes as many milliseconds for a command as its byte says, plus `callMs` for each batch. */
+class Timed {
+  readonly batches: number[] = [];
+  readonly results: number[] = [];
+  readonly errors: unknown[] = [];
+  readonly applier: Applier<number>;
+  longestTurnMs = 0;
+  #now = 0;
+  #turnBegan = 0;
+  #last = 0;
+  readonly #deferred: (() => void)[] = [];
+
+  constructor(callMs = 0, applyGate?: ApplierPace['applyGate']) {
+    const clock = Object.assign(new VirtualClock(), {
+      monotonicNow: () => this.#now,
+      defer: (run: () => void) => void this.#deferred.push(run),
+    });
+    const apply = (entries: readonly Entry[]): number[] => {
+      this.batches.push(entries.length);
+      this.#now += entries.reduce((sum, { data }) => sum + (data[0] as number), callMs);
+      this.longestTurnMs = Math.max(this.longestTurnMs, this.#now - this.#turnBegan);
+      return entries.map(({ index }) => index);
+    };
+    const machine = { apply, restore: () => Promise.resolve() };
+    this.applier = new Applier(machine, { clock, sliceMs: 50, applyGate }, logIndex(0), {
+      onApplied: (_commands, results) => this.results.push(...results),
+      onRestored: () => undefined,
+      onError: (error) => this.errors.push(error),
+    });
+  }
+
+  commit(count: number, eachMs: number): void {
+    const entries = Array.from({ length: count }, (): Entry => {
+      return { index: logIndex(++this.#last), term: term(1), kind: 'command', data: Uint8Array.of(eachMs) };
+    });
+    this.applier.enqueue(entries, false);
+  }
+
+  /** Runs the event loop until nothing is left, and then lets `idleMs` pass. */
+  run(idleMs = 0): void {
+    while (this.#deferred.length > 0) {
+      this.#turnBegan = this.#now;
+      this.#deferred.shift()?.();
+    }
+    this.#turnBegan = this.#now += idleMs;
+  }
+}
+
+describe('applying', () => {
+  it('takes a burst of slow commands in short turns, and each command once', () => {
+    const timed = new Timed();
+    timed.commit(3_000, 2);
+    timed.run();
+    expect(timed.longestTurnMs).toBeLessThanOrEqual(100);
+    expect(timed.results).toEqual(Array.from({ length: 3_000 }, (_, at) => at + 1));
+    expect(timed.applier.queuedBytes).toBe(0);
+  });
+
+  it('does not rely on the speed of the commands before a quiet time', () => {
+    const timed = new Timed();
+    timed.commit(3_000, 0);
+    timed.run(1_000);
+    timed.commit(3_000, 20);
+    timed.run();
+    expect(timed.longestTurnMs).toBeLessThanOrEqual(160);
+  });
+
+  it('stays below an election timeout when slow commands follow quick ones at once', () => {
+    const timed = new Timed();
+    timed.commit(3_000, 0);
+    timed.commit(3_000, 2);
+    timed.run();
+    expect(timed.longestTurnMs).toBeLessThanOrEqual(300);
+  });
+
+  it('adds up the commits of one turn of the event loop', () => {
+    const timed = new Timed();
+    for (let message = 0; message < 200; message++) timed.commit(5, 2);
+    timed.run();
+    expect(timed.longestTurnMs).toBeLessThanOrEqual(100);
+    expect(timed.results).toHaveLength(1_000);
+  });
+
+  it('keeps batches large for a machine that commits each to disk', () => {
+    const timed = new Timed(20);
+    timed.commit(3_000, 0);
+    timed.run();
+    expect(timed.batches.length).toBeLessThan(45);
+  });
+
+  it('ends a batch where the gate says, and waits while it is closed', async () => {
+    let open = (): void => undefined;
+    let closed: Promise<void> | null = new Promise((resolve) => (open = resolve));
+    const timed = new Timed(0, ([first]) => (first?.index === 1 ? 3 : (closed ?? 100)));
+    timed.commit(5, 0);
+    timed.commit(1, 0);
+    timed.run();
+    expect([timed.applier.applied, timed.applier.queuedBytes]).toEqual([3, 3]);
+    closed = null;
+    open();
+    await settlePromises();
+    timed.run();
+    expect(timed.results).toEqual([1, 2, 3, 4, 5, 6]);
+  });
+
+  it('leaves the rest of a burst alone after a stop', () => {
+    const timed = new Timed();
+    timed.commit(3_000, 2);
+    const before = timed.batches.length;
+    timed.applier.stop();
+    timed.run();
+    expect(timed.batches).toHaveLength(before);
+  });
+
+  it('fails at a gate that would never let an entry through', () => {
+    const timed = new Timed(0, () => 0);
+    timed.commit(1, 0);
+    expect(timed.errors).toMatchObject([{ code: 'invalid_argument' }]);
+  });
 });

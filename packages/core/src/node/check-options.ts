@@ -45,6 +45,7 @@ const CHECKS: Readonly<Record<keyof Options, Check>> = {
   clock: port('systemClock', 'monotonicNow', 'schedule', 'defer'),
   random: port('systemRandom', 'uint32'),
   onEvent: callback,
+  applyGate: callback,
   watchSteps: callback,
   heartbeatMs: checkedWithSettings,
   electionTimeoutMs: checkedWithSettings,

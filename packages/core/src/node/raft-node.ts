@@ -30,6 +30,8 @@ import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, S
 import { asError } from './values.ts';
 
 const DEFAULT_MAX_UNAPPLIED_BYTES = 64 * 1024 * 1024;
+/** So many time slices of applying make an election timeout. */
+const APPLY_SLICES = 10;
 
 /** A member of a Raft cluster: drives the protocol over the ports it was given. Made by {@link startNode}. */
 export class RaftNode<Result> {
@@ -78,10 +80,11 @@ export class RaftNode<Result> {
       if (reads.length > 0) this.#takeReads(reads);
     });
     const warn = (warning: NodeWarning): void => this.#emit(warning);
-    this.#guard = new DataLossGuard(this.#raft, options, warn, config.electionTicks * tickMsOf(options));
+    const electionMs = config.electionTicks * tickMsOf(options);
+    this.#guard = new DataLossGuard(this.#raft, options, warn, electionMs);
     this.#applier = new Applier(
       withCheckedRestore(options.stateMachine, warn),
-      options.clock,
+      { clock: options.clock, applyGate: options.applyGate, sliceMs: electionMs / APPLY_SLICES },
       this.#raft.snapshotIndex,
       {
         onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
@@ -259,6 +262,7 @@ export class RaftNode<Result> {
     this.#transfers.ended();
     this.#halted = true;
     this.#ticker.stop();
+    this.#applier.stop();
     this.#snapshots.end();
     this.#held.clear();
     this.#proposals.abandon(error.message);

@@ -3,7 +3,16 @@ import type { Clock, LogStore, Random, SnapshotStore, StateMachine, Transport } 
 import type { Effect, IgnoredReason } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { RaftView } from '../raft/raft.ts';
-import type { Configuration, LogIndex, LogPosition, LostEntries, NodeId, Role, Term } from '../raft/types.ts';
+import type {
+  Configuration,
+  Entry,
+  LogIndex,
+  LogPosition,
+  LostEntries,
+  NodeId,
+  Role,
+  Term,
+} from '../raft/types.ts';
 
 /** What became of a proposed command. `result` is what the state machine answered. */
 export type ProposalOutcome<Result> =
@@ -148,6 +157,11 @@ export interface NodeOptions<Result> {
   readonly random: Random;
   /** Hears every event from the very first, `started`, on; `subscribe` only what comes later. Without any listener, failures and warnings go to standard error. */
   readonly onEvent?: (event: NodeEvent) => void;
+  /**
+   * For a state machine whose state must stand still while it is read in pieces. Called before each batch with the entries
+   * that are next. Returns how many of them to apply, from 1, or a promise until which nothing is applied.
+   */
+  readonly applyGate?: ((entries: readonly Entry[]) => number | Promise<void>) | undefined;
   /**
    * For tests: called with the node as it begins, and again, what it returns, after every step of the protocol: with what came in,
    * what is to be done and what the node is then. `StepModel` of `@seaworthy/core/testing` tells whether Raft has such a step.

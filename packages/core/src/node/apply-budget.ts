@@ -1,0 +1,55 @@
+/** The entries of a batch whose cost is unknown, and of any batch: commands may be slower than those before them. */
+const FIRST_ENTRIES = 8;
+const MOST_ENTRIES = 128;
+/** A batch has at most so many times the entries that were just measured. */
+const GROWTH = 4;
+
+/**
+ * Bounds applying by time. A call of `apply` cannot be interrupted, so each batch is sized by what the one before took,
+ * like the window in TCP's slow start.
+ */
+export class ApplyBudget {
+  readonly #sliceMs: number;
+  #entries = FIRST_ENTRIES;
+  /** The time spent on applying since the event loop was last known to run. */
+  #spentMs = 0;
+  #turnEntries = 0;
+  /** When the turn began or its last batch ended. */
+  #at = 0;
+
+  constructor(sliceMs: number) {
+    this.#sliceMs = sliceMs;
+  }
+
+  /** The most entries of the next batch. */
+  get entries(): number {
+    return this.#entries;
+  }
+
+  /** Whether timers and messages must come before the next batch. */
+  get isSpent(): boolean {
+    return this.#spentMs >= this.#sliceMs;
+  }
+
+  /** The event loop has run. */
+  renew(): void {
+    this.#spentMs = 0;
+  }
+
+  beginTurn(now: number): void {
+    if (now - this.#at > this.#sliceMs) this.#entries = Math.min(this.#entries, FIRST_ENTRIES);
+    this.#turnEntries = 0;
+    this.#at = now;
+  }
+
+  /** A batch of so many entries has ended `now`. */
+  record(entries: number, now: number): void {
+    const tookMs = now - this.#at;
+    this.#at = now;
+    this.#spentMs += tookMs;
+    this.#turnEntries += entries;
+    // Rounded up, so that batches grow where the time goes into the call itself, such as a commit to disk.
+    const fitting = tookMs > 0 ? Math.ceil((entries * this.#sliceMs) / tookMs) : MOST_ENTRIES;
+    this.#entries = Math.min(fitting, MOST_ENTRIES, Math.max(FIRST_ENTRIES, GROWTH * this.#turnEntries));
+  }
+}
