@@ -8,13 +8,21 @@ import type { UserSnapshots } from './snapshot.ts';
 import { whyNotJson } from './strict-json.ts';
 import type { ApplyContext, BinaryStateMachine, JsonStateMachine } from './types.ts';
 
+/** A command that is to run, with the time and the level that the log gives it. */
+export interface UserCommand extends Omit<ApplyContext, 'index'> {
+  readonly entry: Entry;
+  readonly payload: Uint8Array;
+}
+
 /** A user's state machine of either kind, in terms of bytes. */
 export interface Adapter extends UserSnapshots {
   /** A copy of the command as bytes. Throws `invalid_argument`. */
   encode(command: unknown): Uint8Array;
   /** The command as `apply` will get it. */
   decode(payload: Uint8Array): unknown;
-  apply(entry: Entry, payload: Uint8Array, context: ApplyContext): unknown;
+  /** False if a result may refer to the state, and so must be encoded before the next command runs. */
+  readonly takesBatches: boolean;
+  apply(commands: readonly UserCommand[]): readonly unknown[];
 }
 
 const utf8 = new TextDecoder();
@@ -28,16 +36,21 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
       return Buffer.from(JSON.stringify(command));
     },
     decode,
-    apply({ index }, payload, context) {
-      let result: unknown;
-      try {
-        result = machine.apply(decode(payload), context);
-      } catch (cause) {
-        throw applyFailed(index, utf8.decode(payload.subarray(0, 200)), cause);
-      }
-      expectSynchronous('apply', result);
-      return result;
-    },
+    takesBatches: false,
+    apply: (commands) =>
+      commands.map(({ entry: { index }, payload, time, level }) => {
+        let result: unknown;
+        try {
+          result = machine.apply(decode(payload), { index, time, level });
+        } catch (cause) {
+          throw applyFailed(
+            `at index ${index}, on the command ${utf8.decode(payload.subarray(0, 200))}`,
+            cause,
+          );
+        }
+        expectSynchronous('apply', result);
+        return result;
+      }),
     ...jsonSnapshots(machine),
   };
 }
@@ -52,29 +65,46 @@ export function binaryAdapter(machine: BinaryStateMachine): Adapter {
       );
     },
     decode: (payload) => Buffer.from(payload),
-    apply(entry, data) {
+    takesBatches: true,
+    apply(commands) {
+      // The payload is a view of the log's own bytes, which followers may still have to get.
+      const entries = commands.map(({ entry: { index, term, kind }, payload, time, level }) => ({
+        index,
+        term,
+        kind,
+        data: Buffer.from(payload),
+        time,
+        level,
+      }));
       let results: unknown;
       try {
-        results = machine.apply([{ ...entry, data }]);
+        results = machine.apply(entries);
       } catch (cause) {
-        throw applyFailed(entry.index, `0x${Buffer.from(data.subarray(0, 100)).toString('hex')}`, cause);
+        throw applyFailed(describeBatch(commands), cause);
       }
       expectSynchronous('apply', results);
-      if (!Array.isArray(results) || results.length !== 1)
+      if (!Array.isArray(results) || results.length !== commands.length)
         throw invalidMachine(
-          `apply() returned ${describe(results)} for the one entry at index ${entry.index}. A state machine whose snapshot() returns bytes gets an array of entries, and returns an array with a result for each`,
+          `apply() returned ${describe(results)} ${describeBatch(commands)}. A state machine whose snapshot() returns bytes gets an array of entries, and returns an array with a result for each`,
         );
-      expectSynchronous('apply', results[0]);
-      return results[0] as unknown;
+      for (const result of results) expectSynchronous('apply', result);
+      return results as unknown[];
     },
     ...binarySnapshots(machine),
   };
 }
 
-function applyFailed(index: number, command: string, cause: unknown): ReplicaError {
+function describeBatch(commands: readonly UserCommand[]): string {
+  const [{ entry, payload }, last] = [commands[0] as UserCommand, commands.at(-1) as UserCommand];
+  return commands.length === 1
+    ? `at index ${entry.index}, on the command 0x${Buffer.from(payload.subarray(0, 100)).toString('hex')}`
+    : `on the ${commands.length} commands from index ${entry.index} to ${last.entry.index}`;
+}
+
+function applyFailed(where: string, cause: unknown): ReplicaError {
   return new ReplicaError(
     'apply_failed',
-    `apply() threw at index ${index}, on the command ${command}: ${messageOf(cause)}. The command is committed, so every member stops at it, also after a restart. Change apply() to return a refusal for it, and start the members again; validate() keeps such commands out of the log`,
+    `apply() threw ${where}: ${messageOf(cause)}. The command is committed, so every member stops at it, also after a restart. Change apply() to return a refusal for it, and start the members again; validate() keeps such commands out of the log`,
     { cause },
   );
 }

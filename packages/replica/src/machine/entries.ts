@@ -15,18 +15,38 @@ export interface CommandEntry extends SessionKey {
 /** What a replica writes into the log; docs/internals/replica-format.md has the bytes. */
 export type ReplicaEntry =
   | CommandEntry
-  | { readonly type: 'open-session'; readonly isInternal: boolean }
+  | { readonly type: 'open-session'; readonly isInternal: boolean; readonly time?: number | undefined }
+  | { readonly type: 'close-session'; readonly session: number }
+  | { readonly type: 'format'; readonly format: number }
   | { readonly type: 'clock'; readonly stamp: Stamp; readonly isRequest: boolean }
   | { readonly type: 'level'; readonly level: number }
   | { readonly type: 'digest'; readonly payload: Uint8Array };
 
-const TYPES = { command: 1, 'open-session': 2, clock: 3, level: 4, digest: 5 } as const;
+const TYPES = {
+  command: 1,
+  'open-session': 2,
+  clock: 3,
+  level: 4,
+  digest: 5,
+  format: 6,
+  'close-session': 7,
+} as const;
 /** The length of each type without its payload. */
-const LENGTHS = { command: 37, 'open-session': 5, clock: 18, level: 8, digest: 4 } as const;
+const LENGTHS = {
+  command: 37,
+  'open-session': 5,
+  clock: 18,
+  level: 8,
+  digest: 4,
+  format: 5,
+  'close-session': 12,
+} as const;
+/** From format 2 on, the time follows an entry that opens a session. */
+const TIME_BYTES = 8;
 
 export function encodeEntry(kind: MachineKind, entry: ReplicaEntry): Uint8Array {
   const length = LENGTHS[entry.type];
-  const bytes = Buffer.allocUnsafe(length + ('payload' in entry ? entry.payload.length : 0));
+  const bytes = Buffer.allocUnsafe(length + extraBytesOf(entry));
   writePrefix(bytes, kind);
   bytes[3] = TYPES[entry.type];
   switch (entry.type) {
@@ -40,6 +60,13 @@ export function encodeEntry(kind: MachineKind, entry: ReplicaEntry): Uint8Array 
       break;
     case 'open-session':
       bytes[4] = Number(entry.isInternal);
+      if (entry.time !== undefined) bytes.writeDoubleLE(entry.time, length);
+      break;
+    case 'close-session':
+      bytes.writeDoubleLE(entry.session, 4);
+      break;
+    case 'format':
+      bytes[4] = entry.format;
       break;
     case 'clock':
       writeStamp(bytes, entry.stamp);
@@ -52,6 +79,11 @@ export function encodeEntry(kind: MachineKind, entry: ReplicaEntry): Uint8Array 
       bytes.set(entry.payload, length);
   }
   return bytes;
+}
+
+function extraBytesOf(entry: ReplicaEntry): number {
+  if ('payload' in entry) return entry.payload.length;
+  return entry.type === 'open-session' && entry.time !== undefined ? TIME_BYTES : 0;
 }
 
 /** Throws `unreadable_data` for anything that {@link encodeEntry} does not write for this kind. */
@@ -76,6 +108,12 @@ function read(bytes: Buffer): ReplicaEntry | null {
     };
   if (type === TYPES['open-session'] && length === LENGTHS['open-session'])
     return { type: 'open-session', isInternal: bytes[4] === 1 };
+  if (type === TYPES['open-session'] && length === LENGTHS['open-session'] + TIME_BYTES)
+    return { type: 'open-session', isInternal: bytes[4] === 1, time: bytes.readDoubleLE(5) };
+  if (type === TYPES['close-session'] && length === LENGTHS['close-session'])
+    return { type: 'close-session', session: bytes.readDoubleLE(4) };
+  if (type === TYPES.format && length === LENGTHS.format)
+    return { type: 'format', format: bytes.readUInt8(4) };
   if (type === TYPES.clock && length === LENGTHS.clock)
     return { type: 'clock', stamp: readStamp(bytes), isRequest: bytes[17] === 1 };
   if (type === TYPES.level && length === LENGTHS.level)

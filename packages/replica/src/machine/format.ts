@@ -4,13 +4,17 @@ import { ReplicaError } from '../errors.ts';
 export type MachineKind = 'json' | 'binary';
 
 const MAGIC = 0xd3;
-const FORMAT = 1;
+/**
+ * The newest format that this library knows. A cluster begins with 1, and its leader raises the format once all members know
+ * a newer one, since they must all treat sessions and clocks alike.
+ */
+export const NEWEST_FORMAT = 2;
 const KINDS = { json: 1, binary: 2 } as const;
 
 /** Writes the three bytes with which every entry and snapshot begins. */
-export function writePrefix(bytes: Uint8Array, kind: MachineKind): void {
+export function writePrefix(bytes: Uint8Array, kind: MachineKind, format = 1): void {
   bytes[0] = MAGIC;
-  bytes[1] = FORMAT;
+  bytes[1] = format;
   bytes[2] = KINDS[kind];
 }
 
@@ -18,7 +22,8 @@ export function writePrefix(bytes: Uint8Array, kind: MachineKind): void {
 export function whyUnreadable(bytes: Uint8Array, kind: MachineKind): string | null {
   if (bytes[0] !== MAGIC)
     return 'it was not written by a replica. Give this replica a data directory of its own';
-  if (bytes[1] !== FORMAT) return unknown(`format ${bytes[1]}`);
+  const { 1: format = 0 } = bytes;
+  if (format < 1 || format > NEWEST_FORMAT) return unknown(`format ${format}`);
   if (bytes[2] === KINDS[kind]) return null;
   const [stored, given] = kind === 'json' ? ['bytes', 'JSON'] : ['JSON', 'bytes'];
   return `it is for a state machine whose snapshot() returns ${stored}, and this one returns ${given}. A cluster keeps its kind: start the state machine that wrote the data`;

@@ -40,11 +40,12 @@ export class LogClock {
     return { time: this.#time, stamps: [...this.#stamps] };
   }
 
-  advance({ time, member, isAlone }: Stamp): void {
+  /** The stamp counts in full if it is at most `maxLeadMs` ahead of another member's. */
+  advance({ time, member, isAlone }: Stamp, maxLeadMs = MAX_LEAD_MS): void {
     let highest = -Infinity;
     for (const [other, stamp] of this.#stamps) if (other !== member && stamp > highest) highest = stamp;
     // Where the other stamp is too old to confirm this one, the time goes to it and no further.
-    this.#time = Math.max(this.#time, isAlone || time <= highest + MAX_LEAD_MS ? time : highest);
+    this.#time = Math.max(this.#time, isAlone || time <= highest + maxLeadMs ? time : highest);
     // A stamp far ahead confirms only the next one, or that of a removed member would wait for the next wrong clock.
     for (const [other, stamp] of this.#stamps)
       if (stamp > this.#time + MAX_LEAD_MS) this.#stamps.set(other, this.#time);

@@ -188,7 +188,8 @@ describe('a replicated machine', () => {
 
   it.each([
     ['not written by a replica', [1, 2, 3]],
-    ['format 2 is unknown', [0xd3, 2, 1, 5]],
+    ['format 3 is unknown', [0xd3, 3, 1, 5]],
+    ['format 3 is unknown', [0xd3, 1, 1, 6, 3]],
     ['type 9 with 4 bytes is unknown', [0xd3, 1, 1, 9]],
     ['keeps its kind', [0xd3, 1, 2, 5]],
   ])('stops at an entry: %s', (words, bytes) => {

@@ -1,25 +1,21 @@
 import type { Entry, SnapshotBytes, StateMachine } from '@seaworthy/core';
 
 import { messageOf, ReplicaError } from '../errors.ts';
-import { deduplicate } from '../sessions/deduplicate.ts';
-import { Session } from '../sessions/session.ts';
 import { Sessions } from '../sessions/sessions.ts';
 import { binaryAdapter, jsonAdapter, type Adapter } from './adapters.ts';
-import { ANSWER_FORMAT, answerOf, type Answer } from './answer.ts';
+import { ANSWER_FORMAT, type Answer } from './answer.ts';
 import { checkMachine, expectSynchronous, invalidMachine } from './check-machine.ts';
-import { checksumOf, EMPTY_CHECKSUM } from './checksum.ts';
-import { decodeEntry, encodeEntry, type CommandEntry } from './entries.ts';
-import type { MachineKind } from './format.ts';
-import { MAX_ANSWER_BYTES, MAX_COMMAND_BYTES, MAX_SESSIONS, SESSION_WINDOW } from './limits.ts';
-import { LogClock, type Stamp } from './log-clock.ts';
+import { EMPTY_CHECKSUM } from './checksum.ts';
+import { CommandBatch, type Outcome } from './command-batch.ts';
+import { decodeEntry, encodeEntry, type CommandEntry, type ReplicaEntry } from './entries.ts';
+import { NEWEST_FORMAT, unknown, unreadable, type MachineKind } from './format.ts';
+import { MAX_COMMAND_BYTES, MAX_SESSIONS } from './limits.ts';
+import { LogClock, MAX_LEAD_MS, type Stamp } from './log-clock.ts';
+import { admitSession, INTERNAL } from './session-policy.ts';
 import { readSnapshot, writeSnapshot, type ReplicaState } from './snapshot.ts';
 import type { AnyStateMachine, BinaryStateMachine } from './types.ts';
 
-/** What became of an entry: the answer to a command, or why it did not run now; null for the other entries. */
-export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | null;
-
-/** The owner of the sessions that replicas open for themselves. Their commands say which answers are still needed. */
-const INTERNAL = 'replica';
+export type { Outcome };
 
 /** The users' state machines that a replica has, or has changed. */
 const claimed = new WeakSet<AnyStateMachine>();
@@ -40,8 +36,10 @@ export class ReplicatedMachine<
   onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
   readonly #adapter: Adapter;
   #state: ReplicaState = {
+    format: 1,
     level: 1,
     checksum: EMPTY_CHECKSUM,
+    allowance: 0,
     clock: new LogClock(),
     sessions: new Sessions<Answer>(ANSWER_FORMAT),
   };
@@ -55,6 +53,11 @@ export class ReplicatedMachine<
     this.newestLevel = this.user.level ?? 1;
     this.#adapter =
       this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);
+  }
+
+  /** The format of the cluster, as far as the log is applied. */
+  get format(): number {
+    return this.#state.format;
   }
 
   /** The level of the cluster, as far as the log is applied. */
@@ -94,6 +97,12 @@ export class ReplicatedMachine<
     return encodeEntry(this.kind, { type: 'digest', payload });
   }
 
+  /** The entry that opens a session at the wall-clock time `now`. Its outcome is `busy` if there is no room. */
+  openSessionEntry(isInternal: boolean, now: number): Uint8Array {
+    const time = this.format > 1 ? Math.floor(now) : undefined;
+    return encodeEntry(this.kind, { type: 'open-session', isInternal, time });
+  }
+
   /** Checks a command before the log, and copies it into bytes. */
   encodeCommand(command: unknown): Uint8Array {
     const payload = this.#adapter.encode(command);
@@ -118,7 +127,19 @@ export class ReplicatedMachine<
   }
 
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    return entries.map((entry) => this.#apply(entry));
+    const batch = new CommandBatch(this.#state, this.#adapter);
+    for (const entry of entries) {
+      const decoded = decodeEntry(this.kind, entry);
+      if (decoded.type === 'command') {
+        this.#isChanged = true;
+        batch.add(entry, decoded);
+      } else {
+        batch.run();
+        batch.outcomes.push(this.#applyOwn(entry.index, decoded));
+      }
+    }
+    batch.run();
+    return batch.outcomes;
   }
 
   snapshot(): SnapshotBytes {
@@ -138,48 +159,37 @@ export class ReplicatedMachine<
     if (this.level > before) this.onLevel?.(this.level);
   }
 
-  #apply(entry: Entry): Outcome {
-    const { index } = entry;
-    const decoded = decodeEntry(this.kind, entry);
-    switch (decoded.type) {
-      case 'command':
-        return this.#applyOnce(entry, decoded);
+  /** Applies an entry that is not a command of the user. */
+  #applyOwn(index: number, entry: Exclude<ReplicaEntry, CommandEntry>): Outcome {
+    const state = this.#state;
+    const { sessions, clock, format } = state;
+    switch (entry.type) {
       case 'open-session':
+        if (entry.time !== undefined && !admitSession(state, entry.time)) return 'busy';
         // The index is the id, so no two processes ever get the same.
-        this.#state.sessions.open(index, 0, MAX_SESSIONS, decoded.isInternal ? INTERNAL : null);
+        sessions.open(index, entry.time ?? 0, MAX_SESSIONS, entry.isInternal ? INTERNAL : null);
+        return null;
+      case 'close-session':
+        // A caller knows a replica's own session from `retry`, but other callers share it.
+        if (sessions.get(entry.session)?.owner !== INTERNAL) sessions.close(entry.session);
         return null;
       case 'clock':
-        this.#state.clock.advance(decoded.stamp);
-        this.onClock?.(index, decoded.stamp, decoded.isRequest);
+        // A member has not compared this reading with the other clocks, as it has the stamp of a command.
+        clock.advance(entry.stamp, format === 1 ? MAX_LEAD_MS : 0);
+        this.onClock?.(index, entry.stamp, entry.isRequest);
+        return null;
+      case 'format':
+        if (entry.format > NEWEST_FORMAT)
+          throw unreadable(`entry ${index} of the log`, unknown(`format ${entry.format}`));
+        state.format = Math.max(format, entry.format);
         return null;
       case 'level':
-        this.#raise(index, decoded.level);
+        this.#raise(index, entry.level);
         return null;
       case 'digest':
-        this.onDigest?.(index, decoded.payload);
+        this.onDigest?.(index, entry.payload);
         return null;
     }
-  }
-
-  /** Sessions expire by number and size alone, so no clock can end one: their time is always 0. */
-  #applyOnce(entry: Entry, command: CommandEntry): Outcome {
-    const state = this.#state;
-    const { sessions, clock, level } = state;
-    const { sequence, after, payload } = command;
-    const checksum = checksumOf(payload);
-    const found = deduplicate(sessions, command, 0, expired);
-    if (found === 'expired') return found;
-    if (!(found instanceof Session)) return found.command === checksum ? found : 'conflict';
-    if (after >= found.floor && found.answerTo(after) === undefined) return 'out-of-order';
-    clock.advance(command.stamp);
-    this.#isChanged = true;
-    const result = this.#adapter.apply(entry, payload, { index: entry.index, time: clock.time, level });
-    const answer = answerOf(result, checksum);
-    state.checksum = checksumOf(answer.type === 'invalid' ? '' : answer.text, state.checksum);
-    if (found.owner !== INTERNAL) found.raiseFloor(sequence - SESSION_WINDOW + 1);
-    found.remember(sequence, answer);
-    sessions.limitAnswers(MAX_ANSWER_BYTES);
-    return answer;
   }
 
   #raise(index: number, level: number): void {
@@ -197,10 +207,6 @@ export class ReplicatedMachine<
       `${where} puts the cluster at level ${level}, but this state machine knows only level ${this.newestLevel}. A level never goes back: start this member with a release whose level is at least ${level}`,
     );
   }
-}
-
-function expired(): 'expired' {
-  return 'expired';
 }
 
 function make<Machine>(factory: () => Machine): Machine {

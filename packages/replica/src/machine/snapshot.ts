@@ -18,8 +18,11 @@ export interface UserSnapshots {
 
 /** What a replica keeps beside the user's state. */
 export interface ReplicaState {
+  format: number;
   level: number;
   checksum: number;
+  /** So many more commands run before the memory of answers is checked again. */
+  allowance: number;
   readonly clock: LogClock;
   readonly sessions: Sessions<Answer>;
 }
@@ -31,6 +34,10 @@ interface Header {
   readonly checksum: number;
   readonly clock: LogClockState;
   readonly sessions: [id: number, owner: string | null, floor: number, answers: StoredAnswer[]][];
+  /** From format 2 on. */
+  readonly allowance?: number;
+  /** From format 2 on: when each of the sessions was last used. */
+  readonly lastUsed?: number[];
 }
 
 /** Puts the replica's state, as it is at this call, before the user's. */
@@ -45,10 +52,14 @@ export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: Snap
       session.floor,
       Array.from(session.answers(), ([sequence, { command, type, text }]) => [sequence, command, type, text]),
     ]),
+    ...(state.format > 1 && {
+      allowance: state.allowance,
+      lastUsed: Array.from(state.sessions.values(), ({ lastUsed }) => lastUsed),
+    }),
   };
   const json = Buffer.from(JSON.stringify(header));
   const start = Buffer.alloc(START_BYTES);
-  writePrefix(start, kind);
+  writePrefix(start, kind, state.format);
   start.writeUInt32LE(json.length, 3);
   return user instanceof Uint8Array
     ? Buffer.concat([start, json, user])
@@ -69,20 +80,25 @@ export async function readSnapshot(
     const end = START_BYTES + start.readUInt32LE(3);
     const bytes = await readAtLeast(iterator, start, end);
     const header = JSON.parse(bytes.toString('utf8', START_BYTES, end)) as Header;
-    await use(stateOf(header), prepend(bytes.subarray(end), { [Symbol.asyncIterator]: () => iterator }));
+    await use(
+      stateOf(start.readUInt8(1), header),
+      prepend(bytes.subarray(end), { [Symbol.asyncIterator]: () => iterator }),
+    );
   } finally {
     await iterator.return?.();
   }
 }
 
-function stateOf({ level, checksum, clock, sessions }: Header): ReplicaState {
-  const restored = sessions.map(([id, owner, floor, answers]) => {
-    const session = new Session<Answer>(ANSWER_FORMAT, id, 0, floor, owner);
+function stateOf(format: number, header: Header): ReplicaState {
+  const { level, checksum, allowance = 0, lastUsed = [] } = header;
+  const restored = header.sessions.map(([id, owner, floor, answers], at) => {
+    const session = new Session<Answer>(ANSWER_FORMAT, id, lastUsed[at] ?? 0, floor, owner);
     for (const [sequence, command, type, text] of answers)
       session.remember(sequence, { type, text, command });
     return session;
   });
-  return { level, checksum, clock: new LogClock(clock), sessions: new Sessions(ANSWER_FORMAT, restored) };
+  const sessions = new Sessions(ANSWER_FORMAT, restored);
+  return { format, level, checksum, allowance, clock: new LogClock(header.clock), sessions };
 }
 
 async function readAtLeast(

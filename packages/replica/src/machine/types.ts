@@ -1,4 +1,4 @@
-import type { StateMachine } from '@seaworthy/core';
+import type { Entry, StateMachine } from '@seaworthy/core';
 
 /** What the log says about a command. It is the same on every member, and in every replay. */
 export interface ApplyContext {
@@ -36,7 +36,13 @@ export interface JsonStateMachine<
 
 /** The state machine of `@seaworthy/core`: batches of bytes. It is recognised by a `snapshot()` that returns bytes. */
 export interface BinaryStateMachine<Result = unknown>
-  extends StateMachine<Result>, MachineExtras<Uint8Array> {}
+  extends StateMachine<Result>, MachineExtras<Uint8Array> {
+  /**
+   * Returns one result for each entry. Members cut their batches at different places, so a result must not depend on the
+   * later entries of its batch: it is encoded only after the call. Each `data` is a copy, which the state may keep.
+   */
+  apply(entries: readonly (Entry & ApplyContext)[]): readonly Result[];
+}
 
 /** A state machine of either kind. */
 export type AnyStateMachine = JsonStateMachine | BinaryStateMachine;

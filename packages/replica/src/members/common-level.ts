@@ -1,4 +1,4 @@
-import type { RaftNode, Transport } from '@seaworthy/core';
+import type { PeerFacts, RaftNode, Transport } from '@seaworthy/core';
 
 import { roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
@@ -10,6 +10,7 @@ export function commonLevel(
   transport: Transport | null,
   newestLevel: number,
   unreported = 1,
+  levelIn = (facts: PeerFacts): number => levelOf(factsFrom(facts)),
 ): number {
   if (node === null || transport === null) return 1;
   // The level of an unstarted member is checked when its node connects.
@@ -18,7 +19,7 @@ export function commonLevel(
   );
   const levels = others.map((id) => {
     const facts = transport.peerFacts(id);
-    return facts === undefined ? unreported : levelOf(factsFrom(facts));
+    return facts === undefined ? unreported : levelIn(facts);
   });
   return Math.min(newestLevel, ...levels);
 }

@@ -60,7 +60,8 @@ describe('propose', () => {
     const cluster = await TestCluster.start({ size: 1 });
     const { calls, node } = cluster.at(0);
     expect(await cluster.items()).toEqual([]);
-    expect(node.status().last).toBe(1);
+    // The leader's first entry, and the format.
+    expect(node.status().last).toBe(2);
     await cluster.run(calls.propose('a'));
     const session = await cluster.run(calls.openSession());
     const open = encodeEntry('json', { type: 'open-session', isInternal: false });
@@ -184,6 +185,18 @@ describe('the time of a command', () => {
       cluster.skews.fill(DAY);
       await cluster.wait(46_000);
       expect(await errorOf(cluster, 0, DAY)).toBeLessThan(500);
+    },
+  );
+
+  it.each([50_000, 5_000, -50_000])(
+    'moves on for all members while one clock is off by %i ms',
+    async (ms) => {
+      const cluster = await TestCluster.start();
+      cluster.skews[2] = ms;
+      for (const at of [0, 0, 2, 0, 1, 2, 2, 2, 0]) {
+        await cluster.wait(2_000);
+        expect(await errorOf(cluster, at)).toBeLessThan(500);
+      }
     },
   );
 

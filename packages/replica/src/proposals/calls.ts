@@ -4,9 +4,11 @@ import { messageOf, ReplicaError } from '../errors.ts';
 import { LevelMonitor } from '../level/level-monitor.ts';
 import { describe, ignoreRejection, isPromise } from '../machine/check-machine.ts';
 import { encodeEntry } from '../machine/entries.ts';
+import { NEWEST_FORMAT } from '../machine/format.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
-import { checkCallOptions, checkProposeOptions } from './check-options.ts';
+import { checkCallOptions, checkProposeOptions, checkSession } from './check-options.ts';
+import { LevelGate } from './level-gate.ts';
 import { PendingCalls, type Call } from './pending-calls.ts';
 import { Proposer } from './proposer.ts';
 import { RETRY_MS, type CallNode, type CallOptions, type ProposeOptions } from './types.ts';
@@ -18,6 +20,8 @@ export interface CallsOptions<Machine extends AnyStateMachine> {
   readonly clock: Clock;
   /** The level that all members know. */
   readonly memberLevel: () => number;
+  /** The format that all members know. */
+  readonly memberFormat: () => number;
   /** What a member without a cluster waits for, beginning with a verb; null if that is unknown. */
   readonly waitsFor?: () => string | null;
 }
@@ -31,25 +35,35 @@ export class Calls<Machine extends AnyStateMachine> {
   readonly #clock: Clock;
   readonly #pending: PendingCalls;
   readonly #proposer: Proposer;
-  readonly #levels: LevelMonitor;
+  /** They raise the library's format and the state machine's level. */
+  readonly #monitors: readonly LevelMonitor[];
   /** Calls that wait for the node, or for their next try. */
   readonly #delayed = new Map<Call, Attempt>();
   #cancelDelay: Cancel | null = null;
   #node: CallNode | null = null;
+  #gate: LevelGate | null = null;
   #isClosed = false;
 
-  constructor({ id, machine, clock, memberLevel, waitsFor }: CallsOptions<Machine>) {
+  constructor({ id, machine, clock, memberLevel, memberFormat, waitsFor }: CallsOptions<Machine>) {
     this.#machine = machine;
     this.#clock = clock;
     this.#pending = new PendingCalls(clock, () => this.#whyWaiting(waitsFor?.() ?? null));
     this.#proposer = new Proposer({ id, machine, clock });
-    this.#levels = new LevelMonitor({
+    const formats = new LevelMonitor({
+      clock,
+      newestLevel: NEWEST_FORMAT,
+      level: () => machine.format,
+      memberLevel: memberFormat,
+      levelEntry: (format) => encodeEntry(machine.kind, { type: 'format', format }),
+    });
+    const levels = new LevelMonitor({
       clock,
       newestLevel: machine.newestLevel,
       level: () => machine.level,
       memberLevel,
       levelEntry: (level) => encodeEntry(machine.kind, { type: 'level', level }),
     });
+    this.#monitors = [formats, levels];
   }
 
   /** Call once, when the node runs. */
@@ -57,7 +71,8 @@ export class Calls<Machine extends AnyStateMachine> {
     if (this.#isClosed) return;
     this.#node = node;
     node.subscribe((event) => this.#onEvent(node, event));
-    if (node.status().role === 'leader') this.#levels.start(node);
+    this.#gate = new LevelGate(node, this.#clock);
+    this.#lead(node.status().role === 'leader' ? node : null);
     this.#proposer.attach(node);
     this.#tryDelayed();
   }
@@ -68,10 +83,10 @@ export class Calls<Machine extends AnyStateMachine> {
     given?: ProposeOptions,
     fence?: () => void,
   ): Promise<ResultOf<Machine>> {
-    const { options, id, level } = checkProposeOptions(given, this.#machine.newestLevel);
+    const proposed = checkProposeOptions(given, this.#machine.newestLevel);
     const payload = this.#machine.encodeCommand(command);
-    return await this.#pending.add(options, payload.length, (call) =>
-      this.#proposer.add(call, payload, id, level, fence),
+    return await this.#pending.add(proposed.options, payload.length, (call) =>
+      this.#proposer.add(call, payload, proposed, fence),
     );
   }
 
@@ -90,14 +105,26 @@ export class Calls<Machine extends AnyStateMachine> {
   }
 
   async openSession(options?: CallOptions): Promise<number> {
-    const entry = encodeEntry(this.#machine.kind, { type: 'open-session', isInternal: false });
     return await this.#repeat(checkCallOptions('openSession', options), (node, call, again) =>
       // The read stops a state machine of the wrong kind before it adds to the log.
       node.read(({ ok }) => {
-        if (ok) node.propose(entry, (outcome) => (outcome.ok ? call.resolve(outcome.index) : again()));
-        else again();
+        if (!ok) return again();
+        node.propose(this.#machine.openSessionEntry(false, this.#clock.wallNow()), (outcome) =>
+          outcome.ok && outcome.result !== 'busy' ? call.resolve(outcome.index) : again(),
+        );
       }),
     );
+  }
+
+  async closeSession(session: number, options?: CallOptions): Promise<void> {
+    checkSession(session);
+    const entry = encodeEntry(this.#machine.kind, { type: 'close-session', session });
+    const calledAt = this.#clock.monotonicNow();
+    await this.#repeat(checkCallOptions('closeSession', options), (node, call, again) => {
+      if (this.#machine.format > 1) node.propose(entry, ({ ok }) => (ok ? call.resolve(undefined) : again()));
+      else if (this.#gate?.isCurrent(calledAt) === true) call.reject(cannotClose());
+      else again();
+    });
   }
 
   /** Resolves once a read succeeds: there is a leader, and this member has caught up with it. */
@@ -118,7 +145,7 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#isClosed = true;
     this.#node = null;
     this.#cancelDelay?.();
-    this.#levels.stop();
+    this.#lead(null);
     this.#proposer.close();
     const why = cause === undefined ? '' : `: ${messageOf(cause)}`;
     this.#pending.close(new ReplicaError('stopped', `this replica has stopped${why}`, { cause }));
@@ -128,8 +155,15 @@ export class Calls<Machine extends AnyStateMachine> {
     if (this.#isClosed) return;
     if (event.type === 'failed') this.close(event.error);
     else if (event.type === 'stopped') this.close();
-    else if (event.type === 'role' && event.role === 'leader') this.#levels.start(node);
-    else if (event.type === 'role') this.#levels.stop();
+    else if (event.type === 'role') this.#lead(event.role === 'leader' ? node : null);
+  }
+
+  /** Starts the leader's monitors on `node`, or stops them. */
+  #lead(node: CallNode | null): void {
+    for (const monitor of this.#monitors) {
+      if (node === null) monitor.stop();
+      else monitor.start(node);
+    }
   }
 
   /** Runs within the node's step, which nothing that the query does may fail. */
@@ -178,8 +212,17 @@ export class Calls<Machine extends AnyStateMachine> {
       return `this member does not belong to a cluster yet, and ${waitsFor}`;
     if (this.#node === null) return 'this member does not belong to a cluster yet; are the others running?';
     const { leader, voters } = this.#node.status();
+    if (leader !== null && this.#proposer.isThrottled)
+      return 'the sessions have no room for more answers; clients free it with `acknowledged` and closeSession()';
     return leader === null
       ? `no leader is known; a majority of ${voters.join(', ')} must be running and connected`
       : `the leader is ${leader}`;
   }
+}
+
+function cannotClose(): ReplicaError {
+  return new ReplicaError(
+    'level_not_reached',
+    'a member runs a release of @seaworthy/replica that cannot close sessions; upgrade or remove it. The session stays until it expires',
+  );
 }

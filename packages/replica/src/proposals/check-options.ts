@@ -1,10 +1,10 @@
-import { ReplicaError, type ProposalId } from '../errors.ts';
+import { ReplicaError } from '../errors.ts';
 import { describe, isUint32 } from '../machine/check-machine.ts';
 import { MAX_UINT32 } from '../machine/limits.ts';
-import type { CallOptions, ProposeOptions } from './types.ts';
+import type { CallOptions, Proposed, ProposeOptions } from './types.ts';
 
 const CALL_OPTIONS = ['timeoutMs', 'signal'];
-const PROPOSE_OPTIONS = [...CALL_OPTIONS, 'session', 'sequence', 'level'];
+const PROPOSE_OPTIONS = [...CALL_OPTIONS, 'session', 'sequence', 'acknowledged', 'level'];
 
 /** Throws `invalid_argument` unless `options` are what `method` takes, as not every caller uses TypeScript. */
 export function checkCallOptions(method: string, options: unknown, known = CALL_OPTIONS): CallOptions {
@@ -29,15 +29,16 @@ export function checkCallOptions(method: string, options: unknown, known = CALL_
 export function checkProposeOptions(
   given: unknown,
   newestLevel: number,
-): { readonly options: CallOptions; readonly id: ProposalId | null; readonly level: number } {
+): Proposed & { readonly options: CallOptions } {
   const options: ProposeOptions = checkCallOptions('propose', given, PROPOSE_OPTIONS);
-  const { session, sequence, level = 1 } = options;
+  const { session, sequence, acknowledged = 0, level = 1 } = options;
   if (!isUint32(level) || level > newestLevel)
     throw invalid(
       `level must be a whole number from 1 to ${newestLevel}, the level of this state machine; got ${describe(level)}`,
     );
-  if (session === undefined && sequence === undefined) return { options, id: null, level };
-  if (session === undefined || !Number.isSafeInteger(session) || session < 1)
+  if (session === undefined && sequence === undefined && acknowledged === 0)
+    return { options, id: null, acknowledged, level };
+  if (!isSessionId(session))
     throw invalid(
       `session must be a number from openSession(), given with sequence; got ${describe(session)}`,
     );
@@ -45,7 +46,21 @@ export function checkProposeOptions(
     throw invalid(
       `sequence must be a whole number from 1 to ${MAX_UINT32}, given with session; got ${describe(sequence)}`,
     );
-  return { options, id: { session, sequence }, level };
+  if (acknowledged !== 0 && !(isUint32(acknowledged) && acknowledged < sequence))
+    throw invalid(
+      `acknowledged must be a whole number from 0 to ${sequence - 1}, below sequence; got ${describe(acknowledged)}`,
+    );
+  return { options, id: { session, sequence }, acknowledged, level };
+}
+
+/** Throws `invalid_argument` unless `closeSession` can take `session`. */
+export function checkSession(session: unknown): void {
+  if (!isSessionId(session))
+    throw invalid(`closeSession() takes a number from openSession(); got ${describe(session)}`);
+}
+
+function isSessionId(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 1;
 }
 
 function invalid(message: string): ReplicaError {

@@ -10,8 +10,8 @@ import type { CallNode } from './types.ts';
 const REFRESH_MS = MAX_LEAD_MS / 2;
 /** Commands wait for the others' clocks if the last reading is older than this. */
 const VALID_MS = MAX_LEAD_MS * 0.75;
-/** A wall clock that is further ahead of the others' is not used. */
-const TOLERANCE_MS = MAX_LEAD_MS - VALID_MS;
+/** A wall clock that is further from the others' is not used. The log's time waits this long for a clock that was ahead. */
+const TOLERANCE_MS = 1_000;
 /** A request that is in the log and unanswered is repeated after this long, so many times; then commands go on without. */
 const REPEAT_MS = 250;
 const MAX_REQUESTS = 8;
@@ -30,6 +30,8 @@ export class ClockExchange {
   readonly #lastAtStart: number;
   /** The highest clock of the others minus the local monotonic time; Infinity if none is known. */
   #offset = Infinity;
+  /** The same for each member that has answered, but dated to when the answer was applied, so that it is never too high. */
+  readonly #leastOffsets = new Map<number, number>();
   #confirmedAt = -Infinity;
   /** When the first unanswered request was made. An answer is dated to then, since it may be applied here much later. */
   #requestedAt = 0;
@@ -64,9 +66,16 @@ export class ClockExchange {
     if (now - this.#confirmedAt > VALID_MS) return null;
     const wall = this.#clock.wallNow();
     const others = now + this.#offset;
-    if (wall <= others + TOLERANCE_MS) return this.#stampOf(wall);
+    if (wall <= others + TOLERANCE_MS) return this.#stampOf(this.#atLeastOthers(wall, now));
     // Either clock may be the wrong one, so a third gets a moment to answer.
-    return now < this.#nextRequestAt ? null : this.#stampOf(others);
+    return now < this.#nextRequestAt && this.#leastOffsets.size < 2 ? null : this.#stampOf(others);
+  }
+
+  /** Replaces a wall clock that two other members agree is behind. */
+  #atLeastOthers(wall: number, now: number): number {
+    if (this.#leastOffsets.size < 2) return wall;
+    const confirmed = now + ([...this.#leastOffsets.values()].sort((a, b) => b - a)[1] as number);
+    return wall < confirmed - TOLERANCE_MS ? confirmed : wall;
   }
 
   #request(now: number): void {
@@ -90,10 +99,12 @@ export class ClockExchange {
       this.#propose(false, () => (this.#isAnswering = false));
     } else if (this.#requests > 0) {
       this.#confirm(this.#requestedAt, time - this.#requestedAt);
+      this.#leastOffsets.set(member, time - now);
       this.#onConfirmed();
-    } else if (now - this.#confirmedAt < TOLERANCE_MS) {
-      // A later answer corrects a first one from a clock that is behind.
-      this.#offset = Math.max(this.#offset, time - this.#confirmedAt);
+    } else {
+      // A later answer corrects a first one from a clock that is behind. It may answer another member's request.
+      this.#offset = Math.max(this.#offset, time - now);
+      this.#leastOffsets.set(member, time - now);
     }
   }
 
@@ -101,6 +112,7 @@ export class ClockExchange {
     this.#requests = 0;
     this.#confirmedAt = at;
     this.#offset = offset;
+    this.#leastOffsets.clear();
   }
 
   #propose(isRequest: boolean, then: () => void): void {

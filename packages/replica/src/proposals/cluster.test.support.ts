@@ -8,6 +8,7 @@ import {
 } from '@seaworthy/core/testing';
 
 import { ReplicaError } from '../errors.ts';
+import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
 import type { AnyStateMachine, ApplyContext } from '../machine/types.ts';
 import { Calls } from './calls.ts';
@@ -51,16 +52,27 @@ export class TestCluster {
   readonly skews = [0, 0, 0];
   /** Whether the leader has heard the levels of the others. */
   knowsLevels = true;
+  /** The format that all members know. */
+  format = NEWEST_FORMAT;
   readonly #voters: NodeId[];
+  readonly #snapshotEveryEntries: number;
   #seed: number;
 
-  private constructor(size: number, seed: number) {
+  private constructor(size: number, seed: number, snapshotEveryEntries: number) {
+    this.#snapshotEveryEntries = snapshotEveryEntries;
     this.#voters = Array.from({ length: size }, (_, at) => nodeId(`n${at}`));
     this.#seed = seed * 1_000;
   }
 
-  static async start({ size = 3, seed = 1, levels = [1, 1, 1] } = {}): Promise<TestCluster> {
-    const cluster = new TestCluster(size, seed);
+  static async start({
+    size = 3,
+    seed = 1,
+    levels = [1, 1, 1],
+    format = NEWEST_FORMAT,
+    snapshotEveryEntries = 200,
+  } = {}): Promise<TestCluster> {
+    const cluster = new TestCluster(size, seed, snapshotEveryEntries);
+    cluster.format = format;
     for (let at = 0; at < size; at++)
       await cluster.restart(at, Object.assign(new Journal(), { level: levels[at] }));
     return cluster;
@@ -94,14 +106,14 @@ export class TestCluster {
       clock,
       random: new SeededRandom(++this.#seed),
       forwardProposals: true,
-      snapshotEveryEntries: 200,
+      snapshotEveryEntries: this.#snapshotEveryEntries,
       keepEntries: 5,
       keepEntriesForSlow: 5,
       onEvent: (event) => events.push(event),
     });
     const memberLevel = (): number =>
       this.knowsLevels ? Math.min(...this.members.map((member) => member.machine.newestLevel)) : 1;
-    const calls = new Calls({ id, machine, clock, memberLevel });
+    const calls = new Calls({ id, machine, clock, memberLevel, memberFormat: () => this.format });
     calls.attach(node);
     this.members[at] = { id, calls, machine, node, log, snapshots, events };
   }

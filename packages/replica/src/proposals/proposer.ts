@@ -9,7 +9,7 @@ import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.t
 import { ClockExchange } from './clock-exchange.ts';
 import { LevelGate } from './level-gate.ts';
 import type { Call } from './pending-calls.ts';
-import { RETRY_MS, type CallNode } from './types.ts';
+import { MAX_BACKOFF_MS, RETRY_MS, type CallNode, type Proposed } from './types.ts';
 
 /** So many proposals, with about so many bytes, are on their way at a time; the others wait. */
 const MAX_ACTIVE = 4_096;
@@ -25,6 +25,7 @@ interface Proposal {
   readonly call: Call;
   readonly payload: Uint8Array;
   readonly level: number;
+  readonly acknowledged: number;
   readonly calledAt: number;
   /** Runs right before the node takes an attempt, and keeps it out of the log by throwing. */
   readonly fence: (() => void) | undefined;
@@ -37,6 +38,9 @@ interface Proposal {
   isInDoubt: boolean;
   /** Whether an attempt reached the log before its predecessor. */
   hasOvertaken: boolean;
+  /** The delay after the last attempt that the sessions had no room for, and when it ends; 0 if there was none. */
+  backoffMs: number;
+  notBefore: number;
 }
 
 /** The session in which a replica names proposals itself. */
@@ -64,13 +68,19 @@ export class Proposer {
   #log: 'unread' | 'reading' | 'read' = 'unread';
   #isOpening = false;
   #isDue = false;
+  #throttledAt = -Infinity;
   /** Set while nothing is sent, after a refusal. */
   #cancelPause: Cancel | null = null;
-  /** Set while the time or the level is waited for. */
+  /** Set while the time, the level or room in the sessions is waited for. */
   #cancelPoll: Cancel | null = null;
 
   constructor(options: ProposerOptions) {
     this.#options = options;
+  }
+
+  /** Whether a proposal waits for room in the sessions, or did so a moment ago. */
+  get isThrottled(): boolean {
+    return this.#options.clock.monotonicNow() - this.#throttledAt < 2 * MAX_BACKOFF_MS;
   }
 
   attach(node: CallNode): void {
@@ -86,7 +96,7 @@ export class Proposer {
     this.#cancelPoll?.();
   }
 
-  add(call: Call, payload: Uint8Array, id: ProposalId | null, level: number, fence?: () => void): void {
+  add(call: Call, payload: Uint8Array, { id, level, acknowledged }: Proposed, fence?: () => void): void {
     const calledAt = this.#options.clock.monotonicNow();
     const isNamed = id !== null;
     // The caller's id may have been tried before, on any member.
@@ -94,6 +104,7 @@ export class Proposer {
       call,
       payload,
       level,
+      acknowledged,
       calledAt,
       fence,
       isNamed,
@@ -101,6 +112,8 @@ export class Proposer {
       isSent: false,
       isInDoubt: isNamed,
       hasOvertaken: false,
+      backoffMs: 0,
+      notBefore: 0,
     };
     call.onInterrupt = (error) => this.#giveUp(proposal, error);
     this.#waiting.add(proposal);
@@ -143,11 +156,15 @@ export class Proposer {
     let floor = this.#session?.kept ?? Infinity;
     let after = 0;
     let isEarlierSent = false;
+    let isOwnHeld = false;
     for (const proposal of this.#active) {
       if (proposal.isNamed) {
-        if (!proposal.isSent) this.#attempt(link.node, proposal, { stamp, floor: 0, after: 0 });
+        if (!proposal.isSent && !this.#isHeld(proposal))
+          this.#attempt(link.node, proposal, { stamp, floor: proposal.acknowledged + 1, after: 0 });
         continue;
       }
+      isOwnHeld ||= this.#isHeld(proposal);
+      if (isOwnHeld) continue;
       if (session !== null) proposal.id ??= { session: session.id, sequence: session.next++ };
       if (proposal.id === null) continue;
       floor = Math.min(floor, proposal.id.sequence);
@@ -157,6 +174,20 @@ export class Proposer {
       else this.#attempt(link.node, proposal, { stamp, floor, after });
       after = proposal.id.sequence;
     }
+  }
+
+  #isHeld({ notBefore }: Proposal): boolean {
+    if (notBefore === 0 || notBefore <= this.#options.clock.monotonicNow()) return false;
+    this.#poll();
+    return true;
+  }
+
+  /** Each attempt costs an entry in the log, so the delay doubles. */
+  #backOff(proposal: Proposal): void {
+    this.#throttledAt = this.#options.clock.monotonicNow();
+    proposal.backoffMs = Math.min(MAX_BACKOFF_MS, 2 * proposal.backoffMs || RETRY_MS);
+    proposal.notBefore = this.#throttledAt + proposal.backoffMs;
+    this.#wake();
   }
 
   /** A state machine of the wrong kind must stop at the log before it adds to it, or its entries would stop all other members. */
@@ -195,15 +226,13 @@ export class Proposer {
     const own = [...this.#active].filter(({ isNamed }) => !isNamed);
     if (this.#isOpening || own.length === 0 || own.some(({ id }) => id !== null)) return null;
     this.#isOpening = true;
-    node.propose(
-      encodeEntry(this.#options.machine.kind, { type: 'open-session', isInternal: true }),
-      (outcome) => {
-        this.#isOpening = false;
-        if (!outcome.ok) return this.#pause();
-        this.#session = { id: outcome.index, next: 1, kept: Infinity, isExpired: false };
-        this.#wake();
-      },
-    );
+    const { machine, clock } = this.#options;
+    node.propose(machine.openSessionEntry(true, clock.wallNow()), (outcome) => {
+      this.#isOpening = false;
+      if (!outcome.ok || outcome.result === 'busy') return this.#pause();
+      this.#session = { id: outcome.index, next: 1, kept: Infinity, isExpired: false };
+      this.#wake();
+    });
     return null;
   }
 
@@ -233,6 +262,7 @@ export class Proposer {
     const { result } = outcome;
     proposal.hasOvertaken = result === 'out-of-order';
     if (result === 'out-of-order') return this.#pause();
+    if (result === 'busy') return this.#backOff(proposal);
     if (result === 'expired' || result === 'conflict') return this.#refused(proposal, result);
     this.#remove(proposal);
     try {

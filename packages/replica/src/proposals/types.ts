@@ -12,8 +12,18 @@ export interface CallOptions {
 
 /** Without `session` and `sequence`, the replica names the proposal itself; an unknown outcome has them as `retry`. */
 export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
+  /** With `session`: the client has the answers up to this sequence number, so the cluster may forget them. Default 0. */
+  readonly acknowledged?: number;
   /** The level that the command needs. It is refused until the cluster has reached it. Default 1. */
   readonly level?: number;
+}
+
+/** The options of `propose`, checked. */
+export interface Proposed {
+  /** Null if the replica is to name the proposal. */
+  readonly id: ProposalId | null;
+  readonly acknowledged: number;
+  readonly level: number;
 }
 
 /** What the calls need of the node, which must forward proposals. */
@@ -21,3 +31,5 @@ export type CallNode = Pick<RaftNode<Outcome>, 'propose' | 'read' | 'status' | '
 
 /** Delay before the node is asked again after it has refused. */
 export const RETRY_MS = 25;
+/** The longest delay before an entry is written again that the sessions had no room for. */
+export const MAX_BACKOFF_MS = 400;

@@ -4,9 +4,11 @@ import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/
 import { digestOfMachine } from '../digest/digest-of-machine.ts';
 import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
+import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import { Member, type MemberProgram } from '../member/member.ts';
+import { commonLevel } from '../members/common-level.ts';
 import type { MemberList } from '../members/member-list.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { releaseTooOld } from '../members/refusals.ts';
@@ -17,6 +19,7 @@ import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
 import { EventSink } from './event-sink.ts';
+import { formatOf, withFormat } from './format-hooks.ts';
 import { LeaderWork } from './leader-work.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
@@ -66,6 +69,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       machine,
       clock,
       memberLevel: () => this.#member.commonLevel,
+      memberFormat: () => commonLevel(this.node, this.#member.transport, NEWEST_FORMAT, 1, formatOf),
       waitsFor: () => this.#member.membership?.waitsFor ?? null,
     });
     this.#digests = new DigestMonitor({
@@ -113,6 +117,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   openSession(options?: CallOptions): Promise<number> {
     return this.#calls.openSession(options);
+  }
+
+  closeSession(session: number, options?: CallOptions): Promise<void> {
+    return this.#calls.closeSession(session, options);
   }
 
   ready(options?: CallOptions): Promise<void> {
@@ -201,7 +209,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       },
       openLog: ({ logStore }) => (this.#metrics.log = new TimedLogStore(logStore, this.#clock)),
       onCertificates: (certificates) => this.#metrics.certificates.push(certificates),
-      extendHooks: (hooks) => withDigests(hooks, this.#digests),
+      extendHooks: (hooks) => withFormat(withDigests(hooks, this.#digests), () => machine.format),
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
       onRefused: (error) => this.#fail(error),

@@ -123,6 +123,8 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
   /** Opens a session for a client that retries through other members. */
   openSession(options?: CallOptions): Promise<number>;
+  /** Frees a session with its answers. Its commands are refused from then on. Safe to call twice. */
+  closeSession(session: number, options?: CallOptions): Promise<void>;
   /** Resolves once this member belongs to a cluster that has a leader. */
   ready(options?: CallOptions): Promise<void>;
   /**

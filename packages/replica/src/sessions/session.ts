@@ -8,6 +8,9 @@ export interface AnswerFormat<Answer, Packed = unknown> {
   bytesIn(this: void, packed: Packed): number;
 }
 
+/** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
+const ANSWER_OVERHEAD_BYTES = 128;
+
 /** A client session: the answers that make retried writes exactly-once (thesis §6.3). */
 export class Session<Answer> {
   readonly id: number;
@@ -47,6 +50,11 @@ export class Session<Answer> {
   /** Bytes of values among the answers. */
   get answerBytes(): number {
     return this.#answers.bytes;
+  }
+
+  /** The memory for its answers, as all replicas count it. */
+  get memoryBytes(): number {
+    return this.size * ANSWER_OVERHEAD_BYTES + this.answerBytes;
   }
 
   /** The remembered answer for `sequence`, if any. */

@@ -1,13 +1,10 @@
 import { Session, type AnswerFormat } from './session.ts';
 
-/** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
-const ANSWER_OVERHEAD_BYTES = 128;
-
 /** The sessions of all clients, the one that was used least recently first. */
 export class Sessions<Answer> {
   readonly #format: AnswerFormat<Answer>;
   readonly #byId: Map<number, Session<Answer>>;
-  /** The one used most recently, where that is known. Only its answers change. */
+  /** The one used most recently, where that is known. Only its answers change without a call of this class. */
   #newest: Session<Answer> | null = null;
   /** The memory for the answers of all sessions but the newest. */
   #olderBytes = 0;
@@ -68,6 +65,28 @@ export class Sessions<Answer> {
     return session;
   }
 
+  /** As `Session.remember`, for any open session. It does not count as a use. */
+  remember(session: Session<Answer>, sequence: number, answer: Answer): void {
+    const before = session.memoryBytes;
+    session.remember(sequence, answer);
+    this.#recount(session, before);
+  }
+
+  /** As `Session.raiseFloor`, for any open session. It does not count as a use. */
+  raiseFloor(session: Session<Answer>, floor: number): void {
+    const before = session.memoryBytes;
+    session.raiseFloor(floor);
+    this.#recount(session, before);
+  }
+
+  /** Raises a session's floor above all of its answers. */
+  forgetAnswers(session: Session<Answer>): void {
+    if (session.size === 0) return;
+    let highest = 0;
+    for (const [sequence] of session.answers()) highest = Math.max(highest, sequence);
+    this.raiseFloor(session, highest + 1);
+  }
+
   /** Ends every session that was not used for `ttlMs` of log time. */
   expire(now: number, ttlMs: number): void {
     if (now - this.#oldestUse <= ttlMs) return;
@@ -100,8 +119,12 @@ export class Sessions<Answer> {
       }
     }
   }
+
+  #recount(session: Session<Answer>, bytesBefore: number): void {
+    if (session !== this.#newest) this.#olderBytes += session.memoryBytes - bytesBefore;
+  }
 }
 
 function memoryOf<Answer>(session: Session<Answer> | null): number {
-  return session === null ? 0 : session.size * ANSWER_OVERHEAD_BYTES + session.answerBytes;
+  return session === null ? 0 : session.memoryBytes;
 }

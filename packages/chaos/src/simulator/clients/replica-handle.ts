@@ -71,6 +71,12 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
     });
   }
 
+  closeSession(session: number, options?: CallOptions): Promise<void> {
+    return this.#call(`closeSession(${session})`, options, PATIENCE_MS, ({ replica }, bounded) =>
+      replica.closeSession(session, bounded),
+    );
+  }
+
   openSession(options?: CallOptions): Promise<number> {
     return this.#call('openSession()', options, PATIENCE_MS, ({ replica }, bounded) =>
       replica.openSession(bounded),

@@ -1,0 +1,98 @@
+import type { Entry } from '@seaworthy/core';
+
+import { deduplicate } from '../sessions/deduplicate.ts';
+import { Session } from '../sessions/session.ts';
+import type { Adapter, UserCommand } from './adapters.ts';
+import { answerOf, type Answer } from './answer.ts';
+import { checksumOf } from './checksum.ts';
+import type { CommandEntry } from './entries.ts';
+import { MAX_ANSWER_BYTES, SESSION_WINDOW } from './limits.ts';
+import { admitCommand, INTERNAL } from './session-policy.ts';
+import type { ReplicaState } from './snapshot.ts';
+
+/** What became of an entry: the answer to a command, or why it did not run now; null for the other entries. */
+export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | 'busy' | null;
+
+interface Admitted extends UserCommand {
+  readonly session: Session<Answer>;
+  readonly sequence: number;
+  readonly checksum: number;
+  /** Its place among the outcomes. */
+  readonly position: number;
+}
+
+/**
+ * Deduplicates commands, and collects those that are to run for one call of the user's `apply`. Members cut their batches
+ * at different places, so the batch runs before every decision that depends on its results.
+ */
+export class CommandBatch {
+  /** One for each entry so far. Those of admitted commands are null until {@link run}. */
+  readonly outcomes: Outcome[] = [];
+  readonly #state: ReplicaState;
+  readonly #adapter: Adapter;
+  #admitted: Admitted[] = [];
+  /** The sequence numbers of the admitted commands, by session. */
+  readonly #sequences = new Map<number, Set<number>>();
+
+  constructor(state: ReplicaState, adapter: Adapter) {
+    this.#state = state;
+    this.#adapter = adapter;
+  }
+
+  add(entry: Entry, command: CommandEntry): void {
+    const { sessions, format } = this.#state;
+    const { session, sequence } = command;
+    if (this.#has(session, sequence) || this.#state.allowance === 0) this.run();
+    const refusal = this.#admit(entry, command);
+    this.outcomes.push(refusal);
+    if (refusal !== null) return;
+    if (format === 1 || !this.#adapter.takesBatches) this.run();
+    else this.#sequences.set(session, (this.#sequences.get(session) ?? new Set<number>()).add(sequence));
+    if (format === 1) sessions.limitAnswers(MAX_ANSWER_BYTES);
+  }
+
+  /** Applies the admitted commands, and has their sessions remember the results. */
+  run(): void {
+    const admitted = this.#admitted;
+    if (admitted.length === 0) return;
+    const state = this.#state;
+    this.#admitted = [];
+    if (this.#sequences.size > 0) this.#sequences.clear();
+    const results = this.#adapter.apply(admitted);
+    for (let at = 0; at < admitted.length; at++) {
+      const { session, sequence, checksum, position } = admitted[at] as Admitted;
+      const answer = answerOf(results[at], checksum);
+      state.checksum = checksumOf(answer.type === 'invalid' ? '' : answer.text, state.checksum);
+      // A later command of the batch may have acknowledged this one.
+      if (sequence >= session.floor) state.sessions.remember(session, sequence, answer);
+      this.outcomes[position] = answer;
+    }
+  }
+
+  /** Null if the command is to run; otherwise its first answer, or why it does not run. */
+  #admit(entry: Entry, command: CommandEntry): Outcome {
+    const state = this.#state;
+    const { sessions, clock, level, format } = state;
+    const { sequence, after, payload, stamp } = command;
+    if (format > 1 && !admitCommand(state, command)) return 'busy';
+    const checksum = checksumOf(payload);
+    const session = deduplicate(sessions, command, format > 1 ? stamp.time : 0, expired);
+    if (session === 'expired') return session;
+    if (!(session instanceof Session)) return session.command === checksum ? session : 'conflict';
+    if (after >= session.floor && !this.#has(session.id, after) && session.answerTo(after) === undefined)
+      return 'out-of-order';
+    clock.advance(stamp);
+    if (session.owner !== INTERNAL) session.raiseFloor(sequence - SESSION_WINDOW + 1);
+    const position = this.outcomes.length;
+    this.#admitted.push({ entry, payload, time: clock.time, level, session, sequence, checksum, position });
+    return null;
+  }
+
+  #has(session: number, sequence: number): boolean {
+    return this.#sequences.get(session)?.has(sequence) === true;
+  }
+}
+
+function expired(): 'expired' {
+  return 'expired';
+}
