@@ -46,6 +46,7 @@ export const LAYERS = {
   replica: [
     ['index.ts', 'internal.ts'],
     'replica',
+    'recovery',
     'metrics',
     'member',
     'proposals',

@@ -23,6 +23,8 @@ export interface ProposalId {
  * - `apply_failed`: the state machine threw in `apply`; the replica stops.
  * - `release_too_old`: the cluster's level is higher than this release knows; the replica stops.
  * - `unreadable_data`: an entry or a snapshot has an unknown format, or is of another kind of state machine; the replica stops.
+ * - `invalid_backup`: the bytes are not a complete and intact backup of a replica.
+ * - `not_recoverable`: the directory holds nothing of which a new cluster can be made.
  */
 export type ReplicaErrorCode =
   | 'outcome_unknown'
@@ -39,7 +41,9 @@ export type ReplicaErrorCode =
   | 'invalid_state_machine'
   | 'apply_failed'
   | 'release_too_old'
-  | 'unreadable_data';
+  | 'unreadable_data'
+  | 'invalid_backup'
+  | 'not_recoverable';
 
 const RETRYABLE: ReadonlySet<ReplicaErrorCode> = new Set<ReplicaErrorCode>([
   'timeout',

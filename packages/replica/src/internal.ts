@@ -6,6 +6,7 @@
  */
 export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
 export { runInSlices } from './digest/run-in-slices.ts';
+export { ReplicaError } from './errors.ts';
 export { whyNotJson } from './machine/strict-json.ts';
 export { diskOf, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
@@ -43,6 +44,10 @@ export { LeaderChanges } from './metrics/leader-changes.ts';
 export { observeMember, type MemberMetricSources } from './metrics/member-metrics.ts';
 export { add, addCounter, addGauge, addHistograms, MetricRegistry } from './metrics/metric-registry.ts';
 export { TimedLogStore } from './metrics/timed-log-store.ts';
+export { BLIND_MARGIN, floorAbove, floorAt, SHORT_LIMIT } from './recovery/floor.ts';
+export { founderOf, recordFounder, type Founder } from './recovery/founder.ts';
+export { keepLog } from './recovery/keep-log.ts';
+export { inspectSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Certificates, type ClientTls, type PeerTls } from './tls/certificates.ts';
 export { transportTls } from './tls/credentials.ts';
 export { readCertificates, type CertificateFiles } from './tls/files.ts';

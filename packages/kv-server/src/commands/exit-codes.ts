@@ -1,5 +1,5 @@
 import { RaftError } from '@seaworthy/core';
-import { MembershipError } from '@seaworthy/replica/internal';
+import { MembershipError, ReplicaError } from '@seaworthy/replica/internal';
 import { StorageError, type StorageErrorCode } from '@seaworthy/storage-fs';
 import { TransportError } from '@seaworthy/transport-ws';
 
@@ -85,6 +85,8 @@ function knownCode(error: Error): number | null {
   if (error instanceof ExitError) return error.exitCode;
   if (error instanceof StorageError) return STORAGE[error.code];
   if (error instanceof SnapshotError || error instanceof MembershipError) return EXIT.data;
+  if (error instanceof ReplicaError)
+    return error.code === 'invalid_argument' ? EXIT.configuration : EXIT.data;
   if (error instanceof UnreadableEntryError) return EXIT.data;
   if (error instanceof RaftError && error.code === 'corrupt_state') return EXIT.data;
   if (error instanceof RaftError && error.code === 'invalid_argument') return EXIT.configuration;

@@ -1,5 +1,5 @@
 import type { Entry, StateMachine } from '@seaworthy/core';
-import { Sessions } from '@seaworthy/replica/internal';
+import { floorAbove, Sessions } from '@seaworthy/replica/internal';
 import {
   CommandReader,
   decodeLoggedTransaction,
@@ -27,7 +27,7 @@ import {
   sameSettings,
   type Settings,
 } from './entries/settings.ts';
-import { floorAbove, successionIn, type Succession } from './entries/succession.ts';
+import { successionIn, type Succession } from './entries/succession.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
 import { limitHistory } from './keys/history-limit.ts';

@@ -4,6 +4,7 @@ import {
   type NodeEvent,
   type NodeId,
   type RaftNode,
+  type SnapshotStore,
   type StateMachine,
   type Transport,
 } from '@seaworthy/core';
@@ -116,6 +117,11 @@ export class Member<Result> {
   /** Null if a custom storage or transport does not support it; the options alone then define the members. */
   get membership(): Membership | null {
     return this.#membership;
+  }
+
+  /** Null before the directory is open. */
+  get snapshotStore(): SnapshotStore | null {
+    return this.#storage?.snapshotStore ?? null;
   }
 
   get scrubber(): Scrubber | null {

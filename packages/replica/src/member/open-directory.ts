@@ -11,7 +11,7 @@ import type { MemberOptions, OpenStorage } from './member-options.ts';
 export async function openDirectory(options: MemberOptions, hasOthers: boolean): Promise<OpenStorage> {
   const { openStorage: open, repair } = options;
   if (open !== undefined) return await open();
-  const storage = await openWith(options, repair ?? hasOthers);
+  const storage = await openFiles(options, repair ?? hasOthers);
   if (repair !== undefined || hasOthers) return storage;
   const note = await storage.note.read();
   const memberIdentity = note === null ? null : decodeRecord(note).place;
@@ -21,10 +21,11 @@ export async function openDirectory(options: MemberOptions, hasOthers: boolean):
   )
     return storage;
   await storage.close();
-  return await openWith(options, true);
+  return await openFiles(options, true);
 }
 
-async function openWith(options: MemberOptions, repair: boolean): Promise<Storage> {
+/** Opens the data directory itself. */
+export async function openFiles(options: MemberOptions, repair: boolean): Promise<Storage> {
   const { dataDirectory, clusterId, id, random, clock } = options;
   return await openStorage({
     ...given(options, [...LOG_OPTIONS, 'fileSystem', 'onSync']),

@@ -48,7 +48,7 @@ export async function loadIdentity(
   if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
     throw new MembershipError(
       'contradiction',
-      'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
+      `a recovery of this directory was interrupted. ${options.remedies.completeRecovery}`,
     );
   if (options.listAddsMembers) {
     await checkListedNodes(options, memberIdentity, stored.configuration);

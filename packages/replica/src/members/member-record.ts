@@ -88,8 +88,8 @@ export function decodeRecord(bytes: Uint8Array): MemberRecord {
 }
 
 /**
- * Whether `recover` was interrupted: the record describes a new cluster that the log, which ends at `last`,
- * does not have yet. `recover` writes the record first, then one or two entries, the last at `since`. A node
+ * Whether a recovery or restore was interrupted: the record describes a new cluster that the log, which ends at
+ * `last`, does not have yet. Both write the record first, and then the configuration at `since`. A node
  * that joined normally differs in having its peers' addresses.
  */
 export function isHalfRecovered(
@@ -98,6 +98,5 @@ export function isHalfRecovered(
   members: Configuration | null,
 ): boolean {
   const isAlone = Object.keys(addresses).length === 0;
-  const isCutShort = since === last + 1 || since === last + 2;
-  return isAlone && replaces !== null && isCutShort && members?.voters.includes(id) !== true;
+  return isAlone && replaces !== null && since > last && members?.voters.includes(id) !== true;
 }

@@ -85,6 +85,7 @@ const RULES: Readonly<Record<keyof Options, Rule>> = {
 /** Throws a {@link ReplicaError} of code `invalid_argument` that names all mistakes. */
 export function checkOptions<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
+  caller = 'startReplica',
 ): ReplicaSettings<Machine> {
   const mistakes: string[] = [];
   const complain: Complain = (option, mistake) => mistakes.push(`${option}: ${mistake}`);
@@ -124,7 +125,7 @@ export function checkOptions<Machine extends AnyStateMachine>(
   if (mistakes.length > 0 || members === undefined || listenPeers === undefined)
     throw new ReplicaError(
       'invalid_argument',
-      `startReplica cannot use its options:\n  ${mistakes.join('\n  ')}`,
+      `${caller} cannot use its options:\n  ${mistakes.join('\n  ')}`,
     );
   return {
     ...others,

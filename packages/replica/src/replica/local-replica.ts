@@ -1,4 +1,4 @@
-import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode } from '@seaworthy/core';
+import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode, SnapshotStore } from '@seaworthy/core';
 
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
 import { digestOfMachine } from '../digest/digest-of-machine.ts';
@@ -16,6 +16,7 @@ import { TimedLogStore } from '../metrics/timed-log-store.ts';
 import { Calls } from '../proposals/calls.ts';
 import { checkCallOptions } from '../proposals/check-options.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
+import { readBackup } from '../recovery/read-backup.ts';
 import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
 import { EventSink } from './event-sink.ts';
@@ -138,6 +139,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   metrics(): string {
     return this.#metrics.toText();
+  }
+
+  async *backup(options?: CallOptions): AsyncGenerator<Uint8Array, void, undefined> {
+    await this.ready(checkCallOptions('backup', options));
+    const { applied } = this.status() as NodeStatus;
+    await this.takeSnapshot();
+    yield* readBackup(this.#member.snapshotStore as SnapshotStore, applied, options?.signal);
   }
 
   status(): NodeStatus | null {

@@ -136,6 +136,11 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   takeSnapshot(): Promise<void>;
   /** This member's metrics, in the text format of Prometheus. */
   metrics(): string;
+  /**
+   * The bytes of a backup for `restoreReplica`, with everything that was acknowledged before the first chunk is asked for.
+   * `options` bound the wait for a leader.
+   */
+  backup(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Null until this member belongs to a cluster. */
   status(): NodeStatus | null;
   /** The members. Without a leader, they are those that this member knows, and no other counts as active. */

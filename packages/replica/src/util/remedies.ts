@@ -20,6 +20,7 @@ export interface Remedies {
   readonly keepData: string;
   readonly reachNode: string;
   readonly recover: string;
+  readonly completeRecovery: string;
   /** How to continue with the data of one directory instead of that of the majority. */
   readonly keepHistory: string;
 }
@@ -40,6 +41,7 @@ export const SERVER_REMEDIES: Remedies = {
   reachNode:
     'Use the port of --listen-peers, not the client port. Or start the node with --join HOST:PORT, the peer address of a member, which adds it automatically',
   recover: 'stop the others and recover from their data: seaworthy-server recover DIRECTORY',
+  completeRecovery: 'Complete it with seaworthy-server recover --yes and the path of the directory',
   keepHistory: 'stop all nodes and run seaworthy-server recover with this directory alone',
 };
 
@@ -57,6 +59,9 @@ export const REPLICA_REMEDIES: Remedies = {
   rejoin: 'List them in `cluster` to rejoin them, or choose another `clusterId`',
   keepData: 'list the members of its own cluster',
   reachNode: 'Check its address in `cluster`, and that the members can reach it there',
-  recover: 'start a new cluster with empty directories, and propose the data again from a backup',
-  keepHistory: 'start a new cluster with empty directories, and propose the data again',
+  recover:
+    'stop all members, call recoverReplica() on the one with the latest log, and start the others with empty directories',
+  completeRecovery: 'Call recoverReplica() again, or restoreReplica() if that was the call',
+  keepHistory:
+    'stop all members, call recoverReplica() on this one, and start the others with empty directories',
 };

@@ -110,6 +110,10 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
     return this.#call('members()', options, PATIENCE_MS, ({ replica }, bounded) => replica.members(bounded));
   }
 
+  backup(): AsyncIterable<Uint8Array> {
+    return { [Symbol.asyncIterator]: () => ({ next: () => refuse('backup') }) };
+  }
+
   removeMember(): Promise<void> {
     return refuse('removeMember');
   }

@@ -1,10 +1,7 @@
 import type { LogPosition, NodeId } from '@seaworthy/core';
+import { ReplicaError, type Survivor } from '@seaworthy/replica/internal';
 
-import { EXIT } from '../exit-codes.ts';
-import { RecoveryError } from './recovery-error.ts';
-import type { Survivor } from './survivor.ts';
-
-/** Throws a {@link RecoveryError} unless all directories can belong to the same cluster. */
+/** Throws `not_recoverable` unless all directories can belong to the same cluster. */
 export function assertOneCluster(survivors: readonly Survivor[]): void {
   const formatted = survivors.filter(({ identity }) => identity !== null);
   const kinds = new Set(formatted.map(({ cluster, identity }) => `${cluster} ${identity}`));
@@ -13,8 +10,8 @@ export function assertOneCluster(survivors: readonly Survivor[]): void {
     ({ directory, member, cluster, identity, members }) =>
       `${directory} holds ${member} of cluster ${cluster}, identity ${identity || 'none'}, voters ${members?.voters.join(', ') ?? 'unknown'}`,
   );
-  throw new RecoveryError(
-    EXIT.data,
+  throw new ReplicaError(
+    'not_recoverable',
     `these directories belong to different clusters; list those of one:\n  ${list.join('\n  ')}`,
   );
 }
@@ -36,8 +33,8 @@ export function compare(a: LogPosition, b: LogPosition): number {
 }
 
 /** Whether the node is the only voter and undamaged, so that it needs no recovery. */
-export function isAlone({ members, member, damage }: Survivor): boolean {
-  if (members === null || damage.length > 0) return false;
+export function isAlone({ members, member, damage, isHalfDone }: Survivor): boolean {
+  if (members === null || damage.length > 0 || isHalfDone) return false;
   const { voters, outgoing } = members;
   return [...voters, ...outgoing].every((id) => id === member) && voters.length === 1;
 }

@@ -1,6 +1,4 @@
-import { nameOf } from '@seaworthy/replica/internal';
-
-import type { Survivor } from './survivor.ts';
+import { nameOf, type Survivor } from '@seaworthy/replica/internal';
 
 const DEFAULT_CLUSTER = 'seaworthy';
 

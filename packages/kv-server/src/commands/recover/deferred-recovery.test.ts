@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 
+import { inspectSurvivor } from '@seaworthy/replica/internal';
 import { NodeFileSystem } from '@seaworthy/storage-fs';
 import { expect, it } from 'vitest';
 
 import { ServerCluster } from '../../testing/server-cluster.ts';
 import { cancelRecovery, recoverIfRequested, requestRecovery } from './deferred-recovery.ts';
-import { inspectSurvivor } from './survivor.ts';
 
 it('carries out a requested recovery once, and only for the log that the operator saw', async ({
   onTestFinished,

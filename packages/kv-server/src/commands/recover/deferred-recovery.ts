@@ -3,11 +3,11 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
+import { inspectSurvivor, type Survivor } from '@seaworthy/replica/internal';
 import { NodeFileSystem } from '@seaworthy/storage-fs';
 
 import { recoverBest } from './recover-best.ts';
 import { at, type Report } from './report.ts';
-import { inspectSurvivor, type Survivor } from './survivor.ts';
 
 /*
  * In a pod, no command can run while the server is stopped. So `recover --at-next-start` leaves a request in the data

@@ -1,5 +1,6 @@
+import type { Survivor } from '@seaworthy/replica/internal';
+
 import { at, type Report } from './report.ts';
-import type { Survivor } from './survivor.ts';
 
 const WIDTH = 110;
 

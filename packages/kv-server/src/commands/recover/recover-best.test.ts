@@ -9,11 +9,17 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { decodeRecord, encodeRecord, type MemberIdentity, newRecord } from '@seaworthy/replica/internal';
+import {
+  floorAt,
+  decodeRecord,
+  encodeRecord,
+  type MemberIdentity,
+  newRecord,
+} from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
-import { encodeSuccession, floorAt } from '../../machine/entries/succession.ts';
+import { encodeSuccession } from '../../machine/entries/succession.ts';
 
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
 

@@ -1,22 +1,15 @@
 import { resolve } from 'node:path';
 
 import type { Clock, Random, SnapshotStore } from '@seaworthy/core';
-import { nameOf } from '@seaworthy/replica/internal';
-import {
-  LockHeldError,
-  openStorage,
-  StorageError,
-  type FileLock,
-  type FileSystem,
-} from '@seaworthy/storage-fs';
+import { floorAt, founderOf, inspectSurvivor, type Survivor } from '@seaworthy/replica/internal';
+import { openStorage, type FileSystem } from '@seaworthy/storage-fs';
 
-import { floorAt } from '../../machine/entries/succession.ts';
 import { readRevision } from '../../machine/snapshot/read-snapshot.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
-import { forceNewCluster, type Founder, type NewCluster } from './force-new-cluster.ts';
+import { forceNewCluster, type NewCluster, type ServerFounder } from './force-new-cluster.ts';
+import { lockAll } from './lock-all.ts';
 import { reportOn, type Report } from './report.ts';
-import { inspectSurvivor, type Survivor } from './survivor.ts';
 
 /** Reports the state of each directory and the possible next steps. Changes nothing. */
 export async function inspectSurvivors(
@@ -68,62 +61,29 @@ async function survivorsIn(
   return survivors;
 }
 
-/**
- * Locks the directories so that no server writes to them during the comparison. Creates no lock file in a
- * directory that is not a node's.
- */
-async function lockAll(
-  directories: readonly string[],
-  fileSystem: FileSystem,
-): Promise<Map<string, FileLock>> {
-  const locks = new Map<string, FileLock>();
-  try {
-    for (const path of new Set(directories.map((directory) => resolve(directory))))
-      if ((await fileSystem.kind(`${path}/identity`).catch(() => null)) === 'file')
-        locks.set(path, await lock(path, fileSystem));
-    return locks;
-  } catch (error) {
-    for (const held of locks.values()) await held.release();
-    throw error;
-  }
-}
-
-async function lock(path: string, fileSystem: FileSystem): Promise<FileLock> {
-  try {
-    return await fileSystem.lock(`${path}/lock`);
-  } catch (cause) {
-    if (!(cause instanceof LockHeldError))
-      throw new StorageError('not_writable', `cannot lock ${path}: ${String(cause)}`, { path, cause });
-    const holder = cause.pid === null ? 'another process' : `process ${cause.pid}`;
-    const where = cause.host === null ? '' : ` on ${cause.host}`;
-    throw new StorageError('locked', `${path} is in use by ${holder}${where}; stop that server first`, {
-      path,
-      cause,
-    });
-  }
-}
-
 async function change(
-  { directory, cluster, name, member, members, place, identity, isHalfDone }: Survivor,
+  best: Survivor,
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
-  settings: Pick<Founder, 'floorFor' | 'disablesAccess'>,
+  settings: Pick<ServerFounder, 'floorFor' | 'disablesAccess'>,
 ): Promise<NewCluster> {
-  const { voters = [], learners = [], outgoing = [] } = members ?? {};
-  const known = [...voters, ...learners, ...outgoing].map(nameOf);
-  const names = new Set([name, ...(place?.names ?? []), ...known, ...survivors.map((other) => other.name)]);
-  const options = { directory, clusterId: cluster, nodeId: name, fileSystem, random };
+  const options = {
+    directory: best.directory,
+    clusterId: best.cluster,
+    nodeId: best.name,
+    fileSystem,
+    random,
+  };
   // Accept damaged data as it is: no peer is left to repair it from.
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
-    const predecessor = isHalfDone ? place?.succeeds?.identity : (identity ?? undefined);
-    return await forceNewCluster(
-      storage,
-      { name, member, names: [...names], committed, predecessor, ...settings },
-      random,
+    const founder = founderOf(
+      best,
+      survivors.map(({ name }) => name),
     );
+    return await forceNewCluster(storage, { ...founder, committed, ...settings }, random);
   } finally {
     await storage.close();
   }

@@ -2,10 +2,11 @@ import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { systemClock } from '@seaworthy/core';
+import { floorAt } from '@seaworthy/replica/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { AHEAD_OF_CLOCK, floorAt } from '../../machine/entries/succession.ts';
+import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
 import { ServerCluster } from '../../testing/server-cluster.ts';

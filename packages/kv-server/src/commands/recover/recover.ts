@@ -1,4 +1,5 @@
 import { systemClock, systemRandom } from '@seaworthy/core';
+import { ReplicaError } from '@seaworthy/replica/internal';
 import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
@@ -8,7 +9,6 @@ import { requestRecovery } from './deferred-recovery.ts';
 import { describeReport } from './describe.ts';
 import { lastWrittenAt } from './last-written.ts';
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
-import { RecoveryError } from './recovery-error.ts';
 
 const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--at-next-start] [--json]
 
@@ -55,16 +55,16 @@ export async function recover(argv: readonly string[]): Promise<number> {
     );
     return EXIT.ok;
   } catch (error) {
-    if (!(error instanceof RecoveryError || error instanceof StorageError)) throw error;
+    if (!(error instanceof ReplicaError || error instanceof StorageError)) throw error;
     process.stderr.write(`seaworthy-server recover: ${error.message}\n`);
-    return error instanceof RecoveryError ? error.exitCode : exitCodeOf(error);
+    return exitCodeOf(error);
   }
 }
 
 async function recoverLater(directories: readonly string[], argv: readonly string[]): Promise<number> {
   if (directories.length > 1 || !argv.includes('--yes') || argv.includes('--disable-access'))
-    throw new RecoveryError(
-      EXIT.configuration,
+    throw new ReplicaError(
+      'invalid_argument',
       '--at-next-start requires --yes and one directory, and cannot be combined with --disable-access',
     );
   const report = await inspectSurvivors(directories, new NodeFileSystem());

@@ -1,9 +1,9 @@
 import type { LogPosition } from '@seaworthy/core';
+import type { Survivor } from '@seaworthy/replica/internal';
 
 import { compare, isAlone, ranked, remainderOf } from './choose.ts';
 import { commandsToJoin, commandToRecover, commandToStart } from './commands.ts';
 import type { NewCluster } from './force-new-cluster.ts';
-import type { Survivor } from './survivor.ts';
 
 /** The result of `recover`: findings, changes and next steps. The sentences are not meant to be parsed. */
 export interface Report {

@@ -1,4 +1,4 @@
-import { floorAt, SHORT_LIMIT } from '../../machine/entries/succession.ts';
+import { floorAt, SHORT_LIMIT } from '@seaworthy/replica/internal';
 
 const DAY_MS = 86_400_000;
 /** Data is seldom older when it is restored, and a clock that has the wrong year is further ahead. */

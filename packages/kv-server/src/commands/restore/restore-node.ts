@@ -4,9 +4,10 @@ import { join, resolve } from 'node:path';
 
 import { BackupError } from '@seaworthy/client/backup';
 import { systemClock, systemRandom } from '@seaworthy/core';
+import { floorAt } from '@seaworthy/replica/internal';
 import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
-import { AHEAD_OF_CLOCK, floorAt } from '../../machine/entries/succession.ts';
+import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { clockAheadWarning } from './clock-check.ts';

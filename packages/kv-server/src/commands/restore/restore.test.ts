@@ -2,9 +2,9 @@ import { mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { BackupWriter } from '@seaworthy/client/backup';
+import { floorAt } from '@seaworthy/replica/internal';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { floorAt } from '../../machine/entries/succession.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { fetchWhenAvailable } from '../../testing/fetch-when-available.ts';

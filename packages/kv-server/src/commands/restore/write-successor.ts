@@ -1,7 +1,7 @@
 import { configuration, logIndex, nodeId, term, type Clock, type Random } from '@seaworthy/core';
+import { floorAbove, floorAt } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 
-import { floorAbove, floorAt } from '../../machine/entries/succession.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { forceNewCluster } from '../recover/force-new-cluster.ts';
 

@@ -7,11 +7,12 @@ import {
   type Reply,
 } from '@seaworthy/client/wire';
 import { logIndex, term } from '@seaworthy/core';
+import { BLIND_MARGIN, floorAt } from '@seaworthy/replica/internal';
 import { describe, expect, it } from 'vitest';
 
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeLevel } from './level.ts';
-import { BLIND_MARGIN, encodeSuccession, floorAt } from './succession.ts';
+import { encodeSuccession } from './succession.ts';
 
 const MONDAY = floorAt(1_800_000_000_000, 0);
 const A_SECOND = floorAt(1_800_000_001_000, 0) - MONDAY;

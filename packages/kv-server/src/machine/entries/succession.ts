@@ -1,18 +1,9 @@
 /**
  * Succession: the first entry of a cluster that `restore` or `recover` created from another cluster's data.
  * The old cluster, or an earlier successor, may have issued numbers that this data does not contain, and
- * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor
- * that grows with the time of day, faster than a cluster uses numbers on average, so that none has reached it.
+ * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor;
+ * see `floorAt` of `@seaworthy/replica`.
  */
-
-/** Numbers below this have 14 digits, which is as many as Lua's JSON encoder writes. */
-export const SHORT_LIMIT = 1e14;
-/** 1 January 2025. From then on, the floor stays below {@link SHORT_LIMIT} until September 2056. */
-const EPOCH_MS = 1_735_689_600_000;
-const NUMBERS_PER_MS = 100;
-
-/** The gap above the highest known number that a successor leaves if the clock is behind that number. */
-export const BLIND_MARGIN = 1_000_000_000;
 
 /** The warning of `restore` and `recover` where numbers go on above the clock. */
 export const AHEAD_OF_CLOCK: string =
@@ -31,21 +22,6 @@ export interface Succession {
    * that was cut off, whose revisions the majority gave to other changes.
    */
   readonly committed: number | null;
-}
-
-/**
- * The floor at a time of day, in milliseconds since 1970, for data whose numbers reach `highest`. Earlier releases
- * used the time in microseconds. Data with such long numbers stays on that scale, as the other would never catch up
- * with it. Microseconds stay below 2^52 until the year 2112.
- */
-export function floorAt(wallMs: number, highest: number): number {
-  const [epochMs, perMs] = highest < SHORT_LIMIT ? [EPOCH_MS, NUMBERS_PER_MS] : [0, 1_000];
-  return Math.max(0, Math.floor(wallMs) - epochMs) * perMs;
-}
-
-/** The floor to use for data whose highest number is `highest`. */
-export function floorAbove(highest: number, wanted: number): number {
-  return wanted > highest ? wanted : highest + BLIND_MARGIN;
 }
 
 export function encodeSuccession(floor: number, committed: number | null = null): Uint8Array {

@@ -1,9 +1,8 @@
 import { configuration, nodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
-import { decodeRecord, isHalfRecovered, type MemberIdentity } from '@seaworthy/replica/internal';
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
-import { EXIT } from '../exit-codes.ts';
-import { RecoveryError } from './recovery-error.ts';
+import { ReplicaError } from '../errors.ts';
+import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../members/member-record.ts';
 
 /** The data directory of a surviving node, as a new cluster would use it. */
 export interface Survivor {
@@ -28,24 +27,34 @@ export interface Survivor {
   readonly isHalfDone: boolean;
 }
 
-/** Inspects a data directory without changing it. Throws a {@link RecoveryError} or a `StorageError`. */
+/** Inspects a data directory without changing it. Throws `not_recoverable` or a `StorageError`. */
 export async function inspectSurvivor(directory: string, fileSystem: FileSystem): Promise<Survivor> {
-  const inspection = await inspectStorage(directory, fileSystem);
+  return survivorOf(directory, await inspectStorage(directory, fileSystem));
+}
+
+/** Throws `not_recoverable`. */
+export function survivorOf(directory: string, inspection: Inspection): Survivor {
   const { identity, watermark, log, problems } = inspection;
   const newer = problems.find(({ code }) => code === 'unknown_format');
-  if (newer !== undefined) throw new RecoveryError(EXIT.data, newer.message);
+  if (newer !== undefined) throw new ReplicaError('not_recoverable', newer.message);
   // A corrupt note is not damage: recovery writes a new one anyway.
   const damage = problems.filter(({ code }) => code !== 'corrupt_note').map(({ message }) => message);
   if (identity === null)
-    throw new RecoveryError(EXIT.data, `${directory} is not the data directory of a node: ${damage[0]}`);
+    throw new ReplicaError(
+      'not_recoverable',
+      `${directory} is not the data directory of a node: ${damage[0]}`,
+    );
   const { position, snapshot } = positionsIn(inspection);
   if (position === null && damage.length === 0)
-    throw new RecoveryError(
-      EXIT.data,
+    throw new ReplicaError(
+      'not_recoverable',
       `${directory} contains nothing to recover: ${identity.nodeId} never had any data. Leave it out`,
     );
   if (position === null || watermark === null)
-    throw new RecoveryError(EXIT.data, `${directory} cannot be used, leave it out: ${damage.join('; ')}`);
+    throw new ReplicaError(
+      'not_recoverable',
+      `${directory} cannot be used, leave it out: ${damage.join('; ')}`,
+    );
   if (log?.lost) damage.push('lost entries to damage earlier and has not recovered them yet');
   const place = identityIn(inspection);
   const isHalfDone = place !== null && isHalfRecovered(place, position.index, inspection.configuration);
@@ -80,12 +89,16 @@ function positionsIn({ log, remains, snapshots }: Inspection): {
   return { position: holdsSnapshot ? last : snapshot, snapshot };
 }
 
-function identityIn({ path, note }: Inspection): MemberIdentity | null {
+/** The member identity in the note. Throws `not_recoverable` if that has an unknown format. */
+export function identityIn({ path, note }: Inspection): MemberIdentity | null {
   if (note === null) return null;
   try {
     return decodeRecord(Buffer.from(note.text)).place;
   } catch {
-    throw new RecoveryError(EXIT.data, `${path}/note has an unknown format; use the version that wrote it`);
+    throw new ReplicaError(
+      'not_recoverable',
+      `${path}/note has an unknown format; use the version that wrote it`,
+    );
   }
 }
 

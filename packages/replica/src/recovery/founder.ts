@@ -1,0 +1,59 @@
+import type { LogIndex, LogPosition, NodeId, Random } from '@seaworthy/core';
+
+import { laterId, nameOf, randomId } from '../members/member-id.ts';
+import type { Note } from '../members/member-record-store.ts';
+import { encodeRecord, newRecord, type MemberIdentity } from '../members/member-record.ts';
+import type { Survivor } from './survivor.ts';
+
+/** The node whose data starts a new cluster. */
+export interface Founder {
+  readonly name: string;
+  /** The node's member id in the old cluster. */
+  readonly member: NodeId;
+  /** Names that the list of members may still have. */
+  readonly names: readonly string[];
+  /** The id of the lost cluster, whose other survivors may then find out that they are not needed. */
+  readonly predecessor?: string | undefined;
+}
+
+/** A survivor as the founder of a new cluster. `otherNames` adds to the names that its data know. */
+export function founderOf(
+  { name, member, members, place, identity, isHalfDone }: Survivor,
+  otherNames: Iterable<string>,
+): Founder {
+  const { voters = [], learners = [], outgoing = [] } = members ?? {};
+  const known = [...voters, ...learners, ...outgoing].map(nameOf);
+  const names = [...new Set([name, ...(place?.names ?? []), ...known, ...otherNames])];
+  const predecessor = isHalfDone ? place?.succeeds?.identity : (identity ?? undefined);
+  return { name, member, names, predecessor };
+}
+
+/**
+ * Gives the founder a new member id in a new cluster, whose first configuration the caller then stores at `since`.
+ * After a crash between the two, the old cluster rejects the node as foreign, and the node cannot act alone because its
+ * log does not make it a voter. In the opposite order, a member of the old cluster would hold an entry whose index and
+ * term its peers may have used for a different entry, which breaks Raft's Log Matching property.
+ */
+export async function recordFounder(
+  note: Note,
+  { name, member, names, predecessor }: Founder,
+  kept: LogPosition,
+  since: LogIndex,
+  random: Random,
+): Promise<MemberIdentity> {
+  const directoryId = randomId(random);
+  const place: MemberIdentity = {
+    id: laterId(name, directoryId),
+    identity: randomId(random),
+    founders: {},
+    addresses: {},
+    since,
+    wants: 'voter',
+    replaces: member,
+    names,
+    removed: false,
+    succeeds: predecessor === undefined ? undefined : { identity: predecessor, ...kept },
+  };
+  await note.write(encodeRecord({ ...newRecord(directoryId), place }));
+  return place;
+}

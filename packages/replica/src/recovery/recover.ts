@@ -1,0 +1,100 @@
+import type { SnapshotBytes, SnapshotMeta } from '@seaworthy/core';
+import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
+
+import { messageOf, ReplicaError } from '../errors.ts';
+import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
+import { openFiles } from '../member/open-directory.ts';
+import { founderOf } from './founder.ts';
+import { keepLog, type KeptLog } from './keep-log.ts';
+import { dropOldLog, firstIndexAfter, succeed } from './succession.ts';
+import { survivorOf, type Survivor } from './survivor.ts';
+import type { DirectoryOptions } from './types.ts';
+
+/** So many entries are applied at a time, so that their results do not add up. */
+const REPLAY_ENTRIES = 1_024;
+
+/** Inspects the directory of the member that the options name, and changes nothing. */
+export async function inspectDirectory(options: DirectoryOptions): Promise<Survivor> {
+  const { dataDirectory: path, fileSystem, clusterId, id } = options;
+  const inspection = await inspectStorage(path, fileSystem);
+  const { clusterId: cluster = clusterId, nodeId: name = id } = inspection.identity ?? {};
+  const refuse = (
+    code: 'wrong_cluster' | 'wrong_node',
+    what: string,
+    found: string,
+    expected: string,
+  ): never => {
+    const message = `${path} belongs to ${what} ${JSON.stringify(found)}, expected ${JSON.stringify(expected)}`;
+    throw new StorageError(code, message, { path });
+  };
+  if (cluster !== clusterId) refuse('wrong_cluster', 'cluster', cluster, clusterId);
+  if (name !== id) refuse('wrong_node', 'node', name, id);
+  return survivorOf(path, inspection);
+}
+
+/**
+ * Makes the member the only voter of a new cluster, with all that its log holds. Resolves with the directory as it was
+ * before. `machine` must be in its initial state.
+ */
+export async function recoverDirectory(
+  machine: ReplicatedMachine,
+  options: DirectoryOptions,
+): Promise<Survivor> {
+  const survivor = await inspectDirectory(options);
+  machine.claim();
+  let storage: Storage | undefined;
+  try {
+    // Damaged data are accepted as they are: no peer is left to repair them from.
+    storage = await openFiles(options, true);
+    const log = await keepLog(storage);
+    const index = firstIndexAfter(log.kept.index, options);
+    await replay(machine, storage, log);
+    const founder = founderOf(survivor, options.members?.keys() ?? []);
+    const meta = await succeed(storage, { founder, log, index }, chunksOf(machine.snapshot()), options);
+    await verify(machine, storage, meta, options);
+    await dropOldLog(storage, meta);
+    return { ...survivor, position: log.kept };
+  } finally {
+    machine.release();
+    await storage?.close();
+  }
+}
+
+async function replay(
+  machine: ReplicatedMachine,
+  { snapshotStore }: Storage,
+  { snapshot, entries, kept }: KeptLog,
+): Promise<void> {
+  if ((snapshot?.index ?? 0) + entries.length !== kept.index)
+    throw new ReplicaError('not_recoverable', 'the log lacks its beginning, and no snapshot stands for that');
+  if (snapshot !== null) await machine.restore(snapshotStore.read(snapshot));
+  const commands = entries.filter(({ kind }) => kind === 'command');
+  for (let at = 0; at < commands.length; at += REPLAY_ENTRIES)
+    machine.apply(commands.slice(at, at + REPLAY_ENTRIES));
+}
+
+/** The old log may be the last copy of the data, so a snapshot that cannot be restored must not take its place. */
+async function verify(
+  machine: ReplicatedMachine,
+  { snapshotStore }: Storage,
+  meta: SnapshotMeta,
+  { dataDirectory, fileSystem }: DirectoryOptions,
+): Promise<void> {
+  try {
+    await machine.restore(snapshotStore.read(meta));
+  } catch (cause) {
+    const { path, snapshots } = await inspectStorage(dataDirectory, fileSystem);
+    for (const snapshot of snapshots) if (snapshot.id === meta.id) await fileSystem.remove(snapshot.path);
+    await fileSystem.syncDirectory(`${path}/snapshots`);
+    if (cause instanceof StorageError) throw cause;
+    throw new ReplicaError(
+      'invalid_state_machine',
+      `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept; correct it, and recover again`,
+      { cause },
+    );
+  }
+}
+
+async function* chunksOf(bytes: SnapshotBytes): AsyncIterable<Uint8Array> {
+  yield* bytes instanceof Uint8Array ? [bytes] : bytes;
+}

@@ -1,0 +1,296 @@
+import { systemClock, type Clock } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/testing';
+import { inspectStorage, openStorage } from '@seaworthy/storage-fs';
+import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+import { freePorts, until } from '@seaworthy/test-support';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+import type { ApplyContext } from '../machine/types.ts';
+import { recoverReplica, restoreReplica } from '../replica/new-cluster.ts';
+import { startReplica } from '../replica/start-replica.ts';
+import type { Replica, ReplicaEvent, ReplicaOptions } from '../replica/types.ts';
+import { SHORT_LIMIT } from './floor.ts';
+
+const PATIENT = { timeoutMs: 120_000 };
+
+class Tickets {
+  buyers: string[] = [];
+
+  apply(buyer: string, { index, time }: ApplyContext): { ticket: number; index: number; time: number } {
+    return { ticket: this.buyers.push(buyer), index, time };
+  }
+
+  snapshot(): string[] {
+    return this.buyers;
+  }
+
+  restore(buyers: string[]): void {
+    this.buyers = buyers;
+  }
+}
+
+type Options = ReplicaOptions<Tickets>;
+
+function optionsOn(fileSystem: SimulatedFileSystem, more: Partial<Options> = {}): Options {
+  return {
+    id: 'a',
+    cluster: { a: '127.0.0.1:0' },
+    dataDirectory: `/${more.id ?? 'a'}`,
+    stateMachine: () => new Tickets(),
+    segmentBytes: 4096,
+    fileSystem,
+    onEvent: () => undefined,
+    ...more,
+  };
+}
+
+async function start(options: Options): Promise<Replica<Tickets>> {
+  const replica = await startReplica(options);
+  onTestFinished(() => replica.stop());
+  return replica;
+}
+
+async function threeAddresses(): Promise<Record<string, string>> {
+  const ports = await freePorts(3);
+  return Object.fromEntries([...'abc'].map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
+}
+
+async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  for await (const chunk of chunks) parts.push(chunk);
+  return Buffer.concat(parts);
+}
+
+/** A stopped member that has sold to x and y, and its backup from between the two. */
+async function stoppedMember(): Promise<{ disk: SimulatedFileSystem; backup: Buffer; index: number }> {
+  const disk = new SimulatedFileSystem();
+  const replica = await start(optionsOn(disk));
+  await replica.propose('x', PATIENT);
+  const backup = await bytesOf(replica.backup(PATIENT));
+  const { index } = await replica.propose('y', PATIENT);
+  await replica.stop();
+  return { disk, backup, index };
+}
+
+/** Starts a member alone, sells to z, and stops it. */
+async function sellOn(disk: SimulatedFileSystem): Promise<{ buyers: string[]; index: number; time: number }> {
+  const replica = await start(optionsOn(disk));
+  const { index, time } = await replica.propose('z', PATIENT);
+  await replica.stop();
+  return { buyers: replica.stateMachine.buyers, index, time };
+}
+
+function contentsOf(disk: SimulatedFileSystem): Record<string, string> {
+  const paths = disk.files().filter((path) => !path.endsWith('/lock'));
+  return Object.fromEntries(paths.map((path) => [path, Buffer.from(disk.contents(path)).toString('base64')]));
+}
+
+function clockAt(wallMs: number): Clock {
+  return { ...systemClock, wallNow: () => wallMs };
+}
+
+async function untilThreeVoters(replica: Replica<Tickets>): Promise<void> {
+  await until('three voters', () => replica.members(PATIENT), {
+    accept: (members) => members.filter(({ role }) => role === 'voter').length === 3,
+  });
+}
+
+describe('a restored cluster', () => {
+  it('reuses no index and no session id, also when the backup is restored twice', async () => {
+    const cluster = await threeAddresses();
+    const startAll = (disk: SimulatedFileSystem): Promise<Replica<Tickets>[]> =>
+      Promise.all(Object.keys(cluster).map((id) => start(optionsOn(disk, { id, cluster }))));
+    let members = await startAll(new SimulatedFileSystem());
+    await members[0]?.propose('x', PATIENT);
+    const backup = await bytesOf((members[1] as Replica<Tickets>).backup(PATIENT));
+    const numbers: number[] = [];
+    const sessions: number[] = [];
+    for (let restores = 0; restores < 3; restores++) {
+      const member = members[2] as Replica<Tickets>;
+      const session = await member.openSession(PATIENT);
+      const { ticket, index } = await member.propose('y', { ...PATIENT, session, sequence: 1 });
+      expect(ticket).toBe(2);
+      for (const old of sessions)
+        await expect(member.propose('y', { ...PATIENT, session: old, sequence: 1 })).rejects.toMatchObject({
+          code: 'session_expired',
+        });
+      sessions.push(session);
+      numbers.push(session, index);
+      await untilThreeVoters(member);
+      await Promise.all(members.map((each) => each.stop()));
+      if (restores === 2) break;
+      const disk = new SimulatedFileSystem();
+      await restoreReplica(optionsOn(disk, { cluster }), backup);
+      members = await startAll(disk);
+    }
+    expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
+    expect(numbers.at(-1)).toBeLessThan(SHORT_LIMIT);
+  });
+
+  it('is not made of a backup with any byte changed, missing or added, and no file stays', async () => {
+    const { backup } = await stoppedMember();
+    const spoiled: Uint8Array[] = [Buffer.concat([backup, Buffer.of(0)])];
+    for (let at = 0; at < backup.length; at++)
+      spoiled.push(
+        backup.subarray(0, at),
+        backup.map((byte, where) => (where === at ? byte ^ 1 : byte)),
+      );
+    const disk = new SimulatedFileSystem();
+    for (const bytes of spoiled) {
+      await expect(restoreReplica(optionsOn(disk), bytes)).rejects.toMatchObject({ code: 'invalid_backup' });
+      expect(contentsOf(disk)).toEqual({});
+    }
+    await restoreReplica(optionsOn(disk), backup);
+    expect((await sellOn(disk)).buyers).toEqual(['x', 'z']);
+  });
+
+  it("is not made of the server's backup, over data, or with a clock that is decades ahead", async () => {
+    const { disk, backup } = await stoppedMember();
+    const before = contentsOf(disk);
+    const elsewhere = optionsOn(disk, { dataDirectory: '/new' });
+    await expect(
+      restoreReplica(elsewhere, Buffer.from('seaworthy-backup 1\n{"cluster":"seaworthy"}\n')),
+    ).rejects.toThrow('backup of the key-value server');
+    await expect(restoreReplica(optionsOn(disk), backup)).rejects.toThrow('has data already');
+    await expect(restoreReplica({ ...elsewhere, clock: clockAt(Date.UTC(2070)) }, backup)).rejects.toThrow(
+      'correct the clock',
+    );
+    await expect(restoreReplica(elsewhere, 'backup.bin' as never)).rejects.toThrow('createReadStream');
+    expect(contentsOf(disk)).toEqual(before);
+    expect(await disk.kind('/new')).toBe(null);
+  });
+
+  it('goes on above its backup, and warns, if the clock is behind', async () => {
+    const { backup, index } = await stoppedMember();
+    const disk = new SimulatedFileSystem();
+    const events: ReplicaEvent[] = [];
+    await restoreReplica(
+      optionsOn(disk, { clock: clockAt(0), onEvent: (event) => events.push(event) }),
+      backup,
+    );
+    expect(events).toMatchObject([{ type: 'warning', code: 'ahead_of_clock' }]);
+    expect((await sellOn(disk)).index).toBeGreaterThan(index);
+  });
+
+  it('is complete, or can be restored again, wherever the power goes', async () => {
+    const { backup, index } = await stoppedMember();
+    const random = new SeededRandom(1);
+    for (let isDone = false, calls = 1; !isDone; calls++) {
+      const disk = new SimulatedFileSystem();
+      disk.cutPowerAfter(calls);
+      isDone = await restoreReplica(optionsOn(disk), backup).then(
+        () => true,
+        () => false,
+      );
+      disk.crash({ random, chance: 0.5 });
+      const isStored = disk.files().some((path) => path.endsWith('.snap'));
+      if (!isStored) await restoreReplica(optionsOn(disk), backup);
+      const sold = await sellOn(disk);
+      expect(sold.buyers).toEqual(['x', 'z']);
+      expect(sold.index).toBeGreaterThan(index);
+    }
+  });
+});
+
+describe('a recovered cluster', () => {
+  it("has the survivor's writes, goes on above the lost ones, and keeps former members out", async () => {
+    const cluster = await threeAddresses();
+    const disk = new SimulatedFileSystem();
+    const optionsOf = (id: string): Options => optionsOn(disk, { id, cluster });
+    const [a, b, c] = await Promise.all([
+      start(optionsOf('a')),
+      start(optionsOf('b')),
+      start(optionsOf('c')),
+    ]);
+    await a.propose('x', PATIENT);
+    await expect(recoverReplica(optionsOf('a'))).rejects.toMatchObject({ code: 'locked' });
+    await a.stop();
+    const session = await b.openSession(PATIENT);
+    const lost = await b.propose('y', { ...PATIENT, session, sequence: 1 });
+    await Promise.all([b.stop(), c.stop()]);
+
+    const before = contentsOf(disk);
+    const found = await recoverReplica(optionsOf('a'), { dryRun: true });
+    expect((await recoverReplica(optionsOf('b'), { dryRun: true })).index).toBeGreaterThan(found.index);
+    await expect(recoverReplica(optionsOf('a'), { dryrun: true } as never)).rejects.toThrow('dryRun');
+    expect(contentsOf(disk)).toEqual(before);
+    expect(await recoverReplica(optionsOf('a'))).toEqual(found);
+
+    const first = await start(optionsOf('a'));
+    await expect(start(optionsOf('b'))).rejects.toThrow('different cluster');
+    const [second] = await Promise.all([
+      start({ ...optionsOf('b'), dataDirectory: '/new-b' }),
+      start({ ...optionsOf('c'), dataDirectory: '/new-c' }),
+    ]);
+    await untilThreeVoters(first);
+    expect(await second.openSession(PATIENT)).toBeGreaterThan(lost.index);
+    await expect(second.propose('y', { ...PATIENT, session, sequence: 1 })).rejects.toMatchObject({
+      code: 'session_expired',
+    });
+    const { index, time } = await second.propose('z', PATIENT);
+    expect(index).toBeGreaterThan(lost.index);
+    expect(time).toBeGreaterThanOrEqual(lost.time);
+    expect(second.stateMachine.buyers).toEqual(['x', 'z']);
+  });
+
+  it('loses nothing and reuses no index, wherever the power goes', async () => {
+    const { disk: sound, index } = await stoppedMember();
+    const { note } = await inspectStorage('/a', sound);
+    const random = new SeededRandom(1);
+    const seen = { untouched: 0, between: 0, done: 0 };
+    for (let isDone = false, calls = 1; !isDone; calls++) {
+      const disk = sound.copy();
+      disk.cutPowerAfter(calls);
+      isDone = await recoverReplica(optionsOn(disk)).then(
+        () => true,
+        () => false,
+      );
+      disk.crash({ random, chance: 0.5 });
+      const after = await inspectStorage('/a', disk);
+      const state =
+        after.note?.text === note?.text ? 'untouched' : after.snapshots.length < 2 ? 'between' : 'done';
+      seen[state]++;
+      if (state === 'between') await expect(start(optionsOn(disk))).rejects.toThrow('recoverReplica() again');
+      if (state !== 'done') await recoverReplica(optionsOn(disk));
+      const sold = await sellOn(disk);
+      expect(sold.buyers).toEqual(['x', 'y', 'z']);
+      expect(sold.index).toBeGreaterThan(index + 1_000_000);
+    }
+    expect(Math.min(...Object.values(seen))).toBeGreaterThan(2);
+  });
+
+  it('keeps the log if the state machine cannot restore its snapshot', async () => {
+    const { disk } = await stoppedMember();
+    const stateMachine = Object.assign(new Tickets(), {
+      restore(this: Tickets, buyers: string[]): void {
+        if (buyers.length > 1) throw new Error('too large');
+        this.buyers = buyers;
+      },
+    });
+    await expect(recoverReplica(optionsOn(disk, { stateMachine }))).rejects.toThrow('too large');
+    expect((await inspectStorage('/a', disk)).snapshots).toHaveLength(1);
+    await expect(recoverReplica(optionsOn(disk, { stateMachine }))).rejects.toThrow('applied twice');
+    await recoverReplica(optionsOn(disk));
+    expect((await sellOn(disk)).buyers).toEqual(['x', 'y', 'z']);
+  });
+
+  it('is not made of the directory of another program or member, which stays as it is', async () => {
+    const { disk, backup } = await stoppedMember();
+    const storage = await openStorage({
+      directory: '/other',
+      clusterId: 'seaworthy',
+      nodeId: 'a',
+      fileSystem: disk,
+      segmentBytes: 4096,
+    });
+    await storage.close();
+    const before = contentsOf(disk);
+    const foreign = optionsOn(disk, { dataDirectory: '/other' });
+    await expect(recoverReplica(foreign)).rejects.toMatchObject({ code: 'wrong_cluster' });
+    await expect(restoreReplica(foreign, backup)).rejects.toMatchObject({ code: 'wrong_cluster' });
+    await expect(
+      recoverReplica(optionsOn(disk, { id: 'b', cluster: { b: '127.0.0.1:0' }, dataDirectory: '/a' })),
+    ).rejects.toMatchObject({ code: 'wrong_node' });
+    expect(contentsOf(disk)).toEqual(before);
+  });
+});

@@ -1,0 +1,79 @@
+import { resolve } from 'node:path';
+
+import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
+
+import { ReplicaError } from '../errors.ts';
+import { openFiles } from '../member/open-directory.ts';
+import { isHalfRecovered } from '../members/member-record.ts';
+import { openBackup, type OpenBackup } from './backup-format.ts';
+import { keepLog } from './keep-log.ts';
+import { dropOldLog, firstIndexAfter, succeed } from './succession.ts';
+import { identityIn } from './survivor.ts';
+import type { DirectoryOptions } from './types.ts';
+
+/** Makes a directory without data that of the only member of a new cluster, which has the state of the backup. */
+export async function restoreDirectory(
+  backup: AsyncIterable<unknown>,
+  options: DirectoryOptions,
+): Promise<void> {
+  const chunks = backup[Symbol.asyncIterator]();
+  try {
+    await restore(await openBackup(chunks), options);
+  } finally {
+    await chunks.return?.();
+  }
+}
+
+async function restore({ header, snapshot }: OpenBackup, options: DirectoryOptions): Promise<void> {
+  const { fileSystem, id, members } = options;
+  const directory = resolve(options.dataDirectory);
+  const index = firstIndexAfter(header.index, options);
+  await assertNoData(directory, options);
+  const storage = await openFiles(options, false);
+  try {
+    // Before the lock was taken, a replica could have stored data.
+    await assertNoData(directory, options);
+    try {
+      const founder = { name: id, member: id, names: [...(members?.keys() ?? [id])] };
+      const log = await keepLog(storage);
+      await dropOldLog(storage, await succeed(storage, { founder, log, index }, snapshot, options));
+    } catch (error) {
+      await storage.logStore.close().catch(() => undefined);
+      // What stays after a failure here is refused at the start, and accepted by the next restore.
+      await removeFiles(directory, fileSystem).catch(() => undefined);
+      throw error;
+    }
+  } finally {
+    await storage.close();
+  }
+}
+
+async function assertNoData(directory: string, { fileSystem }: DirectoryOptions): Promise<void> {
+  // The storage refuses whatever else has no identity and is not empty.
+  if ((await fileSystem.kind(`${directory}/identity`).catch(() => null)) === null) return;
+  if (isUnused(await inspectStorage(directory, fileSystem))) return;
+  throw new ReplicaError(
+    'invalid_argument',
+    `${directory} has data already; choose another \`dataDirectory\`, or move it away`,
+  );
+}
+
+/** Whether no more has happened in the directory than a wait for a cluster, or a restore that was interrupted. */
+function isUnused(inspection: Inspection): boolean {
+  const { log, snapshots, problems } = inspection;
+  if (problems.length > 0 || snapshots.length > 0 || log?.last.index !== 0) return false;
+  const place = identityIn(inspection);
+  return place === null || isHalfRecovered(place, 0, null);
+}
+
+/** The order leaves a valid directory at each step. The port cannot remove folders, and empty ones do not count. */
+async function removeFiles(directory: string, fileSystem: FileSystem): Promise<void> {
+  if ((await fileSystem.list(`${directory}/snapshots`)).length > 0) return;
+  const ofLog = (await fileSystem.list(`${directory}/wal`)).map(({ name }) => `wal/${name}`);
+  for (const name of ['note', 'identity', ...ofLog.reverse()]) {
+    if ((await fileSystem.kind(`${directory}/${name}`)) !== null)
+      await fileSystem.remove(`${directory}/${name}`);
+    await fileSystem.syncDirectory(directory);
+  }
+  await fileSystem.syncDirectory(`${directory}/wal`);
+}

@@ -1,0 +1,50 @@
+import { configuration, logIndex, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
+import type { Storage } from '@seaworthy/storage-fs';
+
+import { ReplicaError } from '../errors.ts';
+import type { MemberOptions } from '../member/member-options.ts';
+import { floorAbove, floorAt, SHORT_LIMIT } from './floor.ts';
+import { recordFounder, type Founder } from './founder.ts';
+import type { KeptLog } from './keep-log.ts';
+
+/*
+ * A replica's numbers, `context.index` and the session ids, are indexes of its log. So the log of a restored or recovered
+ * cluster itself begins at the floor, with a snapshot of the old state. That snapshot also holds the new configuration,
+ * so the new cluster exists from the moment at which it is stored.
+ */
+
+const AHEAD_OF_CLOCK =
+  'indexes go on ahead of the clock, because the clock of this machine is behind, or the cluster has used more than 100,000 indexes a second. ' +
+  'Until the clock has caught up, another restore or recovery of these data may repeat indexes and session ids';
+
+/** The index at which the log of a new cluster begins, for data that reach `highest`. Throws `invalid_argument` for a wrong clock. */
+export function firstIndexAfter(highest: number, { clock, onWarning }: MemberOptions): LogIndex {
+  const now = clock.wallNow();
+  const byClock = floorAt(now, highest);
+  if (byClock >= SHORT_LIMIT)
+    throw new ReplicaError(
+      'invalid_argument',
+      `the clock of this machine shows ${new Date(now).toISOString()}, which gives indexes of more than 14 digits. Indexes never go back, so correct the clock first`,
+    );
+  if (byClock <= highest) onWarning({ component: 'server', code: 'ahead_of_clock', message: AHEAD_OF_CLOCK });
+  return logIndex(floorAbove(highest, byClock));
+}
+
+/** Makes the founder the only voter of a new cluster, whose state at `index` is `snapshot`. Its old log stays until {@link dropOldLog}. */
+export async function succeed(
+  storage: Storage,
+  { founder, log, index }: { readonly founder: Founder; readonly log: KeptLog; readonly index: LogIndex },
+  snapshot: AsyncIterable<Uint8Array>,
+  { random }: MemberOptions,
+): Promise<SnapshotMeta> {
+  const { id, identity } = await recordFounder(storage.note, founder, log.kept, index, random);
+  const meta = { index, term: log.nextTerm, id: identity, configuration: configuration([id]) };
+  await storage.snapshotStore.write(meta, snapshot);
+  return meta;
+}
+
+/** Lets the log begin at the snapshot of {@link succeed}. After a crash before this, the next start does it. */
+export async function dropOldLog({ logStore }: Storage, { index, term }: SnapshotMeta): Promise<void> {
+  await logStore.append({ hardState: { term, votedFor: null }, entries: [] });
+  await logStore.reset({ index, term });
+}

@@ -1,0 +1,96 @@
+import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { z } from 'zod';
+
+import { ReplicaError } from '../errors.ts';
+import { describe } from '../machine/check-machine.ts';
+import { ReplicatedMachine } from '../machine/replicated-machine.ts';
+import type { AnyStateMachine } from '../machine/types.ts';
+import { inspectDirectory, recoverDirectory } from '../recovery/recover.ts';
+import { restoreDirectory } from '../recovery/restore.ts';
+import type { DirectoryOptions } from '../recovery/types.ts';
+import { checkOptions } from './check-options.ts';
+import { EventSink } from './event-sink.ts';
+import { memberOptionsOf } from './settings.ts';
+import { withRemedy } from './storage-remedies.ts';
+import type { ReplicaOptions } from './types.ts';
+
+/** What a data directory contributes to a new cluster. */
+export interface Recovery {
+  /** The term of its last entry. Of several survivors, the one with the highest term, then the highest index, is the latest. */
+  readonly term: number;
+  /** The index of its last entry. */
+  readonly index: number;
+  /** Why entries may be missing from it; empty if it is intact. */
+  readonly damage: readonly string[];
+}
+
+/**
+ * Makes a new cluster of the bytes of `replica.backup()`. Call it on one member, with the options of its `startReplica`
+ * and a directory without data. Then start that member, and the others with empty directories.
+ *
+ * Rejects with a `ReplicaError`, a `StorageError`, or what `backup` throws; the directory then has no data.
+ */
+export async function restoreReplica<Machine extends AnyStateMachine>(
+  options: ReplicaOptions<Machine>,
+  backup: AsyncIterable<Uint8Array> | Uint8Array,
+): Promise<void> {
+  const directory = directoryOptionsOf(options, 'restoreReplica');
+  try {
+    await restoreDirectory(chunksOf(backup), directory);
+  } catch (cause) {
+    throw withRemedy(cause);
+  }
+}
+
+/**
+ * Makes a new cluster of the data of one member, after a majority was lost for good. Call it on that member while it is
+ * stopped, with the options of its `startReplica`. Then start it, and the others with empty directories. With `dryRun`,
+ * it only reports what the directory holds.
+ *
+ * Rejects with a `ReplicaError` or a `StorageError`; the data then stay, and the call can be repeated.
+ */
+export async function recoverReplica<Machine extends AnyStateMachine>(
+  options: ReplicaOptions<Machine>,
+  how: { readonly dryRun?: boolean } = {},
+): Promise<Recovery> {
+  const directory = directoryOptionsOf(options, 'recoverReplica');
+  try {
+    const { position, damage } = isDryRun(how)
+      ? await inspectDirectory(directory)
+      : await recoverDirectory(new ReplicatedMachine(options.stateMachine), directory);
+    return { term: position.term, index: position.index, damage };
+  } catch (cause) {
+    throw withRemedy(cause);
+  }
+}
+
+function directoryOptionsOf(options: ReplicaOptions<AnyStateMachine>, caller: string): DirectoryOptions {
+  const settings = checkOptions(options, caller);
+  const events = new EventSink(settings.nodeId, settings.onEvent);
+  const member = memberOptionsOf(settings, {
+    onWarning: ({ code, message }) => events.emit({ type: 'warning', code, message }),
+    onRemoved: () => undefined,
+  });
+  return { ...member, fileSystem: member.fileSystem ?? new NodeFileSystem() };
+}
+
+/** A misspelled option must not turn a look into a recovery. */
+function isDryRun(how: unknown): boolean {
+  const parsed = z.strictObject({ dryRun: z.boolean().optional() }).safeParse(how);
+  if (parsed.success) return parsed.data.dryRun === true;
+  throw new ReplicaError(
+    'invalid_argument',
+    `the second argument of recoverReplica is { dryRun: true }, or is left out; got ${describe(how)}`,
+  );
+}
+
+async function* chunksOf(backup: unknown): AsyncIterable<unknown> {
+  if (backup instanceof Uint8Array) yield backup;
+  else if (typeof backup === 'object' && backup !== null && Symbol.asyncIterator in backup)
+    yield* backup as AsyncIterable<unknown>;
+  else
+    throw new ReplicaError(
+      'invalid_argument',
+      `restoreReplica takes the bytes of a backup, or a stream of them such as createReadStream(file); got ${describe(backup)}`,
+    );
+}

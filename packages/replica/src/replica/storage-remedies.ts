@@ -1,0 +1,20 @@
+import { StorageError, type StorageErrorCode } from '@seaworthy/storage-fs';
+
+import { CLUSTER_ID_PREFIX } from './settings.ts';
+
+const REMEDIES: Partial<Record<StorageErrorCode, string>> = {
+  wrong_cluster:
+    `Only a name that begins with "${CLUSTER_ID_PREFIX}" is a replica's, and the rest of it is its \`clusterId\`; any other directory is ` +
+    'of the key-value server or of a program on startNode, and cannot be used. Correct `clusterId`, or choose another `dataDirectory`',
+  wrong_node: 'Correct `id`, or give each member a `dataDirectory` of its own',
+  locked: 'Stop the other replica first, or give each member a `dataDirectory` of its own',
+};
+
+/** The error; if it is the storage's refusal of a directory, with the remedy in terms of a replica's options. */
+export function withRemedy(cause: unknown): unknown {
+  if (!(cause instanceof StorageError) || REMEDIES[cause.code] === undefined) return cause;
+  return new StorageError(cause.code, `${cause.message}. ${REMEDIES[cause.code]}`, {
+    path: cause.path,
+    cause,
+  });
+}
