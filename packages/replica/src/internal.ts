@@ -5,8 +5,8 @@
  * @packageDocumentation
  */
 export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
-export { runInSlices } from './digest/run-in-slices.ts';
 export { ReplicaError } from './errors.ts';
+export { runInSlices } from './util/run-in-slices.ts';
 export { whyNotJson } from './machine/strict-json.ts';
 export { diskOf, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';

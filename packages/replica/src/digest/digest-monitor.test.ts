@@ -27,6 +27,7 @@ class Cluster {
   readonly log: (number | typeof CHECKPOINT)[] = [];
   readonly members = new Map<string, Member>();
   requests = 0;
+  restarts = 0;
 
   constructor(names = 'abc', intervalMs = 1_000) {
     for (const name of names) this.start(name, { intervalMs });
@@ -56,7 +57,8 @@ class Cluster {
         defer: (run) => clock.defer(run),
       },
       intervalMs,
-      checkpoint: () => new Uint8Array(1),
+      checkpoint: (restarts) => ((this.restarts += Number(restarts)), new Uint8Array(1)),
+      needsRestart: (versions) => versions.includes('apart'),
       capture: () => (member.captures++, member.capture()),
       onEvent: (event) => member.events.push(event),
     });
@@ -208,4 +210,13 @@ it('does nothing with an interval of 0', async () => {
   const cluster = new Cluster('abc', 0);
   await cluster.write(1);
   expect([cluster.checkpoints, cluster.requests]).toEqual([0, 0]);
+});
+
+it('has running checksums restarted that cannot be compared, also in an idle cluster, and then rests', async () => {
+  const cluster = new Cluster();
+  cluster.at('c').capture = () => ({ version: cluster.restarts === 0 ? 'apart' : '1', value: 'wrong' });
+  await cluster.write(2);
+  await cluster.run(20_000);
+  expect([cluster.restarts, cluster.checkpoints]).toEqual([1, 2]);
+  expect(cluster.at('a').events).toMatchObject([{ type: 'diverged', members: ['c'] }]);
 });

@@ -5,7 +5,7 @@ import type { PeerHooks } from '../members/peers.ts';
 import { every } from '../util/every.ts';
 import { DigestExchange, isDigestRequest, type DigestNetwork, type DigestReport } from './digest-exchange.ts';
 import { DigestTable, KEPT_DIGESTS, type Divergence } from './digest-table.ts';
-import { runInSlices, type SliceScheduler } from './run-in-slices.ts';
+import { runInSlices, type SliceScheduler } from '../util/run-in-slices.ts';
 import type { CapturedDigest, ConvergedEvent, DivergedEvent } from './types.ts';
 
 export const DEFAULT_COMPARE_EVERY_MS = 1_000;
@@ -29,7 +29,9 @@ export interface DigestMonitorOptions {
   /** The least time between two comparisons. With 0, this member takes no part in them. */
   readonly intervalMs: number;
   /** The entry at which the state machine calls `onCheckpoint`; null while not all members can read it. */
-  readonly checkpoint: () => Uint8Array | null;
+  readonly checkpoint: (restarts: boolean) => Uint8Array | null;
+  /** Whether the members' versions at one index call for a checkpoint that `restarts` their running checksums. */
+  readonly needsRestart?: (versions: readonly string[]) => boolean;
   /** Captures the digest of the state as it is now. May throw. */
   readonly capture: () => CapturedDigest;
   /** Paces a digest that is computed in pieces. Default: the clock. */
@@ -196,7 +198,8 @@ export class DigestMonitor {
     this.#appliedAtTick = applied;
     if (this.#isDue()) {
       const isWanted = isUncovered || (this.#requested > 0 && this.#requested >= this.#covered);
-      if (role === 'leader' && isWanted && others.length > 0) this.#propose(running);
+      const restarts = role === 'leader' && this.#needsRestart(running);
+      if (role === 'leader' && (isWanted || restarts) && others.length > 0) this.#propose(running, restarts);
       // After a restart or a snapshot in an idle cluster, only this member knows that a checkpoint is needed.
       if (role !== 'leader' && leader !== null && isUncovered && isIdle) void running.exchange.send(leader);
     }
@@ -215,11 +218,20 @@ export class DigestMonitor {
   #isDue(): boolean {
     const { clock, intervalMs, checkpoint } = this.#options;
     const pauseMs = Math.max(intervalMs, PAUSE_PER_COST * this.#highestCostMs);
-    return !this.#isComputing && clock.monotonicNow() >= this.#coveredAt + pauseMs && checkpoint() !== null;
+    return (
+      !this.#isComputing && clock.monotonicNow() >= this.#coveredAt + pauseMs && checkpoint(false) !== null
+    );
   }
 
-  #propose({ node }: Running): void {
-    const entry = this.#options.checkpoint();
+  #needsRestart(running: Running): boolean {
+    const versions = [running.node.id, ...othersOf(running)].flatMap(
+      (id) => running.table.digestsOf(id).find(({ index }) => index === this.#covered)?.version ?? [],
+    );
+    return this.#options.needsRestart?.(versions) ?? false;
+  }
+
+  #propose({ node }: Running, restarts: boolean): void {
+    const entry = this.#options.checkpoint(restarts);
     if (entry === null || this.#isProposing) return;
     this.#isProposing = true;
     // After a failure, the next tick or the next leader tries again.

@@ -1,11 +1,17 @@
+import { systemClock } from '@seaworthy/core';
 import { expect, it } from 'vitest';
 
+import { StateHold } from '../machine/state-hold.ts';
 import type { JsonStateMachine } from '../machine/types.ts';
-import { digestOfMachine } from './digest-of-machine.ts';
+import { digestOfMachine, resultsBeginApart } from './digest-of-machine.ts';
 
-function digestOf(parts: Partial<JsonStateMachine>, checksum = 1): ReturnType<typeof digestOfMachine> {
+function digestOf(parts: Partial<JsonStateMachine>, value = 1): ReturnType<typeof digestOfMachine> {
   const machine = { apply: () => null, snapshot: () => null, restore: () => undefined, ...parts };
-  return digestOfMachine(machine, { isJson: true, checksum });
+  return digestOfMachine(machine, {
+    isJson: true,
+    results: { since: 1, value },
+    hold: new StateHold(systemClock),
+  });
 }
 
 it('hashes a JSON snapshot whatever the order of its keys, together with the results', () => {
@@ -24,6 +30,17 @@ it("prefers the machine's own digest, and keeps it short", () => {
 it('gives another version to a release of another level, or with another kind of digest', () => {
   const versions = [{}, { level: 2 }, { digest: () => 1 }].map((parts) => digestOf(parts).version);
   expect(new Set(versions).size).toBe(3);
+});
+
+it('is not compared with the default digest of a release that hashed texts', () => {
+  expect(digestOf({}).version).not.toBe('level 1');
+  expect(digestOf({ digest: () => 1 }).version).toBe('level 1, own');
+});
+
+it('asks for a restart only where members of one level count results from different indexes', () => {
+  const { version } = digestOf({});
+  expect(resultsBeginApart([version, version, 'level 1', 'level 2, results since 9'])).toBe(false);
+  expect(resultsBeginApart([version, 'level 1, results since 9'])).toBe(true);
 });
 
 it.each([

@@ -1,30 +1,55 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
 import { createHash } from 'node:crypto';
 
+import { jsonChecksumInPieces } from '../machine/json-checksum.ts';
+import type { ResultsChecksum } from '../machine/results-checksum.ts';
+import type { StateHold } from '../machine/state-hold.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
 import type { CapturedDigest } from './types.ts';
 
 /** A longer digest is hashed, so that messages between members stay small. */
 const MAX_CHARACTERS = 64;
 
+/** The version of a default digest with results. It differs from those of releases that compared the texts of results. */
+const WITH_RESULTS = /^(level \d+), results since \d+$/;
+
 export interface MachineFacts {
   readonly isJson: boolean;
-  /** The running checksum of all results so far. */
-  readonly checksum: string | number;
+  /** The running checksum of the results; null while results are not compared. */
+  readonly results: Pick<ResultsChecksum, 'since' | 'value'> | null;
+  readonly hold: StateHold;
 }
 
 /**
  * The digest of a user's state machine: its own `digest()`; without one, the checksum of its results, and for a JSON
- * machine also a hash of its snapshot. Throws if `digest()` does, or if it returns another type than it may.
+ * machine also that of its snapshot as a value. The bytes of a snapshot never count, since equal states may differ in them.
+ * Throws if `digest()` does, or if it returns another type than it may.
  */
 export function digestOfMachine(
   machine: AnyStateMachine,
-  { isJson, checksum }: MachineFacts,
+  { isJson, results, hold }: MachineFacts,
 ): CapturedDigest {
   const level = `level ${machine.level ?? 1}`;
   if (machine.digest !== undefined) return { version: `${level}, own`, value: textOf(machine.digest()) };
-  const state = isJson ? `, state ${hash(sortedJson(machine.snapshot()))}` : '';
-  return { version: level, value: `results ${checksum}${state}` };
+  const version = `${level}, ${results === null ? 'no results' : `results since ${results.since}`}`;
+  const ofResults = `results ${results?.value ?? 'none'}`;
+  if (!isJson) return { version, value: ofResults };
+  const work = withState(ofResults, machine.snapshot());
+  const first = work.next();
+  return { version, value: first.done === true ? first.value : hold.during(work) };
+}
+
+/**
+ * Whether members that could be compared have counted their results from different indexes. A member begins anew when it
+ * restores a snapshot of an earlier release.
+ */
+export function resultsBeginApart(versions: readonly string[]): boolean {
+  const levels = [...new Set(versions)].flatMap((version) => WITH_RESULTS.exec(version)?.[1] ?? []);
+  return new Set(levels).size < levels.length;
+}
+
+function* withState(ofResults: string, state: unknown): Generator<void, string, undefined> {
+  return `${ofResults}, state ${(yield* jsonChecksumInPieces(state)) >>> 0}`;
 }
 
 function textOf(digest: unknown): string {
@@ -40,14 +65,4 @@ function textOf(digest: unknown): string {
 
 function hash(data: string | Uint8Array): string {
   return createHash('sha256').update(data).digest('hex').slice(0, 32);
-}
-
-/** JSON in which the order of an object's keys does not depend on the order in which they were added. */
-function sortedJson(value: unknown): string {
-  const text = JSON.stringify(value, (_key, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
-  ) as string | undefined;
-  return text ?? '';
 }

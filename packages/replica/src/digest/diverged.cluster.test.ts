@@ -62,3 +62,59 @@ it('tells replicas that answer 4, 4 and 8 who differs, with the default options'
   await until('agreement', () => whoHeard('converged').has('a') && whoHeard('converged').has('b'));
   expect(await replicas.get('c')?.read(({ count }) => count, { timeoutMs: 60_000 })).toBe(4);
 });
+
+/** Jobs whose `owner` is first `undefined`, so that a member that restored them has their keys in another order. */
+class Jobs {
+  jobs: { owner?: string | undefined; id: number }[] = [];
+
+  apply(command: { add: number } | { take: number }): unknown {
+    if ('take' in command) return Object.assign(this.jobs[command.take] ?? {}, { owner: 'me' });
+    for (let id = 0; id < command.add; id++) this.jobs.push({ owner: undefined, id });
+    return null;
+  }
+
+  snapshot(): Jobs['jobs'] {
+    return this.jobs;
+  }
+
+  restore(jobs: Jobs['jobs']): void {
+    this.jobs = jobs;
+  }
+}
+
+it('compares a large state that keeps changing by its values, and still finds one that differs', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
+  const replicas = new Map<string, Replica<Jobs>>();
+  onTestFinished(async () => {
+    await Promise.all([...replicas.values()].map((replica) => replica.stop()));
+    await rm(directory, { recursive: true });
+  });
+  const cluster: Record<string, string> = {};
+  for (const id of 'abc') cluster[id] = `127.0.0.1:${await freePort()}`;
+  const alarms: ReplicaEvent[] = [];
+  const onEvent = (event: ReplicaEvent): void => void (event.type === 'diverged' && alarms.push(event));
+  const start = async (id: string): Promise<Replica<Jobs>> => {
+    const options = { id, cluster, dataDirectory: join(directory, id), compareEveryMs: 50, onEvent };
+    const replica = await startReplica({ ...options, stateMachine: new Jobs() });
+    replicas.set(id, replica);
+    return replica;
+  };
+  const [a, , first] = await Promise.all([start('a'), start('b'), start('c')]);
+  await first.propose({ add: 10_000 }, { timeoutMs: 60_000 });
+  await first.takeSnapshot();
+  await first.stop();
+  const c = await start('c');
+
+  let take = 0;
+  const comparedAt = (): number => Number(/^\w+_compared_index (\d+)$/m.exec(c.metrics())?.[1] ?? 0);
+  const takeSome = (): Promise<unknown> =>
+    Promise.all(Array.from({ length: 20 }, () => a.propose({ take: take++ % 9_000 }, { timeoutMs: 60_000 })));
+  await takeSome();
+  const taken = a.status()?.applied ?? 0;
+  await until('a comparison', async () => (await takeSome(), comparedAt() > taken));
+  expect(alarms).toEqual([]);
+
+  Object.assign(c.stateMachine.jobs[9_999] ?? {}, { id: -1 });
+  await until('the alarm', async () => (await takeSome(), alarms.length > 0));
+  expect(alarms[0]).toMatchObject({ members: [expect.stringMatching(/^c/)] });
+});

@@ -57,9 +57,13 @@ export function snapshotOf(machine: AnyStateMachine): unknown {
   return snapshot;
 }
 
-export function checkJsonSnapshot(snapshot: unknown): void {
+function checkJsonSnapshot(snapshot: unknown): void {
   const why = whyNotJson(snapshot, 'snapshot()');
-  if (why !== null) throw invalidMachine(`the state cannot be stored: ${why}`);
+  if (why !== null) throw cannotBeStored(why);
+}
+
+export function cannotBeStored(why: string): ReplicaError {
+  return invalidMachine(`the state cannot be stored: ${why}`);
 }
 
 /** Throws if a method of the state machine returned a promise. */

@@ -6,8 +6,22 @@ const PRIME = 0x01000193;
 /** Continues a 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a text, and then over their number. */
 export function checksumOf(data: string | Uint8Array, before = EMPTY_CHECKSUM): number {
   let sum = before;
-  if (typeof data === 'string')
-    for (let at = 0; at < data.length; at++) sum = Math.imul(sum ^ data.charCodeAt(at), PRIME);
+  if (typeof data === 'string') sum = withText(sum, data, 0, data.length);
   else for (let at = 0; at < data.length; at++) sum = Math.imul(sum ^ (data[at] as number), PRIME);
   return Math.imul(sum ^ data.length, PRIME) >>> 0;
+}
+
+/** Continues FNV-1a over a range of a text. */
+export function withText(before: number, text: string, from: number, to: number): number {
+  let sum = before | 0;
+  for (let at = from; at < to; at++) sum = Math.imul(sum ^ text.charCodeAt(at), PRIME);
+  return sum;
+}
+
+/** Continues a checksum over 32 bits, with the finalizer of MurmurHash3. A change of either argument alone changes the result. */
+export function mix(before: number, value: number): number {
+  let sum = (Math.imul(before, 0x9e3779b1) + value) | 0;
+  sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
+  sum = Math.imul(sum ^ (sum >>> 13), 0xc2b2ae35);
+  return sum ^ (sum >>> 16);
 }

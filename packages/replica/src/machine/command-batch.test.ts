@@ -107,7 +107,7 @@ describe('a binary state machine', () => {
       await cut.restore(partsOf(snapshot));
     }
     expect(outcomes.map(summary)).toEqual(expected);
-    expect(cut.resultsChecksum).toBe(whole.resultsChecksum);
+    expect(cut.resultsChecksum?.stored).toEqual(whole.resultsChecksum?.stored);
   });
 });
 

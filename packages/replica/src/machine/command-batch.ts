@@ -60,9 +60,9 @@ export class CommandBatch {
     if (this.#sequences.size > 0) this.#sequences.clear();
     const results = this.#adapter.apply(admitted);
     for (let at = 0; at < admitted.length; at++) {
-      const { session, sequence, checksum, position } = admitted[at] as Admitted;
+      const { entry, session, sequence, checksum, position } = admitted[at] as Admitted;
       const answer = answerOf(results[at], checksum);
-      state.checksum = checksumOf(answer.type === 'invalid' ? '' : answer.text, state.checksum);
+      state.results.add(entry.index, results[at], answer);
       // A later command of the batch may have acknowledged this one.
       if (sequence >= session.floor) state.sessions.remember(session, sequence, answer);
       this.outcomes[position] = answer;

@@ -94,6 +94,10 @@ export function decodeEntry(kind: MachineKind, { index, data }: Entry): ReplicaE
   throw unreadable(`entry ${index} of the log`, why ?? unknown(`type ${data[3]} with ${data.length} bytes`));
 }
 
+export function isDigestEntry({ kind, data }: Entry): boolean {
+  return kind === 'command' && data[3] === TYPES.digest;
+}
+
 function read(bytes: Buffer): ReplicaEntry | null {
   const { length, 3: type } = bytes;
   if (type === TYPES.command && length >= LENGTHS.command)

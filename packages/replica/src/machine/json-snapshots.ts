@@ -1,18 +1,21 @@
-import { checkJsonSnapshot, expectSynchronous, restoreFailed, snapshotOf } from './check-machine.ts';
+import { expectSynchronous, ignoreRejection, restoreFailed, snapshotOf } from './check-machine.ts';
+import { readJson } from './json-reader.ts';
+import { writeJson } from './json-writer.ts';
 import type { UserSnapshots } from './snapshot.ts';
 import type { JsonStateMachine } from './types.ts';
 
 export function jsonSnapshots(machine: JsonStateMachine): UserSnapshots {
   return {
-    snapshot() {
-      const snapshot = snapshotOf(machine);
-      checkJsonSnapshot(snapshot);
-      return Buffer.from(JSON.stringify(snapshot));
+    snapshot(hold) {
+      const work = writeJson(snapshotOf(machine));
+      let step = work.next();
+      if (step.done !== true && hold !== null) return whenEncoded(hold.run(work));
+      while (step.done !== true) step = work.next();
+      return Buffer.concat(step.value);
     },
-    async restore(chunks) {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of chunks) parts.push(chunk);
-      const snapshot: unknown = JSON.parse(new TextDecoder().decode(Buffer.concat(parts)));
+    async restore(chunks, hold) {
+      const snapshot = await readJson(chunks);
+      while (hold !== null && hold.released !== null) await hold.released;
       const untrusted: { restore(snapshot: unknown): unknown } = machine;
       let returned: unknown;
       try {
@@ -23,4 +26,12 @@ export function jsonSnapshots(machine: JsonStateMachine): UserSnapshots {
       expectSynchronous('restore', returned);
     },
   };
+}
+
+/** The encoding does not wait for the store, so that a slow disk does not hold up applying. */
+function whenEncoded(chunks: Promise<readonly Uint8Array[]>): AsyncIterable<Uint8Array> {
+  ignoreRejection(chunks);
+  return (async function* (): AsyncGenerator<Uint8Array> {
+    yield* await chunks;
+  })();
 }

@@ -1,10 +1,12 @@
-import { logIndex, term, type Entry } from '@seaworthy/core';
+import { logIndex, systemClock, term, type Entry } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
 import { resultOf, type Answer } from './answer.ts';
+import { checksumOf } from './checksum.ts';
 import { encodeEntry, type CommandEntry, type ReplicaEntry } from './entries.ts';
 import { SESSION_WINDOW } from './limits.ts';
 import { ReplicatedMachine, type Outcome } from './replicated-machine.ts';
+import { StateHold } from './state-hold.ts';
 import type { AnyStateMachine } from './types.ts';
 
 const json = { apply: (): unknown => 1, snapshot: (): unknown => ({}), restore: (): unknown => undefined };
@@ -17,8 +19,8 @@ class Driver {
   #index = 0;
   #sequence = 0;
 
-  constructor(user: unknown) {
-    this.machine = new ReplicatedMachine(user as AnyStateMachine);
+  constructor(user: unknown, hold: StateHold | null = null) {
+    this.machine = new ReplicatedMachine(user as AnyStateMachine, hold);
     this.apply({ type: 'open-session', isInternal: false });
   }
 
@@ -145,7 +147,8 @@ describe('a replicated machine', () => {
     await to.copy(from);
     expect(restored).toEqual([7, 8]);
     expect(to.result(Uint8Array.of(3))).toEqual(Buffer.of(3));
-    expect([to.machine.level, to.machine.resultsChecksum]).toEqual([2, from.machine.resultsChecksum]);
+    expect(to.machine.level).toBe(2);
+    expect(to.machine.resultsChecksum?.stored).toEqual(from.machine.resultsChecksum?.stored);
     await expect(new Driver({ ...binary, level: 2 }).copy(from)).rejects.toThrow('did not read the snapshot');
     await expect(new Driver(json).copy(from)).rejects.toThrow('keeps its kind');
   });
@@ -174,7 +177,7 @@ describe('a replicated machine', () => {
       [4, 4, 8].map((result) => {
         const driver = new Driver({ ...json, level, apply: () => result });
         let seen: unknown;
-        driver.machine.onDigest = () => (seen = driver.machine.resultsChecksum);
+        driver.machine.onDigest = () => (seen = driver.machine.resultsChecksum?.value);
         driver.send(1);
         driver.apply({ type: 'level', level });
         driver.apply(driver.machine.digestEntry());
@@ -184,6 +187,62 @@ describe('a replicated machine', () => {
     expect([a === b, b === c]).toEqual([true, false]);
     expect(new Set(sums(2)).size).toBe(1);
     expect(new Driver({ ...json, level: 2 }).machine.resultsChecksum).toBeNull();
+  });
+
+  it('counts results alike whatever the order of their keys, and keeps the checksum of earlier releases', () => {
+    const [one, other] = [
+      { a: 1, b: 2, c: undefined },
+      { b: 2, a: 1 },
+    ].map((result) => {
+      const driver = new Driver({ ...json, apply: () => result });
+      driver.send(1);
+      return driver.machine.resultsChecksum?.stored;
+    });
+    expect(one?.results).toEqual(other?.results);
+    expect(one?.checksum).toBe(checksumOf('{"a":1,"b":2}'));
+  });
+
+  it('restarts the checksum of results at the digest entry that says so', () => {
+    const driver = new Driver(json);
+    const sinces = [false, false, true].map((restarts) => {
+      driver.apply(driver.machine.digestEntry(restarts));
+      driver.send(1);
+      return driver.machine.resultsChecksum?.since;
+    });
+    expect(sinces).toEqual([3, 3, 7]);
+  });
+
+  it('lets nothing change a large state until it is encoded, but does not wait for the store', async () => {
+    let now = 0;
+    const hold = new StateHold({ ...systemClock, monotonicNow: () => now++ });
+    const items = Array.from({ length: 100_000 }, (_, at) => at);
+    const restore = (): void => void items.fill(0);
+    const driver = new Driver({ ...json, snapshot: () => items, restore }, hold);
+    const expected = JSON.stringify(items);
+    const snapshot = driver.machine.snapshot() as AsyncIterable<Uint8Array>;
+    const closed = driver.machine.gate([]);
+    expect(closed).toBeInstanceOf(Promise);
+    await driver.copy(new Driver(json));
+    await closed;
+    const parts: Uint8Array[] = [];
+    for await (const part of snapshot) parts.push(part);
+    expect(Buffer.concat(parts).toString().endsWith(expected)).toBe(true);
+  });
+
+  it('fails the snapshot of a large state at a late flaw, and goes on applying', async () => {
+    const items = [...Array.from({ length: 100_000 }, () => 0), 1];
+    const hold = new StateHold(systemClock);
+    const driver = new Driver({ ...json, apply: () => items.push(NaN), snapshot: () => items }, hold);
+    driver.send(1);
+    await expect(new Driver(json).copy(driver)).rejects.toThrow('snapshot()[100001] is NaN');
+    expect(hold.released).toBeNull();
+  });
+
+  it('ends a batch at a digest entry', () => {
+    const { machine } = new Driver(json);
+    const level = encodeEntry('json', { type: 'level', level: 1 });
+    const entries = [level, machine.digestEntry(), level].map((data) => ({ kind: 'command', data }) as Entry);
+    expect([machine.gate(entries), machine.gate(entries.slice(2))]).toEqual([2, 1]);
   });
 
   it.each([
@@ -201,7 +260,7 @@ describe('a replicated machine', () => {
     const hex = 'd3010101 0000000000001440 01000000 01 000000000000f03f 01000000 00000000 00000000 37';
     driver.apply(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
     expect(Buffer.from(driver.machine.snapshot() as Uint8Array).toString('latin1', 7)).toMatchInlineSnapshot(
-      `"{"level":1,"checksum":216732327,"clock":{"time":5,"stamps":[[1,5]]},"sessions":[[1,null,1,[[1,3236306389,"json","1"]]]]}{}"`,
+      `"{"level":1,"checksum":216732327,"results":[2,1448352424],"clock":{"time":5,"stamps":[[1,5]]},"sessions":[[1,null,1,[[1,3236306389,"json","1"]]]]}{}"`,
     );
   });
 });

@@ -5,17 +5,21 @@ import { Sessions } from '../sessions/sessions.ts';
 import { binaryAdapter, jsonAdapter, type Adapter } from './adapters.ts';
 import { ANSWER_FORMAT, type Answer } from './answer.ts';
 import { checkMachine, expectSynchronous, invalidMachine } from './check-machine.ts';
-import { EMPTY_CHECKSUM } from './checksum.ts';
 import { CommandBatch, type Outcome } from './command-batch.ts';
-import { decodeEntry, encodeEntry, type CommandEntry, type ReplicaEntry } from './entries.ts';
+import { decodeEntry, encodeEntry, isDigestEntry, type CommandEntry, type ReplicaEntry } from './entries.ts';
 import { NEWEST_FORMAT, unknown, unreadable, type MachineKind } from './format.ts';
 import { MAX_COMMAND_BYTES, MAX_SESSIONS } from './limits.ts';
 import { LogClock, MAX_LEAD_MS, type Stamp } from './log-clock.ts';
+import { ResultsChecksum } from './results-checksum.ts';
 import { admitSession, INTERNAL } from './session-policy.ts';
 import { readSnapshot, writeSnapshot, type ReplicaState } from './snapshot.ts';
+import type { StateHold } from './state-hold.ts';
 import type { AnyStateMachine, BinaryStateMachine } from './types.ts';
 
 export type { Outcome };
+
+/** The payload of a digest entry at which the checksum of results begins anew. */
+const RESTART = 1;
 
 /** The users' state machines that a replica has, or has changed. */
 const claimed = new WeakSet<AnyStateMachine>();
@@ -31,14 +35,15 @@ export class ReplicatedMachine<
   /** Called when the level has risen, by an entry or by a snapshot. */
   onLevel: ((level: number) => void) | null = null;
   /** Called while an entry from {@link digestEntry} is applied, when the state is that at `index`. */
-  onDigest: ((index: number, payload: Uint8Array) => void) | null = null;
+  onDigest: ((index: number) => void) | null = null;
   /** Called while a member's reading of its clock is applied. */
   onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
   readonly #adapter: Adapter;
+  readonly #hold: StateHold | null;
   #state: ReplicaState = {
     format: 1,
     level: 1,
-    checksum: EMPTY_CHECKSUM,
+    results: new ResultsChecksum(),
     allowance: 0,
     clock: new LogClock(),
     sessions: new Sessions<Answer>(ANSWER_FORMAT),
@@ -46,8 +51,9 @@ export class ReplicatedMachine<
   #isRestoring = false;
   #isChanged = false;
 
-  /** Throws `invalid_state_machine`. */
-  constructor(given: Machine | (() => Machine)) {
+  /** With `hold`, the node must ask {@link gate} before it applies. Throws `invalid_state_machine`. */
+  constructor(given: Machine | (() => Machine), hold: StateHold | null = null) {
+    this.#hold = hold;
     this.user = typeof given === 'function' ? make(given) : given;
     this.kind = checkMachine(this.user);
     this.newestLevel = this.user.level ?? 1;
@@ -69,8 +75,8 @@ export class ReplicatedMachine<
    * A checksum of all results since the level last rose. Null while this release is ahead of the cluster's level: during an
    * upgrade, releases may word their results differently.
    */
-  get resultsChecksum(): number | null {
-    return this.newestLevel === this.#state.level ? this.#state.checksum : null;
+  get resultsChecksum(): ResultsChecksum | null {
+    return this.newestLevel === this.#state.level ? this.#state.results : null;
   }
 
   /** Whether the user's state may be half replaced. */
@@ -92,8 +98,9 @@ export class ReplicatedMachine<
     if (!this.#isChanged) claimed.delete(this.user);
   }
 
-  /** The entry at which every member calls {@link onDigest}. */
-  digestEntry(payload: Uint8Array = new Uint8Array(0)): Uint8Array {
+  /** The entry at which every member calls {@link onDigest}; with `restarts`, after it has restarted its checksum of results. */
+  digestEntry(restarts = false): Uint8Array {
+    const payload = restarts ? Uint8Array.of(RESTART) : new Uint8Array(0);
     return encodeEntry(this.kind, { type: 'digest', payload });
   }
 
@@ -126,6 +133,11 @@ export class ReplicatedMachine<
     return payload;
   }
 
+  /** The node's `applyGate`. A batch ends at a digest entry, since the digest may go on reading the state after it. */
+  gate(entries: readonly Entry[]): number | Promise<void> {
+    return this.#hold?.released ?? (entries.findIndex(isDigestEntry) + 1 || entries.length);
+  }
+
   apply(entries: readonly Entry[]): readonly Outcome[] {
     const batch = new CommandBatch(this.#state, this.#adapter);
     for (const entry of entries) {
@@ -143,7 +155,7 @@ export class ReplicatedMachine<
   }
 
   snapshot(): SnapshotBytes {
-    return writeSnapshot(this.kind, this.#state, this.#adapter.snapshot());
+    return writeSnapshot(this.kind, this.#state, this.#adapter.snapshot(this.#hold));
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -152,7 +164,7 @@ export class ReplicatedMachine<
     this.#isChanged = true;
     await readSnapshot(this.kind, chunks, async (state, user) => {
       this.#expectKnown(state.level, 'the snapshot');
-      await this.#adapter.restore(user);
+      await this.#adapter.restore(user, this.#hold);
       this.#state = state;
     });
     this.#isRestoring = false;
@@ -187,7 +199,8 @@ export class ReplicatedMachine<
         this.#raise(index, entry.level);
         return null;
       case 'digest':
-        this.onDigest?.(index, entry.payload);
+        if (entry.payload[0] === RESTART) state.results.restart();
+        this.onDigest?.(index);
         return null;
     }
   }
@@ -196,7 +209,7 @@ export class ReplicatedMachine<
     if (level <= this.level) return;
     this.#expectKnown(level, `entry ${index} of the log`);
     this.#state.level = level;
-    this.#state.checksum = EMPTY_CHECKSUM;
+    this.#state.results = new ResultsChecksum();
     this.onLevel?.(level);
   }
 

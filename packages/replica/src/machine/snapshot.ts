@@ -6,21 +6,24 @@ import { ANSWER_FORMAT, type Answer } from './answer.ts';
 import { ignoreRejection } from './check-machine.ts';
 import { unreadable, whyUnreadable, writePrefix, type MachineKind } from './format.ts';
 import { LogClock, type LogClockState } from './log-clock.ts';
+import { ResultsChecksum, type StoredResults } from './results-checksum.ts';
+import type { StateHold } from './state-hold.ts';
 
 /** The prefix, and the length of the header. */
 const START_BYTES = 7;
 
 /** Stores and restores the user's part of a snapshot. */
 export interface UserSnapshots {
-  snapshot(): SnapshotBytes;
-  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** With `hold`, a large JSON state is encoded in slices; without, at once. */
+  snapshot(hold: StateHold | null): SnapshotBytes;
+  restore(chunks: AsyncIterable<Uint8Array>, hold: StateHold | null): Promise<void>;
 }
 
 /** What a replica keeps beside the user's state. */
 export interface ReplicaState {
   format: number;
   level: number;
-  checksum: number;
+  results: ResultsChecksum;
   /** So many more commands run before the memory of answers is checked again. */
   allowance: number;
   readonly clock: LogClock;
@@ -29,9 +32,8 @@ export interface ReplicaState {
 
 type StoredAnswer = [sequence: number, command: number, type: Answer['type'], text: string];
 
-interface Header {
+interface Header extends StoredResults {
   readonly level: number;
-  readonly checksum: number;
   readonly clock: LogClockState;
   readonly sessions: [id: number, owner: string | null, floor: number, answers: StoredAnswer[]][];
   /** From format 2 on. */
@@ -44,7 +46,7 @@ interface Header {
 export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: SnapshotBytes): SnapshotBytes {
   const header: Header = {
     level: state.level,
-    checksum: state.checksum,
+    ...state.results.stored,
     clock: state.clock.state,
     sessions: Array.from(state.sessions.values(), (session) => [
       session.id,
@@ -90,7 +92,7 @@ export async function readSnapshot(
 }
 
 function stateOf(format: number, header: Header): ReplicaState {
-  const { level, checksum, allowance = 0, lastUsed = [] } = header;
+  const { level, allowance = 0, lastUsed = [] } = header;
   const restored = header.sessions.map(([id, owner, floor, answers], at) => {
     const session = new Session<Answer>(ANSWER_FORMAT, id, lastUsed[at] ?? 0, floor, owner);
     for (const [sequence, command, type, text] of answers)
@@ -98,7 +100,8 @@ function stateOf(format: number, header: Header): ReplicaState {
     return session;
   });
   const sessions = new Sessions(ANSWER_FORMAT, restored);
-  return { format, level, checksum, allowance, clock: new LogClock(header.clock), sessions };
+  const results = new ResultsChecksum(header);
+  return { format, level, results, allowance, clock: new LogClock(header.clock), sessions };
 }
 
 async function readAtLeast(

@@ -1,5 +1,7 @@
 /** Deeper values are refused on all members alike, whatever the size of their stacks. */
-const MAX_DEPTH = 256;
+export const MAX_DEPTH = 256;
+
+export const CLOSES_CYCLE = 'closes a cycle, which JSON cannot hold; refer to it by an id';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   Map: 'use a plain object, or its entries: [...map]',
@@ -10,7 +12,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   Promise: 'await it before; a state machine is synchronous',
 };
 
-interface Flaw {
+export interface Flaw {
   readonly what: string;
   /** The steps from the flaw up to the root, with the value that each is taken in. */
   readonly steps: { readonly key: string | number; readonly parent: object }[];
@@ -22,11 +24,14 @@ interface Flaw {
  */
 export function whyNotJson(value: unknown, name: string): string | null {
   const flaw = flawIn(value, 0);
-  if (flaw === null) return null;
+  return flaw === null ? null : describeFlaw(flaw, name);
+}
+
+export function describeFlaw(flaw: Flaw, name: string): string {
   const seen = new Set<object>();
   let path = name;
   for (const { key, parent } of flaw.steps.reverse()) {
-    if (seen.has(parent)) return `${path} closes a cycle, which JSON cannot hold; refer to it by an id`;
+    if (seen.has(parent)) return `${path} ${CLOSES_CYCLE}`;
     seen.add(parent);
     path +=
       typeof key === 'string' && /^[A-Za-z_$][\w$]*$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
@@ -34,7 +39,7 @@ export function whyNotJson(value: unknown, name: string): string | null {
   return `${path.length > 200 ? `${path.slice(0, 200)}…` : path} ${flaw.what}`;
 }
 
-function flawIn(value: unknown, depth: number): Flaw | null {
+export function flawIn(value: unknown, depth: number): Flaw | null {
   switch (typeof value) {
     case 'string':
     case 'boolean':
@@ -54,7 +59,8 @@ function flawIn(value: unknown, depth: number): Flaw | null {
 }
 
 function flawInObject(parent: object, depth: number): Flaw | null {
-  if (depth === MAX_DEPTH) return { what: `is nested more than ${MAX_DEPTH} deep; flatten it`, steps: [] };
+  const own = flawOfContainer(parent, depth);
+  if (own !== null) return own;
   if (Array.isArray(parent)) {
     for (let key = 0; key < parent.length; key++) {
       const flaw = flawIn(parent[key], depth + 1);
@@ -62,14 +68,6 @@ function flawInObject(parent: object, depth: number): Flaw | null {
     }
     return null;
   }
-  // Not compared with `Object.prototype`: test runners load code into realms with their own.
-  const prototype = Object.getPrototypeOf(parent) as { constructor?: { name: string } } | null;
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
-    const name = prototype.constructor?.name ?? '';
-    return lost(`an instance of ${name || 'a class'}`, REMEDIES[name] ?? 'use a plain object: { ...value }');
-  }
-  if (Object.getOwnPropertySymbols(parent).length > 0)
-    return lost('an object with a symbol as a key', 'use a string');
   for (const key of Object.keys(parent)) {
     const child = (parent as Record<string, unknown>)[key];
     const flaw = child === undefined ? null : flawIn(child, depth + 1);
@@ -78,11 +76,26 @@ function flawInObject(parent: object, depth: number): Flaw | null {
   return null;
 }
 
+/** The flaw of an array or object itself, whatever it holds. */
+export function flawOfContainer(parent: object, depth: number): Flaw | null {
+  if (depth === MAX_DEPTH) return { what: `is nested more than ${MAX_DEPTH} deep; flatten it`, steps: [] };
+  if (Array.isArray(parent)) return null;
+  // Not compared with `Object.prototype`: test runners load code into realms with their own.
+  const prototype = Object.getPrototypeOf(parent) as { constructor?: { name: string } } | null;
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
+    const name = prototype.constructor?.name ?? '';
+    return lost(`an instance of ${name || 'a class'}`, REMEDIES[name] ?? 'use a plain object: { ...value }');
+  }
+  if (Object.getOwnPropertySymbols(parent).length > 0)
+    return lost('an object with a symbol as a key', 'use a string');
+  return null;
+}
+
 function lost(what: string, remedy: string): Flaw {
   return { what: `is ${what}, which JSON cannot hold; ${remedy}`, steps: [] };
 }
 
-function within(flaw: Flaw, key: string | number, parent: object): Flaw {
+export function within(flaw: Flaw, key: string | number, parent: object): Flaw {
   flaw.steps.push({ key, parent });
   return flaw;
 }

@@ -2,6 +2,7 @@ import {
   nodeId,
   startNode,
   type NodeEvent,
+  type NodeOptions,
   type NodeId,
   type RaftNode,
   type SnapshotStore,
@@ -46,6 +47,7 @@ const SAVE_MARKS_MS = 2000;
 /** What the program around a member gives to it, and hears from it. */
 export interface MemberProgram<Result> {
   readonly stateMachine: StateMachine<Result>;
+  readonly applyGate?: NodeOptions<Result>['applyGate'];
   readonly traits: ProgramTraits;
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
@@ -282,6 +284,7 @@ export class Member<Result> {
       ),
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
+      applyGate: this.#program.applyGate,
       onEvent: (event) => {
         if (event.type === 'warning' && event.code === 'unreadable_snapshot')
           this.#options.onWarning({ component: 'storage', code: event.code, message: event.message });

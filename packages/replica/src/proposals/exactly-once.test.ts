@@ -64,6 +64,6 @@ it.each(Array.from({ length: share(10) }, (_, at) => at + 1))(
       latest.set(through, count);
     }
     for (const member of cluster.members) expect(await cluster.items(member)).toEqual(expected);
-    expect(new Set(cluster.members.map(({ machine }) => machine.resultsChecksum)).size).toBe(1);
+    expect(new Set(cluster.members.map(({ machine }) => machine.resultsChecksum?.value)).size).toBe(1);
   },
 );

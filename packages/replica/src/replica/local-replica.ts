@@ -1,11 +1,12 @@
 import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode, SnapshotStore } from '@seaworthy/core';
 
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
-import { digestOfMachine } from '../digest/digest-of-machine.ts';
+import { digestOfMachine, resultsBeginApart } from '../digest/digest-of-machine.ts';
 import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
+import { StateHold } from '../machine/state-hold.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import { Member, type MemberProgram } from '../member/member.ts';
 import { commonLevel } from '../members/common-level.ts';
@@ -59,7 +60,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       onRemoved: () => this.#onRemoved(),
     });
     const { clock } = options;
-    const machine = new ReplicatedMachine(settings.stateMachine);
+    const hold = new StateHold(clock);
+    const machine = new ReplicatedMachine(settings.stateMachine, hold);
     this.#settings = settings;
     this.#clock = clock;
     this.#events = events;
@@ -76,11 +78,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#digests = new DigestMonitor({
       clock,
       intervalMs: compareEveryMs,
-      checkpoint: () => machine.digestEntry(),
+      checkpoint: (restarts) => machine.digestEntry(restarts),
+      needsRestart: resultsBeginApart,
       capture: () =>
         digestOfMachine(machine.user, {
           isJson: machine.kind === 'json',
-          checksum: machine.resultsChecksum ?? 'none',
+          results: machine.resultsChecksum,
+          hold,
         }),
       onEvent: events.emit,
     });
@@ -205,6 +209,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const machine = this.#machine;
     return {
       stateMachine: machine,
+      applyGate: (entries) => machine.gate(entries),
       traits: {
         release: `replica of level ${machine.newestLevel}`,
         newestLevel: machine.newestLevel,

@@ -12,7 +12,7 @@ export interface SliceScheduler {
 
 /**
  * Runs `work` to its end without blocking the event loop. `costMs` is the time that it ran, without the pauses. Once
- * `isCancelled`, it resolves with null.
+ * `isCancelled`, it ends `work` and resolves with null.
  */
 export async function runInSlices<Value>(
   work: Generator<void, Value, undefined>,
@@ -31,5 +31,6 @@ export async function runInSlices<Value>(
     if (step.done === true) return { value: step.value, costMs };
     await nextTick;
   }
+  work.return(undefined as Value);
   return null;
 }

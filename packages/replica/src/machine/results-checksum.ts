@@ -1,0 +1,50 @@
+import type { Answer } from './answer.ts';
+import { checksumOf, EMPTY_CHECKSUM, mix } from './checksum.ts';
+import { jsonChecksum } from './json-checksum.ts';
+
+/** What the header of a snapshot holds of a {@link ResultsChecksum}. */
+export interface StoredResults {
+  readonly checksum: number;
+  /** Missing in snapshots of earlier releases. */
+  readonly results?: readonly [since: number, value: number];
+}
+
+/** A running checksum of the results of commands. Equal JSON values count alike, whatever the order of their keys. */
+export class ResultsChecksum {
+  #since: number;
+  #value: number;
+  /** The checksum of the results' texts. Members of earlier releases compare it, and may get it in a snapshot from this one. */
+  #ofTexts: number;
+
+  constructor({ checksum, results = [0, 0] }: StoredResults = { checksum: EMPTY_CHECKSUM }) {
+    [this.#since, this.#value] = results;
+    this.#ofTexts = checksum;
+  }
+
+  /** The index of the first result that counts; 0 if there is none. Only checksums that begin alike can be compared. */
+  get since(): number {
+    return this.#since;
+  }
+
+  get value(): number {
+    return this.#value;
+  }
+
+  get stored(): StoredResults {
+    return { checksum: this.#ofTexts, results: [this.#since, this.#value] };
+  }
+
+  /** `answer` is the encoded `result` of the command at `index`. */
+  add(index: number, result: unknown, answer: Answer): void {
+    const text = answer.type === 'invalid' ? '' : answer.text;
+    this.#ofTexts = checksumOf(text, this.#ofTexts);
+    if (this.#since === 0) this.#since = index;
+    this.#value = mix(this.#value, answer.type === 'json' ? jsonChecksum(result) : checksumOf(text)) >>> 0;
+  }
+
+  /** Begins anew with the next result. */
+  restart(): void {
+    this.#since = 0;
+    this.#value = 0;
+  }
+}

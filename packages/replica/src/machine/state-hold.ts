@@ -1,0 +1,51 @@
+import type { Clock } from '@seaworthy/core';
+
+import { runInSlices } from '../util/run-in-slices.ts';
+
+type Work<Value> = Generator<void, Value, undefined>;
+
+/**
+ * Keeps the state of a JSON machine still while it is read in pieces. Its `snapshot()` returns the live state, so applying
+ * and restoring wait meanwhile; heartbeats and replication go on.
+ */
+export class StateHold {
+  readonly #clock: Clock;
+  #readers = 0;
+  #released: Promise<void> | null = null;
+  #release: () => void = () => undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Resolves once the state may change; null if it may now. */
+  get released(): Promise<void> | null {
+    return this.#released;
+  }
+
+  /** Holds the state from now until the returned work has ended, or was ended by `return`. */
+  during<Value>(work: Work<Value>): Work<Value> {
+    const holding = this.#holding(work);
+    holding.next();
+    return holding;
+  }
+
+  /** Runs `work` in slices, and holds the state from now until its end. */
+  async run<Value>(work: Work<Value>): Promise<Value> {
+    return (await runInSlices(this.during(work), this.#clock, this.#clock))?.value as Value;
+  }
+
+  *#holding<Value>(work: Work<Value>): Work<Value> {
+    this.#readers++;
+    this.#released ??= new Promise((resolve) => (this.#release = resolve));
+    try {
+      yield;
+      return yield* work;
+    } finally {
+      if (--this.#readers === 0) {
+        this.#released = null;
+        this.#release();
+      }
+    }
+  }
+}
