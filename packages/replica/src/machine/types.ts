@@ -28,7 +28,7 @@ export interface JsonStateMachine<
 > extends MachineExtras<Command> {
   /** Deterministic and synchronous. It must not throw: a refusal is a result. */
   apply(command: Command, context: ApplyContext): Result;
-  /** The whole state. It is encoded at once, so it need not be a copy. */
+  /** The whole state. No command is applied until it is encoded, so it need not be a copy. */
   snapshot(): Snapshot;
   /** Replaces the whole state. */
   restore(snapshot: Snapshot): void;
