@@ -63,4 +63,4 @@ export { deduplicate } from './sessions/deduplicate.ts';
 export { Session, type AnswerFormat } from './sessions/session.ts';
 export { Sessions } from './sessions/sessions.ts';
 export { openReplica, type LocalReplica } from './replica/local-replica.ts';
-export type { ReplicaSettings } from './replica/settings.ts';
+export { CLUSTER_ID_PREFIX, type ReplicaSettings } from './replica/settings.ts';

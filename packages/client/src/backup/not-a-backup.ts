@@ -4,12 +4,17 @@ import { BackupError } from './backup-error.ts';
 const COMPRESSED = /^(1f8b|504b0304|28b52ffd)/;
 /** The magic number of etcd's database, which follows a page header. */
 const ETCD = /^.{32}edda0ced/;
+const REPLICA = 'seaworthy-replica-backup ';
 const MAGIC_BYTES = 20;
 
 /** The error for a file that begins with `head`, with advice for the files that are mistaken for a backup. */
 export function notABackup(head: Buffer): BackupError {
   const start = head.toString('hex', 0, MAGIC_BYTES);
   if (COMPRESSED.test(start)) return new BackupError('this is not a backup but a compressed file; unpack it');
+  if (head.toString('latin1', 0, REPLICA.length) === REPLICA)
+    return new BackupError(
+      'this is a backup of a replica, not of the key-value server; use restoreReplica()',
+    );
   if (ETCD.test(start))
     return new BackupError(
       'this is not a backup but a snapshot of etcd; check it with `seaworthy-server restore FILE --verify`',

@@ -1,5 +1,6 @@
 import { describeInspection, inspectStorage, StorageError } from '@seaworthy/storage-fs';
 
+import { otherProgramIn } from '../server/directory-kind.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
 
 const USAGE = `Usage: seaworthy-server inspect <data directory> [--json]
@@ -24,6 +25,8 @@ export async function inspect(argv: readonly string[]): Promise<number> {
   }
   try {
     const inspection = await inspectStorage(directory);
+    const other = await otherProgramIn(directory);
+    if (other !== null) process.stderr.write(`seaworthy-server inspect: ${other}\n`);
     const text = argv.includes('--json')
       ? `${JSON.stringify(inspection, null, 2)}\n`
       : describeInspection(inspection);

@@ -38,6 +38,7 @@ import { KvService } from '../service/kv-service.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
+import { assertServerDirectory } from './directory-kind.ts';
 import { finishRequests } from './finish-requests.ts';
 import { handshakeOf } from './handshake.ts';
 import { MemberMemory, withMemoryFact } from './member-memory.ts';
@@ -234,7 +235,8 @@ export class KvServer {
   }
 
   async #open(): Promise<void> {
-    const { random } = this.#options;
+    const { random, openStorage, dataDirectory } = this.#options;
+    if (openStorage === undefined) await assertServerDirectory(dataDirectory);
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
     // The APIs open first, so that health checks are answered during recovery.
     this.#listener = await openApis(this.#options, {

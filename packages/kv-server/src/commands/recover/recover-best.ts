@@ -6,6 +6,7 @@ import { openStorage, type FileSystem } from '@seaworthy/storage-fs';
 
 import { readRevision } from '../../machine/snapshot/read-snapshot.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
+import { assertServerDirectory } from '../../server/directory-kind.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
 import { forceNewCluster, type NewCluster, type ServerFounder } from './force-new-cluster.ts';
 import { lockAll } from './lock-all.ts';
@@ -17,6 +18,7 @@ export async function inspectSurvivors(
   fileSystem: FileSystem,
   disablesAccess = false,
 ): Promise<Report> {
+  for (const directory of directories) await assertServerDirectory(directory, fileSystem);
   return reportOn(await survivorsIn(directories, fileSystem), null, disablesAccess);
 }
 
@@ -31,6 +33,7 @@ export async function recoverBest(
   clock: Pick<Clock, 'wallNow'>,
   disablesAccess = false,
 ): Promise<Report> {
+  for (const directory of directories) await assertServerDirectory(directory, fileSystem);
   const locks = await lockAll(directories, fileSystem);
   try {
     const survivors = await survivorsIn(directories, fileSystem);

@@ -17,6 +17,7 @@ import type { Logger } from 'pino';
 
 import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
+import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf, isRepairableDamage } from '../exit-codes.ts';
@@ -177,6 +178,7 @@ class Daemon {
   /** Carries out what an earlier run, or `recover`, has left to this start. */
   async #prepareDirectory(): Promise<void> {
     const { dataDirectory } = this.#configuration;
+    await assertServerDirectory(dataDirectory);
     await finishRetirement(dataDirectory);
     const report = await recoverIfRequested(dataDirectory);
     if (report === 'outdated')

@@ -1,10 +1,12 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { systemClock } from '@seaworthy/core';
+import { StorageError } from '@seaworthy/storage-fs';
 
-import { EXIT } from '../exit-codes.ts';
+import { assertServerDirectory } from '../../server/directory-kind.ts';
+import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { parseTopology, planFor, type Plan } from './topology.ts';
 import { readUpOptions, upHelp, type UpOptions } from './up-options.ts';
@@ -22,9 +24,11 @@ export async function up(argv: readonly string[]): Promise<number> {
   let plan: Plan;
   try {
     directory = prepareDirectory(options);
+    await assertNoOtherProgram(directory);
     plan = planIn(directory, options);
   } catch (error) {
-    return refuse([error instanceof Error ? error.message : String(error)], EXIT.directory);
+    const exitCode = error instanceof StorageError ? exitCodeOf(error) : EXIT.directory;
+    return refuse([error instanceof Error ? error.message : String(error)], exitCode);
   }
   if (!plan.ok) return refuse([plan.why], EXIT.configuration);
   try {
@@ -46,6 +50,12 @@ function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
   const directory = resolve(dataDirectory);
   mkdirSync(directory, { recursive: true });
   return directory;
+}
+
+/** `up` writes its logs into `directory`, and moves and deletes the directories that are named like its nodes. */
+async function assertNoOtherProgram(directory: string): Promise<void> {
+  const ofNodes = readdirSync(directory).filter((name) => /^n\d+(\.old)?$/.test(name));
+  for (const name of ['.', ...ofNodes]) await assertServerDirectory(join(directory, name));
 }
 
 /** Reconciles the options with the `cluster.json` in `directory`, if there is one. */

@@ -1,0 +1,83 @@
+import { CommandReader } from '@seaworthy/client/wire';
+import { CLUSTER_ID_PREFIX, decodeRecord } from '@seaworthy/replica/internal';
+import {
+  NodeFileSystem,
+  sampleStorage,
+  StorageError,
+  type FileSystem,
+  type StorageSample,
+} from '@seaworthy/storage-fs';
+
+import { boundsOf, isBatch } from '../machine/entries/batch.ts';
+import { levelIn } from '../machine/entries/level.ts';
+import { decodeSettings, isSettingsCommand } from '../machine/entries/settings.ts';
+import { FORMAT } from '../machine/snapshot/snapshot-records.ts';
+
+/** A snapshot names its format in its first record. */
+const SNAPSHOT_START_BYTES = 64;
+
+const OTHERS = {
+  replica:
+    'a replica of @seaworthy/replica, not of the key-value server. Use startReplica() or recoverReplica() on it',
+  program: 'a program on startNode, not of the key-value server',
+} as const;
+
+/**
+ * Rejects with `wrong_cluster` if the directory holds the data of a replica or of a program on `startNode`. They use the
+ * same storage, and could not read their log once the server has added to it. Changes nothing.
+ */
+export async function assertServerDirectory(
+  path: string,
+  fileSystem: FileSystem = new NodeFileSystem(),
+): Promise<void> {
+  const other = await otherProgramIn(path, fileSystem);
+  if (other !== null) throw new StorageError('wrong_cluster', other, { path });
+}
+
+/** A sentence that says whose the directory is; null unless that is another program. */
+export async function otherProgramIn(
+  path: string,
+  fileSystem: FileSystem = new NodeFileSystem(),
+): Promise<string | null> {
+  const sample = await sampleStorage(path, fileSystem);
+  const kind = sample === null ? null : await otherKindOf(sample);
+  return kind === null ? null : `${path} holds the data of ${OTHERS[kind]}`;
+}
+
+async function otherKindOf(sample: StorageSample): Promise<keyof typeof OTHERS | null> {
+  const { identity, note } = sample;
+  // A server may have any cluster id, so its data have the last word.
+  if (identity.clusterId.startsWith(CLUSTER_ID_PREFIX))
+    return (await hasServerData(sample)) === true ? null : 'replica';
+  if (note === 'unreadable' || (note !== null && isMemberRecord(note))) return null;
+  // Release 0.1.0 wrote no note.
+  return ((await hasServerData(sample)) ?? note === null) ? null : 'program';
+}
+
+/** Null if there are no data to tell by. */
+async function hasServerData(sample: StorageSample): Promise<boolean | null> {
+  const start = await sample.snapshotStart();
+  if (start !== null) return Buffer.from(start.subarray(0, SNAPSHOT_START_BYTES)).includes(`"${FORMAT}"`);
+  const commands = await sample.firstCommands();
+  return commands.length === 0 ? null : commands.some(isServerCommand);
+}
+
+function isServerCommand(data: Uint8Array): boolean {
+  if (isSettingsCommand(data)) return decodeSettings(data) !== null;
+  if (levelIn(data) !== null) return true;
+  if (isBatch(data)) return boundsOf(data) !== null;
+  return succeeds(() => new CommandReader().read(data));
+}
+
+function isMemberRecord(note: Uint8Array): boolean {
+  return succeeds(() => decodeRecord(note));
+}
+
+function succeeds(parse: () => unknown): boolean {
+  try {
+    parse();
+    return true;
+  } catch {
+    return false;
+  }
+}
