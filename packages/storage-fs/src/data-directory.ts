@@ -53,6 +53,7 @@ export class DataDirectory {
   readonly log: string;
   readonly snapshots: string;
   readonly note: string;
+  readonly initialState: string;
 
   constructor(options: DataDirectoryOptions) {
     this.#options = options;
@@ -60,6 +61,7 @@ export class DataDirectory {
     this.log = `${options.path}/wal`;
     this.snapshots = `${options.path}/snapshots`;
     this.note = `${options.path}/${NOTE}`;
+    this.initialState = `${options.path}/initial-state`;
   }
 
   /** Takes the lock and sees to it that the directory is complete and ours. */

@@ -27,11 +27,13 @@ const CHECKSUM_BYTES = '\ncrc32 00000000\n'.length;
 export class NoteFile implements Note {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
+  readonly #maxBytes: number;
   #last: Promise<unknown> = Promise.resolve();
   /** What all further calls fail with. */
   #end: StorageError | null = null;
 
-  constructor(fileSystem: FileSystem, path: string) {
+  constructor(fileSystem: FileSystem, path: string, maxBytes = MAX_NOTE_BYTES) {
+    this.#maxBytes = maxBytes;
     this.#fileSystem = fileSystem;
     this.#path = path;
   }
@@ -43,10 +45,10 @@ export class NoteFile implements Note {
   async write(bytes: Uint8Array): Promise<void> {
     if (!(bytes instanceof Uint8Array))
       throw this.#error('invalid_argument', `expected a Uint8Array as a note, got ${typeof bytes}`);
-    if (bytes.byteLength > MAX_NOTE_BYTES)
+    if (bytes.byteLength > this.#maxBytes)
       throw this.#error(
         'invalid_argument',
-        `expected a note of at most ${MAX_NOTE_BYTES} bytes, got ${bytes.byteLength}`,
+        `expected a note of at most ${this.#maxBytes} bytes, got ${bytes.byteLength}`,
       );
     const encoded = encodeNote(bytes);
     await this.#inTurn(() => this.#replace(encoded));

@@ -72,6 +72,8 @@ export interface Storage extends AsyncDisposable {
   readonly logStore: LogStore;
   readonly snapshotStore: SnapshotStore;
   readonly note: Note;
+  /** @internal A second note, of any size, in which `@seaworthy/replica` keeps the state before the first entry. */
+  readonly initialState?: Note;
   /**
    * Whether the disk had no space for the next segment of the log, or the system no descriptor for its file. The log goes on
    * as far as there is room in what it has, which is what votes and the entries on their way are for; then its calls wait.
@@ -155,8 +157,9 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       repair: repair ? { newestSnapshot: () => snapshotStore.newestIndex() } : null,
     });
     const note = new NoteFile(fileSystem, data.note);
+    const initialState = new NoteFile(fileSystem, data.initialState, Infinity);
     const space = async (): Promise<DiskSpace | null> => (await given.space?.(data.log)) ?? null;
-    return { ...storageOf(logStore, snapshotStore, note, fileSystem, lock), space };
+    return { ...storageOf(logStore, snapshotStore, { note, initialState }, fileSystem, lock), space };
   } catch (error) {
     await lock.release().catch(() => undefined);
     throw error;
@@ -166,7 +169,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
 function storageOf(
   logStore: FileLogStore,
   snapshotStore: FileSnapshotStore,
-  note: NoteFile,
+  notes: { readonly note: NoteFile; readonly initialState: NoteFile },
   fileSystem: PatientFileSystem,
   lock: FileLock,
 ): Omit<Storage, 'space'> {
@@ -176,7 +179,8 @@ function storageOf(
     try {
       await logStore.close();
     } finally {
-      await note.close();
+      await notes.note.close();
+      await notes.initialState.close();
       await lock.release();
     }
   };
@@ -184,11 +188,20 @@ function storageOf(
   async function* scrub(): AsyncGenerator<StorageError, void, undefined> {
     yield* logStore.scrub();
     yield* snapshotStore.scrub();
-    yield* note.scrub();
+    yield* notes.note.scrub();
   }
   const isSpaceLow = (): boolean => logStore.isSpaceLow();
   const syncMs = (): number => logStore.syncMs();
-  return { logStore, snapshotStore, note, isSpaceLow, syncMs, scrub, close, [Symbol.asyncDispose]: close };
+  return {
+    logStore,
+    snapshotStore,
+    ...notes,
+    isSpaceLow,
+    syncMs,
+    scrub,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
 }
 
 function checkOptions(options: StorageOptions): void {

@@ -20,6 +20,8 @@ export interface OpenStorage {
    * rolled-back directory goes unnoticed.
    */
   readonly note?: Note;
+  /** Stores a replica's state before the first entry. Without it, a state machine must be in that state at each start. */
+  readonly initialState?: Note;
   /** Recent sync latency of the log, in milliseconds. Default: unknown. */
   syncMs?(): number;
   /** Free and total disk space, in bytes. Default, and null: unknown. */

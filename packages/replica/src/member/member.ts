@@ -20,7 +20,7 @@ import { RejoinMonitor } from '../members/orchestration/rejoin-monitor.ts';
 import { ScaleDownMonitor } from '../members/orchestration/scale-down-monitor.ts';
 import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
 import { historyConflict } from '../members/rollback-guard.ts';
-import { readStoredState } from '../members/stored-state.ts';
+import { readStoredState, type StoredState } from '../members/stored-state.ts';
 import type { ProgramTraits } from '../members/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
@@ -44,6 +44,16 @@ const TRANSFER_MS = 2000;
 const BOOTSTRAP_END_MS = 2000;
 const SAVE_MARKS_MS = 2000;
 
+/** What a member knows once it has its place in a cluster, before Raft runs. */
+export interface MemberStart {
+  readonly storage: OpenStorage;
+  readonly stored: StoredState;
+  readonly identity: MemberIdentity;
+  readonly network: PeerNetwork;
+  /** Those of the other members, as far as they are known. */
+  readonly peerAddresses: readonly string[];
+}
+
 /** What the program around a member gives to it, and hears from it. */
 export interface MemberProgram<Result> {
   readonly stateMachine: StateMachine<Result>;
@@ -57,6 +67,8 @@ export interface MemberProgram<Result> {
   readonly wrapTransport?: (transport: Transport) => Transport;
   readonly onCertificates?: (certificates: Certificates) => void;
   readonly onMembership?: (membership: Membership) => void;
+  /** Awaited before Raft runs. */
+  readonly prepare?: (start: MemberStart) => Promise<void>;
   /** Called once Raft runs. */
   readonly onNode: (node: RaftNode<Result>) => void;
   readonly onEvent: (event: NodeEvent) => void;
@@ -223,9 +235,17 @@ export class Member<Result> {
       await this.#takePart(ports, this.#options.id, []);
       return;
     }
-    const startAs = async ({ id, founders }: MemberIdentity): Promise<void> => {
+    const startAs = async (identity: MemberIdentity): Promise<void> => {
+      const { id, founders } = identity;
       if (id !== this.#options.id) network.rename(id);
       await membership.start();
+      await this.#program.prepare?.({
+        storage,
+        stored,
+        identity,
+        network,
+        peerAddresses: membership.otherAddresses,
+      });
       await this.#takePart(ports, id, Object.keys(founders).map(nodeId));
     };
     const identity = await membership.loadIdentity(stored);

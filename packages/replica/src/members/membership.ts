@@ -13,7 +13,7 @@ import { MemberChanges } from './member-changes.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import type { MemberIdentity } from './member-record.ts';
-import { PeerAddresses } from './peer-addresses.ts';
+import { allPeerAddresses, PeerAddresses } from './peer-addresses.ts';
 import { endOfLog, peerInfoOf } from './peer-info.ts';
 import {
   encodeRefusal,
@@ -86,6 +86,11 @@ export class Membership implements PeerHooks {
 
   get memberIdentity(): MemberIdentity | null {
     return this.#record.memberIdentity;
+  }
+
+  /** The peer addresses of the record and the options, without this node's own. */
+  get otherAddresses(): readonly string[] {
+    return allPeerAddresses(this.#options, Object.values(this.memberIdentity?.addresses ?? {}));
   }
 
   /** What the node waits for: in the bootstrap, or as {@link explain} was told. Null if that is unknown. */

@@ -13,6 +13,7 @@ import type { LogState } from './acknowledged.ts';
 export interface StoredState {
   /** Whether the directory never had a term, a log or a snapshot. */
   readonly isBlank: boolean;
+  readonly hasSnapshot: boolean;
   /** Whether there is nothing but what a repair of the log has left. */
   readonly isRepairedToNothing: boolean;
   /** The newest configuration in log or snapshot; null where neither has one. */
@@ -42,6 +43,7 @@ export async function readStoredState(
   };
   return {
     isBlank: isEmpty && (lost?.term ?? hardState.term) === 0,
+    hasSnapshot: snapshot !== null,
     isRepairedToNothing: isEmpty && lost !== undefined,
     configuration: newest !== null && newest.voters.length > 0 ? newest : null,
     votedFor: hardState.votedFor,

@@ -22,6 +22,7 @@ import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
 import { EventSink } from './event-sink.ts';
 import { formatOf, withFormat } from './format-hooks.ts';
+import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
@@ -207,6 +208,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   #program(): MemberProgram<Outcome> {
     const machine = this.#machine;
+    const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
     return {
       stateMachine: machine,
       applyGate: (entries) => machine.gate(entries),
@@ -222,7 +224,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       },
       openLog: ({ logStore }) => (this.#metrics.log = new TimedLogStore(logStore, this.#clock)),
       onCertificates: (certificates) => this.#metrics.certificates.push(certificates),
-      extendHooks: (hooks) => withFormat(withDigests(hooks, this.#digests), () => machine.format),
+      extendHooks: (hooks) =>
+        initial.extend(withFormat(withDigests(hooks, this.#digests), () => machine.format)),
+      prepare: (start) => initial.reset(start),
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
       onRefused: (error) => this.#fail(error),
