@@ -1,0 +1,96 @@
+import { constants, copyFileSync, createReadStream, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import sqlite from 'node-sqlite3-wasm';
+
+const SCHEMA = `CREATE TABLE tickets (seat TEXT PRIMARY KEY, buyer TEXT NOT NULL, sold_at INTEGER NOT NULL)`;
+
+/**
+ * A command names one of these, since SQL from a client could call `random()` or `datetime('now')`, which differ
+ * between members. `:now` is the log's time.
+ */
+const STATEMENTS = {
+  sell: { sql: 'INSERT INTO tickets VALUES (:seat, :buyer, :now) RETURNING *', values: ['seat', 'buyer'] },
+  refund: { sql: 'DELETE FROM tickets WHERE seat = :seat RETURNING *', values: ['seat'] },
+};
+
+/** A binary state machine whose state is an SQLite file. A command is `{ statement, values }` as JSON. */
+export class Tickets {
+  #folder;
+  #file;
+  #db;
+  #copies = 0;
+
+  /** `folder` is emptied: the replica's log and snapshots are the durable copy, and bring the rows back. */
+  constructor(folder) {
+    this.#folder = folder;
+    this.#file = join(folder, 'tickets.db');
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+    this.#open();
+    this.#db.exec(SCHEMA);
+  }
+
+  validate(command) {
+    const { statement, values } = parse(command);
+    if (!Object.hasOwn(STATEMENTS, statement)) throw new Error(`there is no statement ${statement}`);
+    for (const name of STATEMENTS[statement].values)
+      if (typeof values?.[name] !== 'string' || values[name].includes('\0'))
+        throw new Error(`${name} must be text`);
+  }
+
+  /** One transaction for the whole batch. A statement that fails undoes only itself. */
+  apply(entries) {
+    this.#db.exec('BEGIN');
+    const results = entries.map(({ data, time }) => this.#run(parse(data), time));
+    this.#db.exec('COMMIT');
+    return results;
+  }
+
+  /** The copy is made before the first `yield`, so it has exactly the commands up to this call. */
+  async *snapshot() {
+    const copy = join(this.#folder, `snapshot-${++this.#copies}.db`);
+    try {
+      copyFileSync(this.#file, copy, constants.COPYFILE_FICLONE);
+      yield* createReadStream(copy);
+    } finally {
+      await rm(copy, { force: true });
+    }
+  }
+
+  async restore(chunks) {
+    const received = join(this.#folder, 'received.db');
+    await writeFile(received, chunks);
+    this.#db.close();
+    renameSync(received, this.#file);
+    this.#open();
+  }
+
+  list() {
+    return this.#db.all('SELECT * FROM tickets ORDER BY seat');
+  }
+
+  #open() {
+    this.#db = new sqlite.Database(this.#file);
+    // Between two transactions the file is complete, and no crash has to leave it so.
+    this.#db.exec('PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF');
+  }
+
+  #run({ statement, values }, time) {
+    const { sql, values: names } = STATEMENTS[statement];
+    const bound = Object.fromEntries(names.map((name) => [`:${name}`, values[name]]));
+    if (sql.includes(':now')) bound[':now'] = time;
+    try {
+      return { rows: this.#db.all(sql, bound) };
+    } catch (error) {
+      // All members meet the same constraint. A full disk is this member's alone, and must stop it.
+      if (!error.message.includes('constraint failed')) throw error;
+      return { error: error.message };
+    }
+  }
+}
+
+function parse(bytes) {
+  return JSON.parse(Buffer.from(bytes).toString());
+}
