@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
@@ -58,6 +59,13 @@ describe('nodes under one DNS name, with --expect 3', () => {
       );
     for (const node of later) node.start(...BY_NAME);
     for (const node of first) await node.says(/is trying to join the cluster/);
-    for (const node of nodes) expect((await ask(node.url, 'GET', '/readyz'))?.status).toBe(503);
+    for (const node of nodes) {
+      // The two that kept their disks may not listen for clients yet.
+      const { status } = await until(
+        `an answer of ${node.url}`,
+        async () => (await ask(node.url, 'GET', '/readyz')) ?? undefined,
+      );
+      expect(status).toBe(503);
+    }
   });
 });
