@@ -1,12 +1,12 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { type Clock, systemClock } from '@seaworthy/core';
+import { runInSlices } from '@seaworthy/replica/internal';
 
 import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { VERSION } from '../../version.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { EtcdHealth } from '../etcd/health.ts';
 import type { Method } from '../grpc/method.ts';
@@ -16,6 +16,7 @@ import { addKvRoutes } from '../http/kv-routes.ts';
 import { addLeaseRoutes } from '../http/lease-routes.ts';
 import { addMemberRoutes, type ChangeMembers } from '../http/member-routes.ts';
 import { addMemberStatusRoute } from '../http/member-status-route.ts';
+import { describeRoutes } from '../http/openapi-document.ts';
 import { addOperationsRoutes, type Operations } from '../http/operations-routes.ts';
 import { Router } from '../http/router.ts';
 import { addSessionRoutes } from '../http/session-routes.ts';
@@ -71,6 +72,7 @@ export function createHttpApi({
   clock = systemClock,
 }: HttpApiOptions): OpenAPIHono {
   const router = new Router();
+  let describing: Promise<string> | null = null;
   addKvRoutes(router, service);
   addStoreRoutes(router, service);
   addLeaseRoutes(router, service);
@@ -88,11 +90,11 @@ export function createHttpApi({
       summary: 'This OpenAPI document',
       responses: { 200: { description: 'OpenAPI 3.1' } },
     },
-    () => {
+    async () => {
       const routes = JSON.stringify(
         [changeMembers, probes, accounts, backups].map((given) => given !== undefined),
       );
-      const description = descriptions.get(routes) ?? JSON.stringify(describe(router));
+      const description = descriptions.get(routes) ?? (await (describing ??= describe(router, clock)));
       descriptions.set(routes, description);
       return new Response(description, { headers: { 'content-type': 'application/json' } });
     },
@@ -104,9 +106,6 @@ export function createHttpApi({
   return router.app;
 }
 
-function describe({ app }: Router): unknown {
-  return app.getOpenAPI31Document({
-    openapi: '3.1.0',
-    info: { title: 'Seaworthy', version: VERSION, description: 'A linearizable key-value store on Raft.' },
-  });
+async function describe({ app }: Router, clock: Clock): Promise<string> {
+  return JSON.stringify((await runInSlices(describeRoutes(app), clock, clock))?.value);
 }
