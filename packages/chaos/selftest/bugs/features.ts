@@ -35,7 +35,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'numbers go on at a fixed distance above the data, so two clusters of the same data give out the same ones',
     edits: [
       {
-        file: 'replica/src/recovery/floor.ts',
+        file: 'replica/src/util/floor.ts',
         find: 'return Math.max(0, Math.floor(wallMs) - epochMs) * perMs;',
         replace: 'return 0;',
       },

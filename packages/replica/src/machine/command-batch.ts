@@ -10,8 +10,8 @@ import { MAX_ANSWER_BYTES, SESSION_WINDOW } from './limits.ts';
 import { admitCommand, INTERNAL } from './session-policy.ts';
 import type { ReplicaState } from './snapshot.ts';
 
-/** What became of an entry: the answer to a command, or why it did not run now; null for the other entries. */
-export type Outcome = Answer | 'expired' | 'conflict' | 'out-of-order' | 'busy' | null;
+/** What became of an entry: the answer to a command, the id of a new session, or why it did not run now; null for the other entries. */
+export type Outcome = Answer | number | 'expired' | 'conflict' | 'out-of-order' | 'busy' | null;
 
 interface Admitted extends UserCommand {
   readonly session: Session<Answer>;

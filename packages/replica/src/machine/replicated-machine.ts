@@ -11,7 +11,7 @@ import { NEWEST_FORMAT, unknown, unreadable, type MachineKind } from './format.t
 import { MAX_COMMAND_BYTES, MAX_SESSIONS } from './limits.ts';
 import { LogClock, MAX_LEAD_MS, type Stamp } from './log-clock.ts';
 import { ResultsChecksum } from './results-checksum.ts';
-import { admitSession, INTERNAL } from './session-policy.ts';
+import { admitSession, INTERNAL, sessionIdAt } from './session-policy.ts';
 import { readSnapshot, writeSnapshot, type ReplicaState } from './snapshot.ts';
 import type { StateHold } from './state-hold.ts';
 import type { AnyStateMachine, BinaryStateMachine } from './types.ts';
@@ -45,6 +45,7 @@ export class ReplicatedMachine<
     level: 1,
     results: new ResultsChecksum(),
     allowance: 0,
+    sessionBase: null,
     clock: new LogClock(),
     sessions: new Sessions<Answer>(ANSWER_FORMAT),
   };
@@ -104,7 +105,7 @@ export class ReplicatedMachine<
     return encodeEntry(this.kind, { type: 'digest', payload });
   }
 
-  /** The entry that opens a session at the wall-clock time `now`. Its outcome is `busy` if there is no room. */
+  /** The entry that opens a session at the wall-clock time `now`. Its outcome is the id, or `busy` if there is no room. */
   openSessionEntry(isInternal: boolean, now: number): Uint8Array {
     const time = this.format > 1 ? Math.floor(now) : undefined;
     return encodeEntry(this.kind, { type: 'open-session', isInternal, time });
@@ -154,6 +155,14 @@ export class ReplicatedMachine<
     return batch.outcomes;
   }
 
+  /** Ends the sessions of these entries' commands. Only for a recovery, where this member is the whole cluster. */
+  endSessionsOf(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      const decoded = decodeEntry(this.kind, entry);
+      if (decoded.type === 'command') this.#state.sessions.close(decoded.session);
+    }
+  }
+
   snapshot(): SnapshotBytes {
     return writeSnapshot(this.kind, this.#state, this.#adapter.snapshot(this.#hold));
   }
@@ -176,11 +185,12 @@ export class ReplicatedMachine<
     const state = this.#state;
     const { sessions, clock, format } = state;
     switch (entry.type) {
-      case 'open-session':
+      case 'open-session': {
         if (entry.time !== undefined && !admitSession(state, entry.time)) return 'busy';
-        // The index is the id, so no two processes ever get the same.
-        sessions.open(index, entry.time ?? 0, MAX_SESSIONS, entry.isInternal ? INTERNAL : null);
-        return null;
+        const id = sessionIdAt(state, index, entry.time);
+        sessions.open(id, entry.time ?? 0, MAX_SESSIONS, entry.isInternal ? INTERNAL : null);
+        return id;
+      }
       case 'close-session':
         // A caller knows a replica's own session from `retry`, but other callers share it.
         if (sessions.get(entry.session)?.owner !== INTERNAL) sessions.close(entry.session);

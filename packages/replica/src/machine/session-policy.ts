@@ -1,6 +1,7 @@
 // What a replica does at the limits of its sessions, from format 2 on: idle sessions give way, and otherwise new work waits.
 
 import type { Session } from '../sessions/session.ts';
+import { floorAt, SHORT_LIMIT } from '../util/floor.ts';
 import type { Answer } from './answer.ts';
 import type { CommandEntry } from './entries.ts';
 import {
@@ -15,11 +16,25 @@ import type { ReplicaState } from './snapshot.ts';
 /** The owner of the sessions that replicas open for themselves. */
 export const INTERNAL = 'replica';
 
+/** A log could reach a lower base entry by entry. Only a wrong clock gives one to a log that began at 1. */
+const MIN_SESSION_BASE = 1e12;
+
 /** Whether there is room for one more session at the time `now`, if need be in place of an idle one. */
 export function admitSession({ sessions }: ReplicaState, now: number): boolean {
   if (sessions.size < MAX_SESSIONS) return true;
   const [oldest] = sessions.values();
   return oldest !== undefined && isIdle(oldest, now);
+}
+
+/**
+ * The id of the session that the entry at `index` opens. Ids grow with the index, so no two clients get the same. They begin
+ * at the floor of the cluster's first `time`, so a client of another cluster, such as a lost one at the same addresses, has none.
+ */
+export function sessionIdAt(state: ReplicaState, index: number, time: number | undefined): number {
+  if (time !== undefined) state.sessionBase ??= Math.min(floorAt(time, 0), SHORT_LIMIT) - index;
+  const base = state.sessionBase ?? 0;
+  // A restore or recovery moves the index itself to a later floor, which makes the base needless.
+  return base < MIN_SESSION_BASE || index > base ? index : base + index;
 }
 
 /** Whether a command may go on to be deduplicated, or must wait until the sessions have room for its answer. */

@@ -26,6 +26,8 @@ export interface ReplicaState {
   results: ResultsChecksum;
   /** So many more commands run before the memory of answers is checked again. */
   allowance: number;
+  /** What is added to the index of an entry for the id of its session; null before the first session of format 2. */
+  sessionBase: number | null;
   readonly clock: LogClock;
   readonly sessions: Sessions<Answer>;
 }
@@ -38,6 +40,8 @@ interface Header extends StoredResults {
   readonly sessions: [id: number, owner: string | null, floor: number, answers: StoredAnswer[]][];
   /** From format 2 on. */
   readonly allowance?: number;
+  /** From format 2 on. */
+  readonly sessionBase?: number | null;
   /** From format 2 on: when each of the sessions was last used. */
   readonly lastUsed?: number[];
 }
@@ -56,6 +60,7 @@ export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: Snap
     ]),
     ...(state.format > 1 && {
       allowance: state.allowance,
+      sessionBase: state.sessionBase,
       lastUsed: Array.from(state.sessions.values(), ({ lastUsed }) => lastUsed),
     }),
   };
@@ -92,7 +97,7 @@ export async function readSnapshot(
 }
 
 function stateOf(format: number, header: Header): ReplicaState {
-  const { level, allowance = 0, lastUsed = [] } = header;
+  const { level, allowance = 0, sessionBase = null, lastUsed = [] } = header;
   const restored = header.sessions.map(([id, owner, floor, answers], at) => {
     const session = new Session<Answer>(ANSWER_FORMAT, id, lastUsed[at] ?? 0, floor, owner);
     for (const [sequence, command, type, text] of answers)
@@ -101,7 +106,7 @@ function stateOf(format: number, header: Header): ReplicaState {
   });
   const sessions = new Sessions(ANSWER_FORMAT, restored);
   const results = new ResultsChecksum(header);
-  return { format, level, results, allowance, clock: new LogClock(header.clock), sessions };
+  return { format, level, results, allowance, sessionBase, clock: new LogClock(header.clock), sessions };
 }
 
 async function readAtLeast(

@@ -34,7 +34,7 @@ import {
 } from './peers.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
-import { outdated } from './stale-data-check.ts';
+import { checkRivals, outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
@@ -181,6 +181,12 @@ export class Membership implements PeerHooks {
       stored,
     );
     this.#isDecided = true;
+    if (memberIdentity !== null && this.#options.listAddsMembers)
+      await checkRivals(
+        { ...this.#options, send: this.#sendCheck.bind(this) },
+        memberIdentity,
+        stored.configuration,
+      );
     return memberIdentity;
   }
 

@@ -111,6 +111,25 @@ export async function checkListedNodes(
 }
 
 /**
+ * Rejects with a {@link MembershipError} if this is the only member of a restored or recovered cluster, and a listed node
+ * is of another. Call it once this node answers `who`: of two such nodes that start together, at least one then sees the other.
+ */
+export async function checkRivals(
+  {
+    name,
+    listed,
+    remedies,
+    send,
+  }: Pick<MembershipOptions, 'name' | 'listed' | 'remedies'> & Pick<StaleDataCheckOptions, 'send'>,
+  memberIdentity: MemberIdentity,
+  configuration: Configuration | null,
+): Promise<void> {
+  if (memberIdentity.since === 0 || configuration?.voters.join() !== memberIdentity.id) return;
+  const others = [...listed].filter(([other]) => other !== name).map(([, address]) => address);
+  await checkJoinTarget({ ...memberIdentity, send, remedies }, others);
+}
+
+/**
  * Rejects with a {@link MembershipError} unless the other listed nodes run and have no data. It is for the only member
  * of a cluster: it needs no peer to accept writes, so nodes that each ran alone before would go on as separate clusters.
  */

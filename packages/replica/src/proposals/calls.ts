@@ -20,8 +20,8 @@ export interface CallsOptions<Machine extends AnyStateMachine> {
   readonly clock: Clock;
   /** The level that all members know. */
   readonly memberLevel: () => number;
-  /** The format that all members know. */
-  readonly memberFormat: () => number;
+  /** The format that all members know. One that has not reported counts as `unreported`. */
+  readonly memberFormat: (unreported: number) => number;
   /** What a member without a cluster waits for, beginning with a verb; null if that is unknown. */
   readonly waitsFor?: () => string | null;
 }
@@ -35,6 +35,7 @@ export class Calls<Machine extends AnyStateMachine> {
   readonly #clock: Clock;
   readonly #pending: PendingCalls;
   readonly #proposer: Proposer;
+  readonly #memberFormat: CallsOptions<Machine>['memberFormat'];
   /** They raise the library's format and the state machine's level. */
   readonly #monitors: readonly LevelMonitor[];
   /** Calls that wait for the node, or for their next try. */
@@ -48,12 +49,13 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#machine = machine;
     this.#clock = clock;
     this.#pending = new PendingCalls(clock, () => this.#whyWaiting(waitsFor?.() ?? null));
-    this.#proposer = new Proposer({ id, machine, clock });
+    this.#proposer = new Proposer({ id, machine, clock, isFormatDue: () => this.#isFormatDue() });
+    this.#memberFormat = memberFormat;
     const formats = new LevelMonitor({
       clock,
       newestLevel: NEWEST_FORMAT,
       level: () => machine.format,
-      memberLevel: memberFormat,
+      memberLevel: () => memberFormat(1),
       levelEntry: (format) => encodeEntry(machine.kind, { type: 'format', format }),
     });
     const levels = new LevelMonitor({
@@ -108,9 +110,9 @@ export class Calls<Machine extends AnyStateMachine> {
     return await this.#repeat(checkCallOptions('openSession', options), (node, call, again) =>
       // The read stops a state machine of the wrong kind before it adds to the log.
       node.read(({ ok }) => {
-        if (!ok) return again();
+        if (!ok || this.#isFormatDue()) return again();
         node.propose(this.#machine.openSessionEntry(false, this.#clock.wallNow()), (outcome) =>
-          outcome.ok && outcome.result !== 'busy' ? call.resolve(outcome.index) : again(),
+          outcome.ok && typeof outcome.result === 'number' ? call.resolve(outcome.result) : again(),
         );
       }),
     );
@@ -156,6 +158,12 @@ export class Calls<Machine extends AnyStateMachine> {
     if (event.type === 'failed') this.close(event.error);
     else if (event.type === 'stopped') this.close();
     else if (event.type === 'role') this.#lead(event.role === 'leader' ? node : null);
+  }
+
+  /** Whether the leader is about to raise the format from 1. Sessions wait for that: until then, every cluster has the same ids. */
+  #isFormatDue(): boolean {
+    if (this.#machine.format > 1 || this.#memberFormat(NEWEST_FORMAT) === 1) return false;
+    return this.#gate?.isCurrent(-Infinity) !== true;
   }
 
   /** Starts the leader's monitors on `node`, or stops them. */

@@ -19,6 +19,8 @@ interface ProposerOptions {
   readonly id: string;
   readonly machine: ReplicatedMachine;
   readonly clock: Clock;
+  /** While this is true, no session is opened. */
+  readonly isFormatDue: () => boolean;
 }
 
 interface Proposal {
@@ -225,12 +227,16 @@ export class Proposer {
     if (session !== null && !isSpent(session)) return session;
     const own = [...this.#active].filter(({ isNamed }) => !isNamed);
     if (this.#isOpening || own.length === 0 || own.some(({ id }) => id !== null)) return null;
+    const { machine, clock, isFormatDue } = this.#options;
+    if (isFormatDue()) {
+      this.#poll();
+      return null;
+    }
     this.#isOpening = true;
-    const { machine, clock } = this.#options;
     node.propose(machine.openSessionEntry(true, clock.wallNow()), (outcome) => {
       this.#isOpening = false;
-      if (!outcome.ok || outcome.result === 'busy') return this.#pause();
-      this.#session = { id: outcome.index, next: 1, kept: Infinity, isExpired: false };
+      if (!outcome.ok || typeof outcome.result !== 'number') return this.#pause();
+      this.#session = { id: outcome.result, next: 1, kept: Infinity, isExpired: false };
       this.#wake();
     });
     return null;

@@ -4,6 +4,7 @@ import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-f
 import { messageOf, ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import { openFiles } from '../member/open-directory.ts';
+import { decodeRecord } from '../members/member-record.ts';
 import { founderOf } from './founder.ts';
 import { keepLog, type KeptLog } from './keep-log.ts';
 import { dropOldLog, firstIndexAfter, succeed } from './succession.ts';
@@ -48,7 +49,7 @@ export async function recoverDirectory(
     storage = await openFiles(options, true);
     const log = await keepLog(storage);
     const index = firstIndexAfter(log.kept.index, options);
-    await replay(machine, storage, log);
+    await replay(machine, storage, log, await committedIn(storage));
     const founder = founderOf(survivor, options.members?.keys() ?? []);
     const meta = await succeed(storage, { founder, log, index }, chunksOf(machine.snapshot()), options);
     await verify(machine, storage, meta, options);
@@ -64,6 +65,7 @@ async function replay(
   machine: ReplicatedMachine,
   { snapshotStore }: Storage,
   { snapshot, entries, kept }: KeptLog,
+  committed: number,
 ): Promise<void> {
   if ((snapshot?.index ?? 0) + entries.length !== kept.index)
     throw new ReplicaError('not_recoverable', 'the log lacks its beginning, and no snapshot stands for that');
@@ -71,6 +73,17 @@ async function replay(
   const commands = entries.filter(({ kind }) => kind === 'command');
   for (let at = 0; at < commands.length; at += REPLAY_ENTRIES)
     machine.apply(commands.slice(at, at + REPLAY_ENTRIES));
+  // The lost majority may have given the indexes of later entries to other commands, so no retry must get their results.
+  machine.endSessionsOf(commands.filter(({ index }) => index > committed));
+}
+
+/** The index up to which the member record knows the log to be committed; 0 if the record is damaged. */
+async function committedIn({ note }: Storage): Promise<number> {
+  const bytes = await note.read().catch((error: unknown) => {
+    if (error instanceof StorageError && error.code === 'corrupt_note') return null;
+    throw error;
+  });
+  return bytes === null ? 0 : (decodeRecord(bytes).marks?.committed.index ?? 0);
 }
 
 /** The old log may be the last copy of the data, so a snapshot that cannot be restored must not take its place. */

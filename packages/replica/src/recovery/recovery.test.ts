@@ -9,7 +9,7 @@ import type { ApplyContext } from '../machine/types.ts';
 import { recoverReplica, restoreReplica } from '../replica/new-cluster.ts';
 import { startReplica } from '../replica/start-replica.ts';
 import type { Replica, ReplicaEvent, ReplicaOptions } from '../replica/types.ts';
-import { SHORT_LIMIT } from './floor.ts';
+import { floorAt } from '../util/floor.ts';
 
 const PATIENT = { timeoutMs: 120_000 };
 
@@ -103,7 +103,7 @@ describe('a restored cluster', () => {
     let members = await startAll(new SimulatedFileSystem());
     await members[0]?.propose('x', PATIENT);
     const backup = await bytesOf((members[1] as Replica<Tickets>).backup(PATIENT));
-    const numbers: number[] = [];
+    const indexes: number[] = [];
     const sessions: number[] = [];
     for (let restores = 0; restores < 3; restores++) {
       const member = members[2] as Replica<Tickets>;
@@ -115,7 +115,7 @@ describe('a restored cluster', () => {
           code: 'session_expired',
         });
       sessions.push(session);
-      numbers.push(session, index);
+      indexes.push(index);
       await untilThreeVoters(member);
       await Promise.all(members.map((each) => each.stop()));
       if (restores === 2) break;
@@ -123,8 +123,21 @@ describe('a restored cluster', () => {
       await restoreReplica(optionsOn(disk, { cluster }), backup);
       members = await startAll(disk);
     }
-    expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
-    expect(numbers.at(-1)).toBeLessThan(SHORT_LIMIT);
+    for (const numbers of [indexes, sessions]) {
+      expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
+      expect(numbers.at(-1)).toBeLessThanOrEqual(floorAt(Date.now(), 0));
+    }
+  });
+
+  it('starts on one member at most if the backup was restored on all', async () => {
+    const { backup } = await stoppedMember();
+    const [cluster, disk] = [await threeAddresses(), new SimulatedFileSystem()];
+    const all = Object.keys(cluster).map((id) => optionsOn(disk, { id, cluster }));
+    for (const options of all) await restoreReplica(options, backup);
+    const starts = await Promise.allSettled(all.map(start));
+    const refusals = starts.flatMap((each) => (each.status === 'rejected' ? [String(each.reason)] : []));
+    expect(refusals.length).toBeGreaterThanOrEqual(2);
+    for (const refusal of refusals) expect(refusal).toContain('different cluster');
   });
 
   it('is not made of a backup with any byte changed, missing or added, and no file stays', async () => {
@@ -192,7 +205,50 @@ describe('a restored cluster', () => {
   });
 });
 
+describe('a cluster that begins empty', () => {
+  it('takes no session of another for one of its own, also right after its start', async () => {
+    const cluster = await threeAddresses();
+    const sessions: number[] = [];
+    for (let round = 0; round < 2; round++) {
+      const disk = new SimulatedFileSystem();
+      const members = await Promise.all(
+        Object.keys(cluster).map((id) => start(optionsOn(disk, { id, cluster }))),
+      );
+      const member = members[1] as Replica<Tickets>;
+      const opened = await Promise.all(Array.from({ length: 20 }, () => member.openSession(PATIENT)));
+      expect(Math.min(...opened)).toBeGreaterThan(Math.max(0, ...sessions));
+      for (const session of sessions)
+        await expect(member.propose('x', { ...PATIENT, session, sequence: 1 })).rejects.toMatchObject({
+          code: 'session_expired',
+        });
+      sessions.push(...opened);
+      await Promise.all(members.map((each) => each.stop()));
+    }
+  });
+});
+
 describe('a recovered cluster', () => {
+  it('gives a retry its answer only if the command is known to be committed', async () => {
+    const disk = new SimulatedFileSystem();
+    const old = await start(optionsOn(disk));
+    const sure = { ...PATIENT, session: await old.openSession(PATIENT), sequence: 1 };
+    const doubtful = { ...PATIENT, session: await old.openSession(PATIENT), sequence: 1 };
+    const answer = await old.propose('x', sure);
+    await old.stop();
+    // A member that is killed has not noted that its last entries were committed.
+    const note = disk.contents('/a/note');
+    const again = await start(optionsOn(disk));
+    await again.propose('y', doubtful);
+    await again.stop();
+    disk.put('/a/note', note);
+
+    await recoverReplica(optionsOn(disk));
+    const replica = await start(optionsOn(disk));
+    expect(await replica.propose('x', sure)).toEqual(answer);
+    await expect(replica.propose('y', doubtful)).rejects.toMatchObject({ code: 'session_expired' });
+    expect(replica.stateMachine.buyers).toEqual(['x', 'y']);
+  });
+
   it("has the survivor's writes, goes on above the lost ones, and keeps former members out", async () => {
     const cluster = await threeAddresses();
     const disk = new SimulatedFileSystem();
@@ -223,7 +279,7 @@ describe('a recovered cluster', () => {
       start({ ...optionsOf('c'), dataDirectory: '/new-c' }),
     ]);
     await untilThreeVoters(first);
-    expect(await second.openSession(PATIENT)).toBeGreaterThan(lost.index);
+    expect(await second.openSession(PATIENT)).toBeGreaterThan(session);
     await expect(second.propose('y', { ...PATIENT, session, sequence: 1 })).rejects.toMatchObject({
       code: 'session_expired',
     });

@@ -73,7 +73,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       machine,
       clock,
       memberLevel: () => this.#member.commonLevel,
-      memberFormat: () => commonLevel(this.node, this.#member.transport, NEWEST_FORMAT, 1, formatOf),
+      memberFormat: (unreported) =>
+        commonLevel(this.node, this.#member.transport, NEWEST_FORMAT, unreported, formatOf),
       waitsFor: () => this.#member.membership?.waitsFor ?? null,
     });
     this.#digests = new DigestMonitor({
