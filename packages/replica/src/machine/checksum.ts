@@ -5,9 +5,7 @@ const PRIME = 0x01000193;
 
 /** Continues a 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a text, and then over their number. */
 export function checksumOf(data: string | Uint8Array, before = EMPTY_CHECKSUM): number {
-  let sum = before;
-  if (typeof data === 'string') sum = withText(sum, data, 0, data.length);
-  else for (let at = 0; at < data.length; at++) sum = Math.imul(sum ^ (data[at] as number), PRIME);
+  const sum = typeof data === 'string' ? withText(before, data, 0, data.length) : withBytes(before, data);
   return Math.imul(sum ^ data.length, PRIME) >>> 0;
 }
 
@@ -15,6 +13,14 @@ export function checksumOf(data: string | Uint8Array, before = EMPTY_CHECKSUM): 
 export function withText(before: number, text: string, from: number, to: number): number {
   let sum = before | 0;
   for (let at = from; at < to; at++) sum = Math.imul(sum ^ text.charCodeAt(at), PRIME);
+  return sum;
+}
+
+/** With a signed sum, V8 keeps the loop in integer registers. */
+function withBytes(before: number, bytes: Uint8Array): number {
+  const { length } = bytes;
+  let sum = before | 0;
+  for (let at = 0; at < length; at++) sum = Math.imul(sum ^ (bytes[at] as number), PRIME);
   return sum;
 }
 

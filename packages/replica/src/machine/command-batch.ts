@@ -7,6 +7,7 @@ import { answerOf, type Answer } from './answer.ts';
 import { checksumOf } from './checksum.ts';
 import type { CommandEntry } from './entries.ts';
 import { MAX_ANSWER_BYTES, SESSION_WINDOW } from './limits.ts';
+import type { Stamp } from './log-clock.ts';
 import { admitCommand, INTERNAL } from './session-policy.ts';
 import type { ReplicaState } from './snapshot.ts';
 
@@ -34,6 +35,9 @@ export class CommandBatch {
   /** The sequence numbers of the admitted commands, by session. */
   readonly #sequences = new Map<number, Set<number>>();
 
+  /** That of the last admitted command. */
+  #stamp: Stamp | null = null;
+
   constructor(state: ReplicaState, adapter: Adapter) {
     this.#state = state;
     this.#adapter = adapter;
@@ -47,7 +51,8 @@ export class CommandBatch {
     this.outcomes.push(refusal);
     if (refusal !== null) return;
     if (format === 1 || !this.#adapter.takesBatches) this.run();
-    else this.#sequences.set(session, (this.#sequences.get(session) ?? new Set<number>()).add(sequence));
+    else if (this.#sequences.get(session)?.add(sequence) === undefined)
+      this.#sequences.set(session, new Set([sequence]));
     if (format === 1) sessions.limitAnswers(MAX_ANSWER_BYTES);
   }
 
@@ -57,6 +62,7 @@ export class CommandBatch {
     if (admitted.length === 0) return;
     const state = this.#state;
     this.#admitted = [];
+    this.#stamp = null;
     if (this.#sequences.size > 0) this.#sequences.clear();
     const results = this.#adapter.apply(admitted);
     for (let at = 0; at < admitted.length; at++) {
@@ -81,7 +87,9 @@ export class CommandBatch {
     if (!(session instanceof Session)) return session.command === checksum ? session : 'conflict';
     if (after >= session.floor && !this.#has(session.id, after) && session.answerTo(after) === undefined)
       return 'out-of-order';
-    clock.advance(stamp);
+    // The commands that a member sends together have one stamp, and a repeated stamp changes nothing.
+    if (!isSameStamp(stamp, this.#stamp)) clock.advance(stamp);
+    this.#stamp = stamp;
     if (session.owner !== INTERNAL) session.raiseFloor(sequence - SESSION_WINDOW + 1);
     const position = this.outcomes.length;
     this.#admitted.push({ entry, payload, time: clock.time, level, session, sequence, checksum, position });
@@ -91,6 +99,10 @@ export class CommandBatch {
   #has(session: number, sequence: number): boolean {
     return this.#sequences.get(session)?.has(sequence) === true;
   }
+}
+
+function isSameStamp({ time, member, isAlone }: Stamp, other: Stamp | null): boolean {
+  return other?.time === time && other.member === member && other.isAlone === isAlone;
 }
 
 function expired(): 'expired' {

@@ -89,13 +89,17 @@ function extraBytesOf(entry: ReplicaEntry): number {
 /** Throws `unreadable_data` for anything that {@link encodeEntry} does not write for this kind. */
 export function decodeEntry(kind: MachineKind, { index, data }: Entry): ReplicaEntry {
   const why = whyUnreadable(data, kind);
-  const entry = why === null ? read(Buffer.from(data.buffer, data.byteOffset, data.length)) : null;
+  const entry = why === null ? read(asBuffer(data)) : null;
   if (entry !== null) return entry;
   throw unreadable(`entry ${index} of the log`, why ?? unknown(`type ${data[3]} with ${data.length} bytes`));
 }
 
 export function isDigestEntry({ kind, data }: Entry): boolean {
   return kind === 'command' && data[3] === TYPES.digest;
+}
+
+function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function read(bytes: Buffer): ReplicaEntry | null {
