@@ -90,6 +90,13 @@ const TARGETS = [
     ratio("renewals of a lease, by etcd's API", 'perSecond', 'etcd'),
   ],
   ['a node joins with a million keys, s', atMost(3), ratio('join, 1000000 keys', 'seconds', 'restart')],
+  ...[64, 1000].flatMap((inFlight) => {
+    const shape = `put per CPU second, ${inFlight} in flight`;
+    return [
+      [`binary replica: ${shape}`, atLeast(0.8), ratio(shape, 'puts', 'seaworthy', 'binary replica')],
+      [`JSON replica: ${shape}`, NONE, ratio(shape, 'puts', 'seaworthy', 'JSON replica')],
+    ];
+  }),
   [
     'leader killed to first successful put, in election timeouts',
     atMost(2),

@@ -4,6 +4,7 @@ import { measureCommands } from './commands.mjs';
 import { measureEtcdApi } from './etcd-api.mjs';
 import { measureIdle } from './idle.mjs';
 import { measureJoin } from './join.mjs';
+import { measureReplica } from './replica.mjs';
 import { measureStart } from './start.mjs';
 import { measureWatchers } from './watchers.mjs';
 
@@ -20,4 +21,5 @@ export const PARTS = [
   { name: 'etcd-api', needs: 'etcd', measure: (options) => measureEtcdApi(options, ['renewals of a lease']) },
   { name: 'etcdctl', needs: 'etcdctl', measure: measureCheckPerf },
   { name: 'join', measure: measureJoin },
+  { name: 'replica', measure: measureReplica },
 ];
