@@ -89,6 +89,30 @@ describe.concurrent('the guides to replicas', () => {
     expect(await run(IMPORT_SIMULATE + SEATS + RETRY + simulation)).toEqual({ code: 0, output: '' });
   });
 
+  it('back up, restore and recover a counter', async () => {
+    const [backup = '', restore = '', look = '', recover = ''] = blocksOf('back-up-replicas');
+    const { code, output } = await run(`import { startReplica } from '@seaworthy/replica';
+      ${OLD_COUNTER}
+      const options = { id: 'a', cluster: 'a=127.0.0.1:0', dataDirectory: 'lost', stateMachine: () => new Counter() };
+      let replica = await startReplica(options);
+      const add = () => replica.propose(1, { timeoutMs: 60_000 });
+      await add();
+      ${backup}
+      await add();
+      await replica.stop();
+      options.dataDirectory = 'restored';
+      ${restore}
+      replica = await startReplica(options);
+      console.log(await add());
+      await replica.stop();
+      ${look}
+      ${recover}
+      replica = await startReplica(options);
+      console.log(await add(), damage.length);
+      await replica.stop();`);
+    expect({ code, output }).toEqual({ code: 0, output: '2\n3 0\n' });
+  });
+
   it('simulate an upgrade', async () => {
     const classes = OLD_COUNTER.replace('Counter', 'OldCounter') + NEW_COUNTER;
     expect(await run(IMPORT_SIMULATE + classes + UPGRADE_TEST)).toEqual({ code: 0, output: '' });

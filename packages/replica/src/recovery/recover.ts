@@ -63,18 +63,32 @@ export async function recoverDirectory(
 
 async function replay(
   machine: ReplicatedMachine,
-  { snapshotStore }: Storage,
+  storage: Storage,
   { snapshot, entries, kept }: KeptLog,
   committed: number,
 ): Promise<void> {
   if ((snapshot?.index ?? 0) + entries.length !== kept.index)
     throw new ReplicaError('not_recoverable', 'the log lacks its beginning, and no snapshot stands for that');
-  if (snapshot !== null) await machine.restore(snapshotStore.read(snapshot));
+  if (snapshot === null) await resetToInitialState(machine, storage);
+  else await machine.restore(storage.snapshotStore.read(snapshot));
   const commands = entries.filter(({ kind }) => kind === 'command');
   for (let at = 0; at < commands.length; at += REPLAY_ENTRIES)
     machine.apply(commands.slice(at, at + REPLAY_ENTRIES));
   // The lost majority may have given the indexes of later entries to other commands, so no retry must get their results.
   machine.endSessionsOf(commands.filter(({ index }) => index > committed));
+}
+
+/** A state machine that keeps its state on disk has applied the log before. Earlier releases stored no initial state. */
+async function resetToInitialState(machine: ReplicatedMachine, { initialState }: Storage): Promise<void> {
+  const bytes = await initialState?.read().catch((cause: unknown) => {
+    if (!(cause instanceof StorageError) || cause.code !== 'corrupt_note') throw cause;
+    throw new ReplicaError(
+      'not_recoverable',
+      `${cause.message}. Remove that file, and recover with a state machine that is as it was before the first command`,
+      { cause },
+    );
+  });
+  if (bytes instanceof Uint8Array) await machine.restore(chunksOf(bytes));
 }
 
 /** The index up to which the member record knows the log to be committed; 0 if the record is damaged. */

@@ -96,7 +96,7 @@ async function untilThreeVoters(replica: Replica<Tickets>): Promise<void> {
 }
 
 describe('a restored cluster', () => {
-  it('reuses no index and no session id, also when the backup is restored twice', async () => {
+  it('reuses no index, term or session id, also when the backup is restored twice', async () => {
     const cluster = await threeAddresses();
     const startAll = (disk: SimulatedFileSystem): Promise<Replica<Tickets>[]> =>
       Promise.all(Object.keys(cluster).map((id) => start(optionsOn(disk, { id, cluster }))));
@@ -104,6 +104,7 @@ describe('a restored cluster', () => {
     await members[0]?.propose('x', PATIENT);
     const backup = await bytesOf((members[1] as Replica<Tickets>).backup(PATIENT));
     const indexes: number[] = [];
+    const terms: number[] = [];
     const sessions: number[] = [];
     for (let restores = 0; restores < 3; restores++) {
       const member = members[2] as Replica<Tickets>;
@@ -116,6 +117,7 @@ describe('a restored cluster', () => {
         });
       sessions.push(session);
       indexes.push(index);
+      terms.push(member.status()?.term ?? 0);
       await untilThreeVoters(member);
       await Promise.all(members.map((each) => each.stop()));
       if (restores === 2) break;
@@ -123,7 +125,7 @@ describe('a restored cluster', () => {
       await restoreReplica(optionsOn(disk, { cluster }), backup);
       members = await startAll(disk);
     }
-    for (const numbers of [indexes, sessions]) {
+    for (const numbers of [indexes, terms, sessions]) {
       expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
       expect(numbers.at(-1)).toBeLessThanOrEqual(floorAt(Date.now(), 0));
     }
@@ -313,6 +315,15 @@ describe('a recovered cluster', () => {
       expect(sold.index).toBeGreaterThan(index + 1_000_000);
     }
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(2);
+  });
+
+  it('applies no command twice to a state machine that has kept its state', async () => {
+    const disk = new SimulatedFileSystem();
+    const old = await start(optionsOn(disk));
+    await old.propose('x', PATIENT);
+    await old.stop();
+    await recoverReplica(optionsOn(disk, { stateMachine: Object.assign(new Tickets(), { buyers: ['x'] }) }));
+    expect((await sellOn(disk)).buyers).toEqual(['x', 'z']);
   });
 
   it('keeps the log if the state machine cannot restore its snapshot', async () => {

@@ -1,4 +1,4 @@
-import { configuration, logIndex, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
+import { configuration, logIndex, term, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
 import type { Storage } from '@seaworthy/storage-fs';
 
 import { ReplicaError } from '../errors.ts';
@@ -13,9 +13,12 @@ import type { KeptLog } from './keep-log.ts';
  * so the new cluster exists from the moment at which it is stored.
  */
 
+/** Terms are fencing tokens too, so they also jump: to 100 for each second, which stays below the 2^40 that peers accept. */
+const INDEXES_PER_TERM = 1_000;
+
 const AHEAD_OF_CLOCK =
   'indexes go on ahead of the clock, because the clock of this machine is behind, or the cluster has used more than 100,000 indexes a second. ' +
-  'Until the clock has caught up, another restore or recovery of these data may repeat indexes and session ids';
+  'Until the clock has caught up, another restore or recovery of these data may repeat indexes, terms and session ids';
 
 /** The index at which the log of a new cluster begins, for data that reach `highest`. Throws `invalid_argument` for a wrong clock. */
 export function firstIndexAfter(highest: number, { clock, onWarning }: MemberOptions): LogIndex {
@@ -38,13 +41,14 @@ export async function succeed(
   { random }: MemberOptions,
 ): Promise<SnapshotMeta> {
   const { id, identity } = await recordFounder(storage.note, founder, log.kept, index, random);
-  const meta = { index, term: log.nextTerm, id: identity, configuration: configuration([id]) };
+  const firstTerm = term(Math.max(log.nextTerm, Math.floor(index / INDEXES_PER_TERM)));
+  const meta = { index, term: firstTerm, id: identity, configuration: configuration([id]) };
   await storage.snapshotStore.write(meta, snapshot);
   return meta;
 }
 
 /** Lets the log begin at the snapshot of {@link succeed}. After a crash before this, the next start does it. */
-export async function dropOldLog({ logStore }: Storage, { index, term }: SnapshotMeta): Promise<void> {
-  await logStore.append({ hardState: { term, votedFor: null }, entries: [] });
-  await logStore.reset({ index, term });
+export async function dropOldLog({ logStore }: Storage, meta: SnapshotMeta): Promise<void> {
+  await logStore.append({ hardState: { term: meta.term, votedFor: null }, entries: [] });
+  await logStore.reset({ index: meta.index, term: meta.term });
 }
