@@ -138,7 +138,8 @@ export class Channel implements LinkOwner {
     }
     if (!reply.ok && link === this.#current) this.#reactToRefusal(link, reply.refusal);
     if (this.#draining.has(link)) this.#drained(link);
-    else if (this.#queue.length > 0) this.#flushSoon();
+    // A link that is draining may refuse a call after the search for another has ended.
+    if (this.#queue.length > 0) this.#wake();
   }
 
   onWritable(): void {

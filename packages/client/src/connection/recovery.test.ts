@@ -53,6 +53,27 @@ describe('a lost connection', () => {
 });
 
 describe('calls that wait behind others', () => {
+  it('go to the leader when a former one refuses them one by one, the first after it was cancelled', async () => {
+    const world = new World(2);
+    const client = world.client();
+    await world.until(client.put('k', ''));
+    const held: Received[] = [];
+    world.server(1).onRequest = (received) => void held.push(received);
+    const controller = new AbortController();
+    const cancelled = client.append('k', 'a', { signal: controller.signal }).catch(() => undefined);
+    const append = client.append('k', 'b');
+    await world.clock.advance(20);
+    controller.abort();
+    await cancelled;
+    for (const server of world.servers) server.leader = 'n2';
+    for (const received of held) {
+      received.reply(refusal('not_leader', 'n2', 'http://n2:1'));
+      await world.clock.advance(100);
+    }
+    expect(world.store.text('k')).toBe('b');
+    await world.until(append);
+  });
+
   it('keep their place when those are sent again', async () => {
     const world = new World();
     const client = world.client();
