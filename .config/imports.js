@@ -50,7 +50,7 @@ export const LAYERS = {
     'metrics',
     'member',
     'proposals',
-    ['digest', 'level'],
+    ['digest', 'level', 'pauses'],
     'members',
     'tls',
     'machine',

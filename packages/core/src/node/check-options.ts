@@ -46,6 +46,7 @@ const CHECKS: Readonly<Record<keyof Options, Check>> = {
   random: port('systemRandom', 'uint32'),
   onEvent: callback,
   applyGate: callback,
+  wrapSnapshot: callback,
   watchSteps: callback,
   heartbeatMs: checkedWithSettings,
   electionTimeoutMs: checkedWithSettings,

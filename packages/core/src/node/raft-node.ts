@@ -7,6 +7,7 @@ import type { Configuration, Entry, LogIndex, LogPosition, NodeId, SnapshotMeta 
 import { Applier } from './applier.ts';
 import { DataLossGuard } from './data-loss-guard.ts';
 import { DurableQueue } from './durable-queue.ts';
+import { Excuses } from './excuses.ts';
 import { Intake, type Success } from './intake.ts';
 import { Listeners } from './listeners.ts';
 import { MembershipWaiters } from './membership-waiters.ts';
@@ -46,6 +47,7 @@ export class RaftNode<Result> {
   readonly #members = new MembershipWaiters();
   readonly #metrics = new MetricsRecorder();
   readonly #progress = new ProgressWatch();
+  readonly #excuses = new Excuses();
   readonly #removal: RemovalWatch;
   readonly #transfers = new Transfers((event) => this.#emit(event));
   readonly #listeners: Listeners;
@@ -235,6 +237,14 @@ export class RaftNode<Result> {
   }
 
   /**
+   * Tells this node that `peer` is busy, so that its silence in the next `forMs` milliseconds starts no election and
+   * deposes no leader. A later call replaces the time.
+   */
+  excuse(peer: NodeId, forMs: number): void {
+    this.#excuses.set(peer, forMs, this.#options.clock.monotonicNow());
+  }
+
+  /**
    * Makes a snapshot now. Resolves with true once one of now or later is durable; with false when the node stops, or when none
    * could be made: the event `snapshot-postponed` says why.
    */
@@ -283,7 +293,11 @@ export class RaftNode<Result> {
   }
 
   #tick(count: number, now: number): void {
-    for (let due = count; due > 0; due--) this.#process({ type: 'tick', now });
+    const excused = this.#excuses.at(now);
+    for (let due = count; due > 0; due--) {
+      if (excused === null) this.#process({ type: 'tick', now });
+      else this.#process({ type: 'tick', now, excused });
+    }
     this.#proposals.tick(this.#raft.view().leader !== null);
     this.#showProgress();
   }

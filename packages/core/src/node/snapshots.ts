@@ -33,7 +33,14 @@ export interface SnapshotHost {
 
 type Options = Pick<
   NodeOptions<unknown>,
-  'id' | 'snapshotStore' | 'stateMachine' | 'transport' | 'clock' | 'random' | 'snapshotBytesPerSecond'
+  | 'id'
+  | 'snapshotStore'
+  | 'stateMachine'
+  | 'transport'
+  | 'clock'
+  | 'random'
+  | 'snapshotBytesPerSecond'
+  | 'wrapSnapshot'
 >;
 
 /** Makes, sends and receives the snapshots of one node. */
@@ -73,7 +80,18 @@ export class Snapshots {
   }
 
   #takeOrJoin(): Promise<void> {
-    return (this.#taking ??= this.#take().finally(() => (this.#taking = null)));
+    return (this.#taking ??= this.#takeWrapped().finally(() => (this.#taking = null)));
+  }
+
+  #takeWrapped(): Promise<void> {
+    const { wrapSnapshot } = this.#options;
+    if (typeof wrapSnapshot !== 'function') return this.#take();
+    let taking: Promise<void> | undefined;
+    const take = (): Promise<void> => (taking ??= this.#host.isHalted() ? Promise.resolve() : this.#take());
+    // A wrapper that forgets `take`, or does not wait for it, must not leave the snapshot due for ever.
+    return new Promise((resolve) => resolve(wrapSnapshot(take))).then(take, (error: unknown) =>
+      this.#host.fail(error),
+    );
   }
 
   get #newestIndex(): number {

@@ -162,6 +162,8 @@ export interface NodeOptions<Result> {
    * that are next. Returns how many of them to apply, from 1, or a promise until which nothing is applied.
    */
   readonly applyGate?: ((entries: readonly Entry[]) => number | Promise<void>) | undefined;
+  /** Called for each snapshot that the node wants. It calls `take` once, now or later, and resolves when that has. */
+  readonly wrapSnapshot?: ((take: () => Promise<void>) => Promise<void>) | undefined;
   /**
    * For tests: called with the node as it begins, and again, what it returns, after every step of the protocol: with what came in,
    * what is to be done and what the node is then. `StepModel` of `@seaworthy/core/testing` tells whether Raft has such a step.

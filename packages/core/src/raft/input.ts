@@ -4,8 +4,11 @@ import type { Entry, LogIndex, NodeId, SnapshotMeta, Term } from './types.ts';
 
 /** Everything that can happen to a node. One input is one call of `Raft.step`. */
 export type Input =
-  /** The smallest unit of time has passed. `now` is the time in milliseconds, where leases are used. */
-  | { readonly type: 'tick'; readonly now?: number }
+  /**
+   * The smallest unit of time has passed. `now` is the time in milliseconds, where leases are used. The tick
+   * does not count towards the silence of the peers that are `excused`.
+   */
+  | { readonly type: 'tick'; readonly now?: number; readonly excused?: readonly NodeId[] }
   /** `overloaded` says that so much waits to be applied here that a leader should take no commands of followers. */
   | {
       readonly type: 'receive';

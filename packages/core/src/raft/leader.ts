@@ -165,9 +165,10 @@ export function stepDown(state: RaftState, leadership: Leadership): void {
   becomeFollower(state, state.term, null);
 }
 
-export function tickLeader(state: RaftState, leadership: Leadership): void {
+export function tickLeader(state: RaftState, leadership: Leadership, excused?: readonly NodeId[]): void {
   const { config } = state;
-  for (const progress of leadership.progress.values()) progress.silentTicks++;
+  for (const [peer, progress] of leadership.progress)
+    if (excused?.includes(peer) !== true) progress.silentTicks++;
   tickTransfer(state, leadership);
   tickMembers(state, leadership);
   if (!hearsQuorum(state, leadership)) {

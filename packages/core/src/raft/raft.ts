@@ -84,8 +84,9 @@ export class Raft {
     switch (input.type) {
       case 'tick':
         if (input.now !== undefined) state.nowMs = input.now;
-        if (state.current.role === 'leader') tickLeader(state, state.current);
-        else this.#tickFollower();
+        if (state.current.role === 'leader') tickLeader(state, state.current, input.excused);
+        else if (state.leader === null || input.excused?.includes(state.leader) !== true)
+          this.#tickFollower();
         return;
       case 'receive':
         state.overloaded = input.overloaded ?? false;

@@ -196,3 +196,33 @@ describe('forgetting the leader', () => {
     expect(follower.node?.status().leader).toBe(leader.id);
   });
 });
+
+describe('an excuse', () => {
+  it('keeps followers from campaigning for as long as it lasts', async () => {
+    const [leader, follower, other] = await cast();
+    for (const { node } of [follower, other]) node?.excuse(leader.id, 3_000);
+    await cluster.crash(leader);
+    const tookMs = await timeUntil(() => leads(follower) || leads(other));
+    expect(tookMs).toBeGreaterThan(3_000);
+    expect(tookMs).toBeLessThan(5_000);
+  });
+
+  it('keeps a leader in office until it is withdrawn', async () => {
+    const [leader, follower, other] = await cast();
+    leader.node?.excuse(follower.id, 60_000);
+    for (const member of [follower, other]) await cluster.crash(member);
+    await cluster.run(3_000);
+    expect(leads(leader)).toBe(true);
+    leader.node?.excuse(follower.id, 0);
+    expect(await timeUntil(() => !leads(leader))).toBeLessThan(600);
+  });
+
+  it('of a follower does not delay the replacement of the leader', async () => {
+    const [leader, follower, other] = await cast();
+    follower.node?.excuse(other.id, 60_000);
+    other.node?.excuse(follower.id, 60_000);
+    await cluster.crash(leader);
+    expect(await timeUntil(() => leads(follower) || leads(other))).toBeLessThan(2_000);
+    expect(() => follower.node?.excuse(other.id, Infinity)).toThrow('expected milliseconds');
+  });
+});

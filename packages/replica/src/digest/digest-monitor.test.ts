@@ -12,6 +12,7 @@ class Member {
   count = 0;
   applied = 0;
   captures = 0;
+  wrapped = 0;
   /** How far its clock is ahead because of the time that digests took. */
   spentMs = 0;
   isConnected = true;
@@ -60,6 +61,7 @@ class Cluster {
       checkpoint: (restarts) => ((this.restarts += Number(restarts)), new Uint8Array(1)),
       needsRestart: (versions) => versions.includes('apart'),
       capture: () => (member.captures++, member.capture()),
+      wrapSlow: (compute) => (member.wrapped++, compute()),
       onEvent: (event) => member.events.push(event),
     });
     const status = (): NodeStatus =>
@@ -219,4 +221,16 @@ it('has running checksums restarted that cannot be compared, also in an idle clu
   await cluster.run(20_000);
   expect([cluster.restarts, cluster.checkpoints]).toEqual([1, 2]);
   expect(cluster.at('a').events).toMatchObject([{ type: 'diverged', members: ['c'] }]);
+});
+
+it('wraps only a digest that follows a slow one or a restart', async () => {
+  const cluster = new Cluster();
+  const [a, b] = [cluster.at('a'), cluster.at('b')];
+  b.capture = () => ((b.spentMs += 25), { version: '1', value: String(b.count) });
+  await cluster.write(1);
+  const c = cluster.start('c');
+  await cluster.write(1);
+  await cluster.write(1);
+  expect([a.wrapped, b.wrapped, c.wrapped]).toEqual([0, b.captures - 1, 1]);
+  expect(Math.min(b.captures, c.captures)).toBeGreaterThan(1);
 });

@@ -14,6 +14,8 @@ export const DEFAULT_COMPARE_EVERY_MS = 1_000;
 const PAUSE_PER_COST = 100;
 /** A member that catches up meets checkpoints closer together, and skips those within this multiple of the cost. */
 const SKIP_PER_COST = 25;
+/** After a digest that took this long, the next one may be slow enough to need `wrapSlow`. */
+const SLOW_MS = 20;
 const MAX_TICK_MS = 5_000;
 /** Without a majority, the verdict waits this many ticks, plus a multiple of the cost, for missing digests. */
 const GRACE_TICKS = 3;
@@ -34,6 +36,8 @@ export interface DigestMonitorOptions {
   readonly needsRestart?: (versions: readonly string[]) => boolean;
   /** Captures the digest of the state as it is now. May throw. */
   readonly capture: () => CapturedDigest;
+  /** Wraps a digest that follows a slow one or a restart. It may call `compute` later, if it keeps the state still. */
+  readonly wrapSlow?: (compute: () => Promise<void>) => Promise<void>;
   /** Paces a digest that is computed in pieces. Default: the clock. */
   readonly scheduler?: SliceScheduler;
   readonly onEvent: (event: DigestEvent) => void;
@@ -71,6 +75,8 @@ export class DigestMonitor {
   #finished: readonly { readonly index: number; readonly at: number }[] = [];
   /** The last two costs. The lower counts, because a pause of the process inflates a single one. */
   #costs: readonly [number, number] = [0, 0];
+  /** How long `wrapSlow` delayed the latest digest. */
+  #waitedMs = 0;
   readonly #peerCosts = new Map<string, number>();
   /** The highest index for which another member lacks a digest. */
   #requested = 0;
@@ -78,6 +84,7 @@ export class DigestMonitor {
   #isProposing = false;
   #isComputing = false;
   #isFailing = false;
+  #hasDigested = false;
 
   constructor(options: DigestMonitorOptions) {
     this.#options = options;
@@ -109,7 +116,7 @@ export class DigestMonitor {
       member: node.id,
       identity,
       digests: [...table.digestsOf(node.id)],
-      costMs: Math.min(...this.#costs),
+      costMs: this.#ownCostMs,
       uncovered: this.#uncovered(node.status().applied),
     });
     const onReport = (report: DigestReport): void => this.#onReport(report);
@@ -130,25 +137,40 @@ export class DigestMonitor {
     const running = this.#running;
     if (running === null || this.#isComputing) return;
     if (index <= running.replayed && index < running.node.status().last) return;
-    const { clock, capture } = this.#options;
+    const { clock, wrapSlow } = this.#options;
     const start = clock.monotonicNow();
     if (start < this.#coveredAt + SKIP_PER_COST * Math.min(...this.#costs)) return;
     this.#covered = index;
     this.#coveredAt = start;
-    try {
-      const captured = capture();
-      const costMs = clock.monotonicNow() - start;
-      this.#isComputing = true;
-      clock.defer(() => void this.#finish(running, index, captured, costMs));
-    } catch (error) {
-      this.#costs = [this.#costs[1], clock.monotonicNow() - start];
-      clock.defer(() => this.#onFailure(error));
-    }
+    this.#isComputing = true;
+    const mayBeSlow = this.#hasDigested ? this.lastCostMs >= SLOW_MS : running.replayed > 0;
+    this.#hasDigested = true;
+    const compute = (): Promise<void> => this.#compute(running, index, start);
+    void (mayBeSlow && wrapSlow !== undefined ? wrapSlow(compute) : compute());
   }
 
   /** Answers another member's request for digests. Null while this member takes no part. */
   answer(request: unknown): DigestReport | null {
     return this.#running?.exchange.answer(request) ?? null;
+  }
+
+  /** Captures the digest now, and finishes it outside of `apply`. */
+  #compute(running: Running, index: number, askedAt: number): Promise<void> {
+    const { clock, capture } = this.#options;
+    return new Promise((resolve) => {
+      if (this.#running === null) return resolve();
+      const start = clock.monotonicNow();
+      try {
+        this.#waitedMs = start - askedAt;
+        const captured = capture();
+        const costMs = clock.monotonicNow() - start;
+        clock.defer(() => resolve(this.#finish(running, index, captured, costMs)));
+      } catch (error) {
+        this.#isComputing = false;
+        this.#costs = [this.#costs[1], clock.monotonicNow() - start];
+        clock.defer(() => resolve(this.#onFailure(error)));
+      }
+    });
   }
 
   async #finish(running: Running, index: number, captured: CapturedDigest, captureMs: number): Promise<void> {
@@ -211,8 +233,14 @@ export class DigestMonitor {
     return applied > this.#covered ? applied : 0;
   }
 
+  /** Calls also wait while `wrapSlow` does, so that time counts towards the spacing of slow digests. */
+  get #ownCostMs(): number {
+    const costMs = Math.min(...this.#costs);
+    return costMs < SLOW_MS ? costMs : costMs + this.#waitedMs;
+  }
+
   get #highestCostMs(): number {
-    return Math.max(Math.min(...this.#costs), ...this.#peerCosts.values());
+    return Math.max(this.#ownCostMs, ...this.#peerCosts.values());
   }
 
   #isDue(): boolean {

@@ -13,9 +13,8 @@ export function jsonSnapshots(machine: JsonStateMachine): UserSnapshots {
       while (step.done !== true) step = work.next();
       return Buffer.concat(step.value);
     },
-    async restore(chunks, hold) {
+    async restore(chunks) {
       const snapshot = await readJson(chunks);
-      while (hold !== null && hold.released !== null) await hold.released;
       const untrusted: { restore(snapshot: unknown): unknown } = machine;
       let returned: unknown;
       try {

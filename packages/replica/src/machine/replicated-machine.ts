@@ -168,12 +168,13 @@ export class ReplicatedMachine<
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    while (this.#hold !== null && this.#hold.released !== null) await this.#hold.released;
     const before = this.level;
     this.#isRestoring = true;
     this.#isChanged = true;
     await readSnapshot(this.kind, chunks, async (state, user) => {
       this.#expectKnown(state.level, 'the snapshot');
-      await this.#adapter.restore(user, this.#hold);
+      await this.#adapter.restore(user);
       this.#state = state;
     });
     this.#isRestoring = false;

@@ -16,7 +16,7 @@ const START_BYTES = 7;
 export interface UserSnapshots {
   /** With `hold`, a large JSON state is encoded in slices; without, at once. */
   snapshot(hold: StateHold | null): SnapshotBytes;
-  restore(chunks: AsyncIterable<Uint8Array>, hold: StateHold | null): Promise<void>;
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 /** What a replica keeps beside the user's state. */

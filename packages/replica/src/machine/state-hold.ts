@@ -5,7 +5,7 @@ import { runInSlices } from '../util/run-in-slices.ts';
 type Work<Value> = Generator<void, Value, undefined>;
 
 /**
- * Keeps the state of a JSON machine still while it is read in pieces. Its `snapshot()` returns the live state, so applying
+ * Keeps the user's state still while it is read. The `snapshot()` of a JSON machine returns the live state, so applying
  * and restoring wait meanwhile; heartbeats and replication go on.
  */
 export class StateHold {
@@ -35,17 +35,30 @@ export class StateHold {
     return (await runInSlices(this.during(work), this.#clock, this.#clock))?.value as Value;
   }
 
+  /** Holds the state from now until `reading` has settled. */
+  async until(reading: Promise<void>): Promise<void> {
+    this.#enter();
+    await reading.finally(() => this.#leave());
+  }
+
   *#holding<Value>(work: Work<Value>): Work<Value> {
-    this.#readers++;
-    this.#released ??= new Promise((resolve) => (this.#release = resolve));
+    this.#enter();
     try {
       yield;
       return yield* work;
     } finally {
-      if (--this.#readers === 0) {
-        this.#released = null;
-        this.#release();
-      }
+      this.#leave();
     }
+  }
+
+  #enter(): void {
+    this.#readers++;
+    this.#released ??= new Promise((resolve) => (this.#release = resolve));
+  }
+
+  #leave(): void {
+    if (--this.#readers > 0) return;
+    this.#released = null;
+    this.#release();
   }
 }

@@ -58,6 +58,7 @@ export interface MemberStart {
 export interface MemberProgram<Result> {
   readonly stateMachine: StateMachine<Result>;
   readonly applyGate?: NodeOptions<Result>['applyGate'];
+  readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
@@ -305,6 +306,7 @@ export class Member<Result> {
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
       applyGate: this.#program.applyGate,
+      wrapSnapshot: this.#program.wrapSnapshot,
       onEvent: (event) => {
         if (event.type === 'warning' && event.code === 'unreadable_snapshot')
           this.#options.onWarning({ component: 'storage', code: event.code, message: event.message });

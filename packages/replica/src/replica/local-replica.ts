@@ -14,6 +14,8 @@ import type { MemberList } from '../members/member-list.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { releaseTooOld } from '../members/refusals.ts';
 import { TimedLogStore } from '../metrics/timed-log-store.ts';
+import { announceSnapshots } from '../pauses/announce-snapshots.ts';
+import { PauseAnnouncer } from '../pauses/pause-announcer.ts';
 import { Calls } from '../proposals/calls.ts';
 import { checkCallOptions } from '../proposals/check-options.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
@@ -45,6 +47,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #member: Member<Outcome>;
   readonly #calls: Calls<Machine>;
   readonly #digests: DigestMonitor;
+  readonly #pauses: PauseAnnouncer;
   readonly #leaderWork: LeaderWork<Machine>;
   readonly #metrics: ReplicaMetrics;
   #isOpen = false;
@@ -67,7 +70,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#clock = clock;
     this.#events = events;
     this.#machine = machine;
-    this.#member = new Member(options, this.#program());
+    this.#pauses = new PauseAnnouncer(clock);
+    this.#member = new Member(options, this.#program(hold));
     this.#calls = new Calls({
       id,
       machine,
@@ -88,6 +92,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
           results: machine.resultsChecksum,
           hold,
         }),
+      wrapSlow: (compute) => hold.until(this.#pauses.during(compute)),
       onEvent: events.emit,
     });
     this.#leaderWork = new LeaderWork(this.#calls, clock);
@@ -207,12 +212,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
   }
 
-  #program(): MemberProgram<Outcome> {
+  #program(hold: StateHold): MemberProgram<Outcome> {
     const machine = this.#machine;
     const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
     return {
       stateMachine: machine,
       applyGate: (entries) => machine.gate(entries),
+      wrapSnapshot: announceSnapshots(this.#pauses, hold, this.#clock),
       traits: {
         release: `replica of level ${machine.newestLevel}`,
         newestLevel: machine.newestLevel,
@@ -226,7 +232,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       openLog: ({ logStore }) => (this.#metrics.log = new TimedLogStore(logStore, this.#clock)),
       onCertificates: (certificates) => this.#metrics.certificates.push(certificates),
       extendHooks: (hooks) =>
-        initial.extend(withFormat(withDigests(hooks, this.#digests), () => machine.format)),
+        initial.extend(
+          withFormat(withDigests(this.#pauses.extend(hooks), this.#digests), () => machine.format),
+        ),
       prepare: (start) => initial.reset(start),
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
@@ -239,8 +247,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#cancelWarning();
     this.#calls.attach(node);
     this.#leaderWork.attach(node);
-    if (network !== null)
-      this.#digests.attach({ node, network, identity: membership?.memberIdentity?.identity ?? '' });
+    if (network === null) return;
+    this.#pauses.attach({ node, network });
+    this.#digests.attach({ node, network, identity: membership?.memberIdentity?.identity ?? '' });
   }
 
   #onEvent(event: NodeEvent): void {
@@ -302,6 +311,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#calls.close(this.#failure ?? undefined);
     await this.#member.stopTasks();
     this.#digests.stop();
+    this.#pauses.stop();
     await within(this.#clock, CLOSE_MS, this.#member.close());
     this.#machine.release();
     this.#settleClosed();

@@ -1,0 +1,20 @@
+import { RaftError } from '../errors.ts';
+import type { NodeId } from '../raft/types.ts';
+
+/** The peers whose silence is expected, and so is not taken for a failure. */
+export class Excuses {
+  readonly #until = new Map<NodeId, number>();
+
+  set(peer: NodeId, forMs: number, now: number): void {
+    if (!(Number.isFinite(forMs) && forMs >= 0))
+      throw new RaftError('invalid_argument', `expected milliseconds from 0 on, got ${forMs}`);
+    this.#until.set(peer, now + forMs);
+  }
+
+  /** Those that are excused `now`; null if there is none. */
+  at(now: number): readonly NodeId[] | null {
+    if (this.#until.size === 0) return null;
+    for (const [peer, until] of this.#until) if (until <= now) this.#until.delete(peer);
+    return this.#until.size === 0 ? null : [...this.#until.keys()];
+  }
+}
