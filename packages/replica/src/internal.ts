@@ -7,6 +7,7 @@
 export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
 export { ReplicaError } from './errors.ts';
 export { runInSlices } from './util/run-in-slices.ts';
+export { ReplicatedMachine } from './machine/replicated-machine.ts';
 export { whyNotJson } from './machine/strict-json.ts';
 export { diskOf, type Disk } from './member/disk-monitor.ts';
 export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
@@ -46,6 +47,8 @@ export { add, addCounter, addGauge, addHistograms, MetricRegistry } from './metr
 export { TimedLogStore } from './metrics/timed-log-store.ts';
 export { founderOf, recordFounder, type Founder } from './recovery/founder.ts';
 export { keepLog } from './recovery/keep-log.ts';
+export { recoverDirectory } from './recovery/recover.ts';
+export { restoreDirectory } from './recovery/restore.ts';
 export { inspectSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Certificates, type ClientTls, type PeerTls } from './tls/certificates.ts';
 export { transportTls } from './tls/credentials.ts';
@@ -63,4 +66,4 @@ export { deduplicate } from './sessions/deduplicate.ts';
 export { Session, type AnswerFormat } from './sessions/session.ts';
 export { Sessions } from './sessions/sessions.ts';
 export { openReplica, type LocalReplica } from './replica/local-replica.ts';
-export { CLUSTER_ID_PREFIX, type ReplicaSettings } from './replica/settings.ts';
+export { CLUSTER_ID_PREFIX, memberOptionsOf, type ReplicaSettings } from './replica/settings.ts';

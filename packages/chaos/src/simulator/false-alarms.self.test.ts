@@ -1,8 +1,10 @@
-import type { ProposeOptions, ReplicaError } from '@seaworthy/replica';
+import assert from 'node:assert';
+
+import type { ApplyContext, ProposeOptions, ReplicaError } from '@seaworthy/replica';
 import { expect, it } from 'vitest';
 
 import { simulate } from './index.ts';
-import { ByteCounter, Counter, counterModel } from './machines.test.support.ts';
+import { ByteCounter, Counter, counterModel, Hidden } from './machines.test.support.ts';
 import { chooseMachinePlan } from './plan.ts';
 
 /** What fails here is a bug of the simulator, or of `startReplica`. */
@@ -33,6 +35,7 @@ it('finds nothing in a counter whose clients retry until they know the outcome',
   expect(summary.undecided).toBe(0);
   for (const name of ['reads', 'unknownOutcomes', 'restarts', 'restores'] as const)
     expect(summary[name]).toBeGreaterThan(20);
+  for (const name of ['quietTimes', 'rebuilds'] as const) expect(summary[name]).toBeGreaterThan(12);
 });
 
 it.each([false, true])(
@@ -49,6 +52,63 @@ it.each([false, true])(
     });
   },
 );
+
+it('finds nothing in equal states whose bytes differ, nor in a query that chooses by chance', async () => {
+  await simulate({
+    stateMachine: () => new Hidden(),
+    workload: async ({ replica, random }) => {
+      await replica().propose(Uint8Array.of(random.below(9)));
+      await replica().read(({ sums }) => sums[random.pick(['total', 'highest'] as const)]);
+    },
+    seeds: [3],
+    durationMs: 4_000,
+  });
+});
+
+it('finds nothing in properties that are undefined, and so come back in another order', async () => {
+  interface Job {
+    worker?: string | undefined;
+    readonly id: number;
+  }
+  await simulate({
+    stateMachine: () => ({
+      jobs: [] as Job[],
+      apply(isTaken: boolean, { index }: ApplyContext): unknown {
+        if (!isTaken) return this.jobs.push({ worker: undefined, id: index });
+        return Object.assign(this.jobs.shift() ?? {}, { worker: 'w' });
+      },
+      snapshot(): Job[] {
+        return this.jobs;
+      },
+      restore(jobs: Job[]): void {
+        this.jobs = jobs;
+      },
+    }),
+    workload: ({ replica, random }) => replica().propose(random.chance(0.4)),
+    seeds: 2,
+  });
+});
+
+it('finds nothing in a scheduler that proposes within its term', async () => {
+  const terms = new Set<number>();
+  await simulate({
+    stateMachine: () => new Counter(),
+    clients: 1,
+    workload: ({ replicas, sleep }) =>
+      Promise.all(
+        replicas.map((replica) =>
+          replica.whileLeader(async ({ term, signal, propose }) => {
+            terms.add(term);
+            // Nothing but its own commands may change the state during a term.
+            for (let { value } = replica.stateMachine; !signal.aborted; await sleep(10))
+              assert.equal(await propose(1), ++value);
+          }),
+        ),
+      ),
+    seeds: [3],
+  });
+  expect(terms.size).toBeGreaterThan(1);
+});
 
 it('finds nothing in an upgrade that adds a command at a new level', async () => {
   class Resettable extends Counter {
@@ -82,6 +142,9 @@ it('finds nothing in a client that uses its buffer again while the member is pau
       await answer;
     },
     invariants: { 'is even': ({ value }) => value % 2 === 0 },
-    plan: JSON.stringify({ ...chooseMachinePlan(1, { clients: 3, durationMs: 3_000 }), faults }),
+    plan: JSON.stringify({
+      ...chooseMachinePlan(1, { clients: 3, durationMs: 3_000, maxQuietMs: 0 }),
+      faults,
+    }),
   });
 });

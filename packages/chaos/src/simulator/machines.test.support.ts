@@ -1,6 +1,8 @@
+import { deserialize, serialize } from 'node:v8';
+
 import type { Entry } from '@seaworthy/core';
 import { defineModel, ILLEGAL } from '@seaworthy/porcupine';
-import type { AnyStateMachine } from '@seaworthy/replica';
+import type { AnyStateMachine, ApplyContext } from '@seaworthy/replica';
 
 import { simulate, SimulationError, type SimulatedClient, type SimulationOptions } from './index.ts';
 import { chooseMachinePlan } from './plan.ts';
@@ -50,6 +52,48 @@ export class ByteCounter {
   }
 }
 
+interface Sums {
+  total: number;
+  highest: number;
+}
+
+/** Adds the first byte of each command. Nothing of its state is visible, and its snapshot is `v8.serialize`. */
+export class Hidden {
+  #sums: Sums = { total: 0, highest: 0 };
+  /** It stands for whatever makes the bytes of equal states differ. */
+  #restores = 0;
+  readonly #forgets: boolean;
+
+  constructor({ forgets = false } = {}) {
+    this.#forgets = forgets;
+  }
+
+  get sums(): Sums {
+    return this.#sums;
+  }
+
+  apply(entries: readonly (Entry & ApplyContext)[]): unknown[] {
+    return entries.map(({ data }) => {
+      const [amount = 0] = data;
+      // The bytes are the state machine's own.
+      data.fill(0);
+      this.#sums.highest = Math.max(this.#sums.highest, amount);
+      return (this.#sums.total += amount);
+    });
+  }
+
+  snapshot(): Uint8Array {
+    return serialize([this.#forgets ? { ...this.#sums, highest: 0 } : this.#sums, this.#restores]);
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const parts: Uint8Array[] = [];
+    for await (const chunk of chunks) parts.push(chunk);
+    [this.#sums] = deserialize(Buffer.concat(parts)) as [Sums];
+    this.#restores++;
+  }
+}
+
 export async function* partsOf(bytes: () => Uint8Array): AsyncIterable<Uint8Array> {
   yield await Promise.resolve(bytes());
 }
@@ -74,7 +118,7 @@ export async function failureOf<Machine extends AnyStateMachine, Shared = undefi
 ): Promise<SimulationError> {
   try {
     for (let seed = 1; seed <= 10; seed++) {
-      const plan = JSON.stringify(chooseMachinePlan(seed, { clients: 3, durationMs: 3_000 }));
+      const plan = JSON.stringify(chooseMachinePlan(seed, { clients: 3, durationMs: 3_000, maxQuietMs: 0 }));
       await simulate({ plan, ...options, seeds: undefined as never });
     }
   } catch (error) {

@@ -3,11 +3,21 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { ReplicaError } from '@seaworthy/replica';
+import type { Entry } from '@seaworthy/core';
+import type { ApplyContext, ReplicaError } from '@seaworthy/replica';
 import { describe, expect, it } from 'vitest';
 
 import { simulate, type SimulatedClient, type SimulationError } from './index.ts';
-import { addOne, ByteCounter, Counter, counterModel, failureOf, partsOf } from './machines.test.support.ts';
+import {
+  addOne,
+  ByteCounter,
+  Counter,
+  counterModel,
+  failureOf,
+  Hidden,
+  partsOf,
+} from './machines.test.support.ts';
+import { chooseMachinePlan } from './plan.ts';
 
 const counter = { stateMachine: () => new Counter(), workload: addOne };
 const HERE = String.raw`\S*mistakes\.self\.test\.ts:\d+`;
@@ -140,6 +150,68 @@ describe('a state machine', () => {
     }
     const { message } = await failureOf({ ...counter, stateMachine: (): Counter => new Forgetful() });
     expect(message).toMatch(/the result is 1 instead of 2\. .* #private field/);
+  });
+
+  it('whose bytes forget what only a read or the digest shows is reported', async () => {
+    const forgetful = (): Hidden => new Hidden({ forgets: true });
+    const byRead = await failureOf({
+      stateMachine: forgetful,
+      workload: async ({ replica }) => {
+        await replica().propose(Uint8Array.of(7));
+        await replica().read(({ sums }) => sums);
+      },
+    });
+    expect(byRead.message).toContain('the value of a read.highest is 0 instead of 7');
+    const byDigest = await failureOf({
+      stateMachine: () => {
+        const machine = forgetful();
+        return Object.assign(machine, { digest: () => machine.sums.highest });
+      },
+      workload: ({ replica }) => replica().propose(Uint8Array.of(7)),
+    });
+    expect(byDigest.message).toContain('digest() is 7, but 0 once the snapshot is restored');
+  });
+
+  it.each<[string, (machine: Hidden, entries: readonly (Entry & ApplyContext)[]) => unknown]>([
+    ['come from the first entry of a batch', (_, [first]) => first?.index],
+    ['are changed by later entries', ({ sums }) => sums],
+  ])('whose results %s is reported', async (_, resultOf) => {
+    class Batching extends Hidden {
+      override apply(entries: readonly (Entry & ApplyContext)[]): unknown[] {
+        return super.apply(entries).map(() => resultOf(this, entries));
+      }
+    }
+    const { property, message } = await failureOf({
+      stateMachine: () => new Batching(),
+      workload: ({ replica }) => replica().propose(Uint8Array.of(1)),
+    });
+    expect(property).toBe('batching');
+    expect(message).toContain('Members cut their batches at different places');
+  });
+
+  it.each<[string, number, (context: ApplyContext, first: ApplyContext) => number]>([
+    ['its age, after a quiet time', 1, ({ time }, first) => time - first.time],
+    ['the index, after a restore', 2, ({ index }) => index],
+    ['the index, after a recovery', 3, ({ index }) => index],
+  ])('that has 31 bits for %s, is reported', async (_, seed, numberOf) => {
+    class Narrow {
+      first: ApplyContext | null = null;
+      apply(_: unknown, context: ApplyContext): void {
+        Buffer.alloc(4).writeInt32LE(numberOf(context, (this.first ??= context)));
+      }
+      snapshot(): ApplyContext | null {
+        return this.first;
+      }
+      restore(first: ApplyContext | null): void {
+        this.first = first;
+      }
+    }
+    const plan = JSON.stringify(
+      chooseMachinePlan(seed, { clients: 1, durationMs: 3_000, maxQuietMs: 2 ** 32 }),
+    );
+    await expect(
+      simulate({ stateMachine: () => new Narrow(), workload: ({ replica }) => replica().propose(1), plan }),
+    ).rejects.toThrow(/apply\(\) threw .* out of range/);
   });
 
   it('whose order of iteration changes through a snapshot is reported only if that matters', async () => {

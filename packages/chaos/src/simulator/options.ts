@@ -10,7 +10,13 @@ import type { SimulationOptions } from './types.ts';
 export type Settings = SimulationOptions<AnyStateMachine, unknown> & {
   readonly clients: number;
   readonly durationMs: number;
+  readonly maxQuietMs: number;
 };
+
+/** Thirty days, which is more than 2^31 ms. */
+const DEFAULT_MAX_QUIET_MS = 2_592_000_000;
+/** A year. */
+const MAX_QUIET_MS = 31_622_400_000;
 
 const seed = z.number().int().min(0).max(4_294_967_295);
 
@@ -39,6 +45,7 @@ const schema = z.strictObject({
   timeLimitMs: z.number().positive().optional(),
   clients: z.number().int().min(1).max(100).optional(),
   durationMs: z.number().min(2_000).max(3_600_000).optional(),
+  maxQuietMs: z.number().min(0).max(MAX_QUIET_MS).optional(),
   upgradeFrom: factory.optional(),
   ignoreFields: z.array(z.string()).optional(),
   guards: z.boolean().optional(),
@@ -54,7 +61,8 @@ export function checkOptions(given: unknown): Settings {
   if (options.upgradeFrom !== undefined) checkFactory('upgradeFrom', options.upgradeFrom);
   if (options.plan !== undefined && options.seeds !== undefined)
     throw new ChaosError('bad_arguments', 'simulate: expected seeds or a plan, not both');
-  return { ...options, clients: options.clients ?? 3, durationMs: options.durationMs ?? 8_000 };
+  const { clients = 3, durationMs = 8_000, maxQuietMs = DEFAULT_MAX_QUIET_MS } = options;
+  return { ...options, clients, durationMs, maxQuietMs };
 }
 
 function checkFactory(name: string, make: () => unknown): void {

@@ -5,6 +5,7 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { clusterPlan, parsePlan } from '../sim/plan-schema.ts';
 import type { ClusterPlan, Fault, Target } from '../sim/plan.ts';
 import { chooseClusterPlan } from '../sim/world/choose-plan.ts';
+import { chooseEvents, clusterEvent, type ClusterEvent } from './events.ts';
 
 /** Everything that makes up a run of a user's state machine. */
 export interface MachinePlan extends ClusterPlan {
@@ -12,6 +13,7 @@ export interface MachinePlan extends ClusterPlan {
   readonly answerLoss: number;
   /** The most rounds of each client. */
   readonly rounds: number;
+  readonly events: readonly ClusterEvent[];
 }
 
 /** Faults come so many times as often as in the store's runs, which last a minute. */
@@ -26,15 +28,26 @@ const MAX_ROUNDS = 1_000_000;
 /** Mistakes that a member refuses before its state machine sees anything of them. */
 const LEFT_OUT: ReadonlySet<Fault['type']> = new Set(['old-disk', 'copied-disk', 'wrong-list']);
 
+const LOSES_DISK: ReadonlySet<Fault['type']> = new Set([
+  'emptied-disk',
+  'bit-rot',
+  'torn-write',
+  'misdirected-write',
+]);
+
 /** The one way in which a replica joins. */
 const JOIN = { as: 'voter', invited: false, replaces: null } as const;
 
-const schema = clusterPlan.extend({ answerLoss: z.number().min(0).max(1), rounds: z.number().int().min(1) });
+const schema = clusterPlan.extend({
+  answerLoss: z.number().min(0).max(1),
+  rounds: z.number().int().min(1),
+  events: z.array(clusterEvent).default([]),
+});
 
 /** Draws a short run with frequent snapshots and restarts. */
 export function chooseMachinePlan(
   seed: number,
-  most: { readonly clients: number; readonly durationMs: number },
+  most: { readonly clients: number; readonly durationMs: number; readonly maxQuietMs: number },
 ): MachinePlan {
   const random = new SeededRandom(seed ^ 0x3ac1);
   const { clients, durationMs } = most;
@@ -57,6 +70,8 @@ export function chooseMachinePlan(
     keys: 1,
     lulls: 1,
   });
+  const events = chooseEvents(seed, new SeededRandom(seed ^ 0x71e7), most);
+  const rebuild = events.find(({ type }) => type === 'restore' || type === 'recover');
   const drawn = plan.faults
     .filter(({ type }) => !LEFT_OUT.has(type))
     .map((fault) => ({
@@ -73,14 +88,35 @@ export function chooseMachinePlan(
     survival: random.pick([null, 0, 1]),
   }));
   const faults = [...drawn, ...restarts]
-    .filter(({ atMs }) => atMs < durationMs)
+    .filter(
+      (fault) => fault.atMs < durationMs && (rebuild === undefined || allowsRebuild(fault, rebuild.atMs)),
+    )
     .sort((a, b) => a.atMs - b.atMs);
   const link = {
     ...plan.link,
     maxDelayMs: Math.min(plan.link.maxDelayMs, WORST_LINK.maxDelayMs),
     loss: Math.min(plan.link.loss, WORST_LINK.loss),
   };
-  return { ...plan, link, durationMs, faults, answerLoss: random.pick([0.03, 0.1, 0.2]), rounds: MAX_ROUNDS };
+  const spares = rebuild === undefined ? plan.spares : 0;
+  return {
+    ...plan,
+    spares,
+    link,
+    durationMs,
+    faults,
+    events,
+    answerLoss: random.pick([0.03, 0.1, 0.2]),
+    rounds: MAX_ROUNDS,
+  };
+}
+
+/**
+ * A new cluster is made of the members that the first one began with. It grows from one voter, so the loss of any disk
+ * may be that of its majority, also if the disk was a learner's when it was damaged.
+ */
+function allowsRebuild(fault: Fault, atMs: number): boolean {
+  if (fault.type === 'join' || (fault.type === 'member' && fault.change !== 'lead')) return false;
+  return !LOSES_DISK.has(fault.type) || (fault.atMs < atMs && fault.when === undefined);
 }
 
 /** Reads the `plan` of a `SimulationError`. */

@@ -11,18 +11,24 @@ import { runCheck } from './machine/reference.ts';
 import { nextTurn } from './next-turn.ts';
 import type { Settings } from './options.ts';
 import type { MachinePlan } from './plan.ts';
+import { Rebuilder } from './rebuilder.ts';
 
 /** The result of one run, with what its report and the summary need. */
 export interface MachineRun extends ClusterRunResult<MachinePlan> {
   readonly seen: Observations;
   readonly commands: number;
   readonly restores: number;
+  readonly quietTimes: number;
+  readonly rebuilds: number;
   readonly cause: unknown;
 }
 
 /** A round must end so long after the faults, or after the sleep that it was in then. */
 const LAST_ROUND_MS = 30_000;
 const MAX_SLEEP_MS = 600_000;
+/** So many commands should follow the last event of a run. It waits so long for them after its faults. */
+const COMMANDS_AFTER_EVENT = 10;
+const AFTER_EVENT_MS = 3_000;
 const PROBE_MS = 1_000;
 const PROBE_AGAIN_MS = 50;
 
@@ -44,6 +50,8 @@ export async function runPlan(plan: MachinePlan, settings: Settings): Promise<Ma
       seen: load.seen,
       commands: world.commands,
       restores: world.restores,
+      quietTimes: world.quietTimes,
+      rebuilds: world.rebuilds,
       cause: world.cause,
     };
   } finally {
@@ -54,15 +62,18 @@ export async function runPlan(plan: MachinePlan, settings: Settings): Promise<Ma
 /** The clients of one run, and the checks at its end. */
 class WorkloadRun implements SimulatedLoad {
   readonly seen: Observations;
+  readonly #rebuilder: Rebuilder;
   readonly #world: MachineWorld;
   readonly #settings: Settings;
   readonly #clients: Client[] = [];
   readonly #stackTraceLimit = Error.stackTraceLimit;
   #shared: unknown;
+  #whyUndecided: string | null = null;
 
   constructor(world: MachineWorld, settings: Settings) {
     this.#world = world;
     this.#settings = settings;
+    this.#rebuilder = new Rebuilder(world);
     this.seen = new Observations(() => world.scheduler.nowMs);
   }
 
@@ -79,6 +90,10 @@ class WorkloadRun implements SimulatedLoad {
     for (let id = 1; id <= world.plan.clients; id++)
       this.#clients.push(new Client({ id, world, settings, shared, seen }));
     for (const client of this.#clients) client.start();
+    for (const event of world.plan.events.filter(({ atMs }) => atMs < world.plan.durationMs))
+      world.scheduler.schedule(event.atMs, () =>
+        event.type === 'quiet' ? world.keepQuiet(event.forMs) : this.#rebuilder.begin(event),
+      );
   }
 
   async finish(faults: FaultInjector): Promise<void> {
@@ -90,6 +105,8 @@ class WorkloadRun implements SimulatedLoad {
         'state-machine',
         "The state machine's snapshot() or restore() waits for something outside the simulation, such as a file, zlib's streams or a real timer. Use their synchronous forms.",
       );
+    await this.#followEvents(faults);
+    await this.#rebuilder.stop();
     await finish(world, faults, { open: 0, stop, probe: (done) => this.#probe(done) });
     const { nowMs } = world.scheduler;
     const wakesAtMs = Math.min(
@@ -105,9 +122,28 @@ class WorkloadRun implements SimulatedLoad {
     else if (clients.some(({ isBusy }) => isBusy)) world.fail('workload', REAL_WAIT);
     // Again, for the commands of the last rounds.
     await converge(world, () => null);
+    this.#whyUndecided = this.#check();
+    await this.#rebuilder.loseCommands();
   }
 
   judge(): string | null {
+    return this.#whyUndecided;
+  }
+
+  /** Faults may have kept an event from happening, or every command after it from being applied. Then the clients go on without them. */
+  async #followEvents(faults: FaultInjector): Promise<void> {
+    const world = this.#world;
+    const isDone = (): boolean =>
+      this.#rebuilder.pending === 0 &&
+      world.scheduler.nowMs > world.restsUntilMs &&
+      world.commandsSinceEvent >= COMMANDS_AFTER_EVENT;
+    if (world.plan.events.length === 0 || isDone()) return;
+    faults.healAll();
+    await world.run(world.scheduler.nowMs + AFTER_EVENT_MS, isDone);
+  }
+
+  /** Runs `atEnd` and the model. Says why there is no verdict, if there is none. */
+  #check(): string | null {
     const world = this.#world;
     const { atEnd, model } = this.#settings;
     if (world.violation !== null) return null;
@@ -140,6 +176,9 @@ class WorkloadRun implements SimulatedLoad {
     if (leader === undefined) return again();
     callMember({ node: leader, scheduler }, undefined, ({ replica }, signal) =>
       replica.openSession({ timeoutMs: PROBE_MS, signal }),
-    ).then(done, again);
+    ).then((session) => {
+      this.#world.seeSession(session);
+      done();
+    }, again);
   }
 }

@@ -2,6 +2,7 @@ import type { AnyStateMachine } from '@seaworthy/replica';
 
 import type { Violation } from '../sim/plan.ts';
 import { shrinkPlan, type ShrinkSearch } from '../sim/shrink.ts';
+import { leaveOut } from '../util/leave-out.ts';
 import { describeFailure } from './describe-failure.ts';
 import { checkOptions, type Settings } from './options.ts';
 import { chooseMachinePlan, readMachinePlan, type MachinePlan } from './plan.ts';
@@ -10,10 +11,12 @@ import { SimulationError } from './simulation-error.ts';
 import { addRun, NOTHING } from './summary.ts';
 import type { SimulationOptions, SimulationSummary } from './types.ts';
 
-/** Without `seeds` and `timeLimitMs`. With the time for shrinking, that fits the 5 s of a test in vitest. */
-const DEFAULTS = { seeds: 20, timeLimitMs: 1_500 };
-/** The real time for shrinking, unless a quarter of `timeLimitMs` is more. */
-const SHRINK_MS = 1_500;
+/** Without `seeds` and `timeLimitMs`. Each kind of event comes twice. */
+const DEFAULT_SEEDS = 6;
+/** Shrinking gets so many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
+const SHRINK_STEPS = 10_000;
+/** What setting up a run costs, in steps. */
+const STEPS_PER_RUN = 300;
 
 /**
  * Runs a state machine and its clients on a simulated cluster, under faults of network, disks, clocks and members.
@@ -26,8 +29,7 @@ export async function simulate<Machine extends AnyStateMachine, Shared = undefin
   options: SimulationOptions<Machine, Shared>,
 ): Promise<SimulationSummary> {
   const settings = checkOptions(options);
-  const { seeds, timeLimitMs = seeds === undefined ? DEFAULTS.timeLimitMs : Infinity } = settings;
-  const endMs = realMs() + timeLimitMs;
+  const endMs = realMs() + (settings.timeLimitMs ?? Infinity);
   let summary = NOTHING;
   let last: MachineRun | null = null;
   for (const plan of plansOf(settings)) {
@@ -46,7 +48,7 @@ export async function simulate<Machine extends AnyStateMachine, Shared = undefin
 }
 
 function* plansOf(settings: Settings): Iterable<MachinePlan> {
-  const { plan, timeLimitMs, seeds = timeLimitMs === undefined ? DEFAULTS.seeds : Infinity } = settings;
+  const { plan, timeLimitMs, seeds = timeLimitMs === undefined ? DEFAULT_SEEDS : Infinity } = settings;
   if (plan !== undefined) yield readMachinePlan(plan);
   else if (typeof seeds !== 'number') for (const seed of seeds) yield chooseMachinePlan(seed, settings);
   else for (let seed = 1; seed <= seeds; seed++) yield chooseMachinePlan(seed, settings);
@@ -63,15 +65,22 @@ function whyNoPass({ commands, undecided, seeds }: SimulationSummary, { seen }: 
 async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Settings): Promise<MachineRun> {
   // Another run of a workload that hangs or has real effects tells nothing more.
   if (settings.plan !== undefined || failure.violation?.property === 'workload') return failure;
-  const endMs = realMs() + Math.max(SHRINK_MS, (settings.timeLimitMs ?? 0) / 4);
+  const endMs = realMs() + (settings.timeLimitMs ?? 0) / 4;
+  let steps = 0;
   const runs = new WeakMap([[failure.plan, failure]]);
   const tryPlan = async (plan: MachinePlan): Promise<MachineRun | null> => {
-    if (realMs() >= endMs) return null;
+    if (steps >= SHRINK_STEPS && realMs() >= endMs) return null;
     const run = await runPlan(plan, settings);
+    steps += STEPS_PER_RUN + run.steps;
     runs.set(plan, run);
     return run;
   };
   const simplify = async (search: ShrinkSearch<MachinePlan>): Promise<void> => {
+    await leaveOut(
+      search.plan.events,
+      (events) => search.stillFails({ events }),
+      () => false,
+    );
     await search.stillFails({ answerLoss: 0 });
     // Fewer clients need more time than is left of the run.
     const durationMs = Math.min(

@@ -11,6 +11,8 @@ export const NOTHING: SimulationSummary = {
   elections: 0,
   restarts: 0,
   restores: 0,
+  quietTimes: 0,
+  rebuilds: 0,
   undecided: 0,
   text: '',
 };
@@ -26,6 +28,8 @@ export function addRun(before: SimulationSummary, run: MachineRun): SimulationSu
     elections: before.elections + run.exercised.elections,
     restarts: before.restarts + run.exercised.recoveries,
     restores: before.restores + run.restores,
+    quietTimes: before.quietTimes + run.quietTimes,
+    rebuilds: before.rebuilds + run.rebuilds,
     undecided: before.undecided + (run.verdict === 'unknown' ? 1 : 0),
   };
   const parts = [
@@ -36,6 +40,8 @@ export function addRun(before: SimulationSummary, run: MachineRun): SimulationSu
     count(sum.elections, 'election'),
     count(sum.restarts, 'restart'),
     count(sum.restores, 'restored snapshot'),
+    count(sum.quietTimes, 'quiet time'),
+    count(sum.rebuilds, 'restored or recovered cluster'),
   ];
   const undecided =
     sum.undecided === 0 ? '' : ` The model's checker could not decide ${count(sum.undecided, 'run')}.`;

@@ -47,7 +47,7 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
    * command as input and its result as output; see {@link SimulatedClient.record} for others.
    */
   readonly model?: Model<unknown, unknown, unknown>;
-  /** How many seeds to run, from 1, or which. Default: as many as fit `timeLimitMs`, or up to 20 within 1.5 s. */
+  /** How many seeds to run, from 1, or which. Default: as many as fit `timeLimitMs`, or 6 without it. */
   readonly seeds?: number | readonly number[];
   /** Real milliseconds after which no further seed is begun. */
   readonly timeLimitMs?: number;
@@ -55,6 +55,8 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
   readonly clients?: number;
   /** The virtual time for which a run has faults and begins rounds. Default 8,000. */
   readonly durationMs?: number;
+  /** The longest time for which all clients rest; 0 for never. Default 30 days. */
+  readonly maxQuietMs?: number;
   /** The previous release of the state machine. Members begin with it, and are upgraded one by one. */
   readonly upgradeFrom?: () => AnyStateMachine;
   /** Names of fields that are not replicated state, such as caches and metrics. They are not compared. */
@@ -80,6 +82,9 @@ export interface SimulationSummary {
   readonly restarts: number;
   /** How often a member restored a snapshot. */
   readonly restores: number;
+  readonly quietTimes: number;
+  /** How often a new cluster was made of a backup or of one member's disk. */
+  readonly rebuilds: number;
   /** Runs whose history the model's checker could not decide within its budget. */
   readonly undecided: number;
   /** The same in a sentence. */

@@ -35,6 +35,11 @@ export class ComputerClock {
     return this.monotonicMs + this.#wallOffsetMs;
   }
 
+  /** Moves both clocks on, while no timer fires. */
+  skip(ms: number): void {
+    this.#shownMs += ms;
+  }
+
   jumpWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }

@@ -115,6 +115,10 @@ export class Client {
     return this.#chance.chance(this.#options.world.plan.answerLoss);
   }
 
+  seeSession(id: number): void {
+    this.#options.world.seeSession(id);
+  }
+
   countRead(): void {
     this.#options.seen.reads++;
   }
@@ -268,6 +272,7 @@ export class Client {
   async #playRound(): Promise<void> {
     const { id, world, seen } = this.#options;
     if (this.#state !== 'running' || this.#round >= world.plan.rounds) return;
+    if (world.scheduler.nowMs < world.restsUntilMs) return this.start();
     seen.rounds = Math.max(seen.rounds, ++this.#round);
     this.#calls = 0;
     this.#inDoubt.clear();

@@ -78,9 +78,11 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
   }
 
   openSession(options?: CallOptions): Promise<number> {
-    return this.#call('openSession()', options, PATIENCE_MS, ({ replica }, bounded) =>
-      replica.openSession(bounded),
-    );
+    return this.#call('openSession()', options, PATIENCE_MS, async ({ replica }, bounded) => {
+      const session = await replica.openSession(bounded);
+      this.#client.seeSession(session);
+      return session;
+    });
   }
 
   ready(options?: CallOptions): Promise<void> {

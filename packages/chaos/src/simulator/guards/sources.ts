@@ -20,7 +20,7 @@ export interface Source {
 }
 
 /** What the wall clocks of a simulation show at its start. */
-export const EPOCH_MS = 1_700_000_000_000;
+export const EPOCH_MS = 1_800_000_000_000;
 
 const UNITS = ['FullYear', 'Month', 'Date', 'Hours', 'Minutes', 'Seconds'];
 const LOCAL_TIME = [

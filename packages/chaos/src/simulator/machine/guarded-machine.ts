@@ -16,9 +16,11 @@ export interface MachineContext {
   readonly violate: Violate;
 }
 
+export type BinaryCommand = Entry & ApplyContext;
+
 /** A command of the log. That of a JSON state machine is text, so that no two state machines share an object. */
 export type Command =
-  Entry | { readonly index: number; readonly json: string; readonly context: ApplyContext };
+  BinaryCommand | { readonly index: number; readonly json: string; readonly context: ApplyContext };
 
 /** All that can be seen of a state machine at one moment. */
 export interface State {
@@ -51,8 +53,12 @@ export class GuardedMachine {
     const run = (): unknown =>
       'json' in first
         ? (this.user as JsonStateMachine).apply(JSON.parse(first.json), { ...first.context })
-        : (this.user as BinaryStateMachine).apply(commands as readonly Entry[]);
-    const returned = this.#call('apply()', run, () => ` for ${describeCommand(first)}`, ` ${advice}`);
+        : (this.user as BinaryStateMachine).apply((commands as readonly BinaryCommand[]).map(copyOf));
+    const which = (): string =>
+      commands.length === 1
+        ? ` for ${describeCommand(first)}`
+        : ` for a batch of ${commands.length} that begins with ${describeCommand(first)}`;
+    const returned = this.#call('apply()', run, which, ` ${advice}`);
     this.#refusePromise('apply()', returned);
     const results: unknown = this.isBinary ? returned : [returned];
     if (!Array.isArray(results) || results.length !== commands.length)
@@ -124,15 +130,23 @@ export class GuardedMachine {
   }
 }
 
-/** The first difference in the fields, or else in the snapshot, or else in the digest. */
+/**
+ * The first difference in the fields, or else in a JSON snapshot, or else in the digest. The bytes of a binary snapshot
+ * are not compared: those of `v8.serialize` or SQLite depend on how the state came about.
+ */
 export function compareStates(one: State, other: State): Difference | null {
   const treeOf = ({ snapshot }: State): ValueTree =>
-    toTree(typeof snapshot === 'string' ? JSON.parse(snapshot) : snapshot);
+    typeof snapshot === 'string' ? toTree(JSON.parse(snapshot)) : null;
   return (
     findDifference(one.fields, other.fields, 'stateMachine') ??
     (one.snapshot === other.snapshot ? null : findDifference(treeOf(one), treeOf(other), 'snapshot()')) ??
     findDifference(one.digest, other.digest, 'digest()')
   );
+}
+
+/** A state machine may keep and change what it gets, so each gets its own. */
+function copyOf(command: BinaryCommand): BinaryCommand {
+  return { ...command, data: Buffer.from(command.data) };
 }
 
 export function describeCommand(command: Command): string {

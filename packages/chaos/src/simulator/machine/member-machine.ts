@@ -1,15 +1,15 @@
-import type { Entry } from '@seaworthy/core';
 import type { AnyStateMachine, ApplyContext, JsonStateMachine } from '@seaworthy/replica';
 
 import {
   compareStates,
   describeCommand,
+  type BinaryCommand,
   type Command,
   type GuardedMachine,
   type State,
   type Violate,
 } from './guarded-machine.ts';
-import type { Reference } from './reference.ts';
+import { BATCH_ADVICE, type Reference, type Suspect } from './reference.ts';
 
 export interface MemberMachineOptions {
   readonly name: string;
@@ -32,6 +32,9 @@ export class MemberMachine {
   #state: State | null = null;
   /** Whether a client has had the state machine in hand since `#state` was checked. */
   #isExposed = false;
+  /** The index of the last command that it has applied; null if a restore came after that. */
+  #index: number | null = null;
+  #hasHadBatch = false;
   #hasRestored = false;
   #isRestoring = false;
 
@@ -48,7 +51,7 @@ export class MemberMachine {
       ...(user.validate === undefined ? {} : { validate: (command: unknown) => user.validate?.(command) }),
       ...(user.digest === undefined ? {} : { digest: () => machine.digest() as string }),
       apply: machine.isBinary
-        ? (entries: unknown) => this.#apply(entries as readonly Entry[])
+        ? (entries: unknown) => this.#apply(entries as readonly BinaryCommand[])
         : (command: unknown, context: ApplyContext) =>
             this.#apply([
               { index: context.index, json: JSON.stringify(command), context: { ...context } },
@@ -73,13 +76,18 @@ export class MemberMachine {
   query<Value>(query: (stateMachine: never) => Value): Value {
     this.#checkExposed();
     const user = this.expose();
+    let value: Value;
     try {
-      return query(user as never);
+      value = query(user as never);
     } finally {
       this.#checkExposed('A query of read()');
       // The query may have returned a part of the state.
       this.#isExposed = true;
     }
+    const { machine, reference, isOld } = this.#options;
+    if (!isOld && this.#index !== null)
+      reference.compareRead(this.#suspect(), machine, this.#index, query, value);
+    return value;
   }
 
   /** Call when the member has applied the whole log. */
@@ -98,10 +106,9 @@ export class MemberMachine {
     const before = isOld ? null : (this.#state ?? machine.state());
     const results = machine.apply(commands, isOld ? OLD_THREW : undefined);
     this.#state = isOld ? null : machine.state();
-    reference.compare(
-      { property: 'divergence', who: this.#who(), advice: this.#advice() },
-      { machine, commands, results, before, after: this.#state },
-    );
+    this.#index = last.index;
+    this.#hasHadBatch ||= commands.length > 1;
+    reference.compare(this.#suspect(), { machine, commands, results, before, after: this.#state });
     if (!isOld) reference.checkInvariants(machine, () => `on ${name} after ${describeCommand(last)}`);
     return results;
   }
@@ -109,6 +116,7 @@ export class MemberMachine {
   #restore(snapshot: unknown): unknown {
     const { machine, onRestore } = this.#options;
     this.#state = null;
+    this.#index = null;
     this.#isExposed = false;
     this.#hasRestored = true;
     onRestore();
@@ -128,6 +136,11 @@ export class MemberMachine {
       'changed-outside-apply',
       `${culprit} changed the state of ${name}: ${found.path} was ${found.one}, and is ${found.other}. Only apply() may change it; propose a command. If that field is not replicated state, name it in ignoreFields.`,
     );
+  }
+
+  #suspect(): Suspect {
+    const advice = this.#hasHadBatch ? `${this.#advice()} ${BATCH_ADVICE}` : this.#advice();
+    return { property: 'divergence', who: this.#who(), advice };
   }
 
   #advice(): string {

@@ -2,6 +2,7 @@ import type { AnyStateMachine } from '@seaworthy/replica';
 
 import { messageOf } from '../../errors.ts';
 import { whereThrown } from '../guards/user-line.ts';
+import { findReadDifference } from './compare-reads.ts';
 import { findShared } from './find-shared.ts';
 import {
   compareStates,
@@ -49,6 +50,17 @@ const COPY: Suspect = {
     'Something that apply() depends on does not come back from the snapshot, such as a #private field, the order of a collection, two references to one object, or a variable outside the state machine.',
 };
 
+export const BATCH_ADVICE =
+  'Members cut their batches at different places, so nothing may depend on which entries arrive together, and a result must not refer to state that a later entry changes.';
+
+const BATCHED: Suspect = {
+  property: 'batching',
+  who: 'A replica that gets several commands in one call of apply()',
+  advice: BATCH_ADVICE,
+};
+/** The lengths of its batches, in turn. */
+const BATCH_LENGTHS = [2, 3, 5];
+
 /** Every so many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
 const OVERWRITE_EVERY = 4;
 const COPY_THREW =
@@ -68,6 +80,12 @@ export class Reference {
   #last: Command | null = null;
   #copy: { readonly machine: GuardedMachine; readonly state: State } | null = null;
   #older: GuardedMachine | null = null;
+  /** A binary state machine that never restarts either, but gets its commands in batches. */
+  readonly #batched: {
+    readonly machine: GuardedMachine;
+    readonly waiting: Command[];
+    batches: number;
+  } | null;
   /** Restores of a binary state machine that have not ended. */
   #restoring = 0;
 
@@ -75,6 +93,9 @@ export class Reference {
     this.#options = options;
     this.machine = new GuardedMachine(options.make, options);
     this.#state = this.machine.state();
+    this.#batched = this.machine.isBinary
+      ? { machine: new GuardedMachine(options.make, options), waiting: [], batches: 0 }
+      : null;
   }
 
   get commands(): number {
@@ -110,6 +131,7 @@ export class Reference {
     const where = this.#where();
     this.#last = command;
     this.#checkOwnInvariants();
+    this.#applyInBatch(command);
     if (parts !== null) return void this.#restoreParts(parts, before, where, command);
     if (this.#copy !== null) this.#applyToCopy(this.#copy.machine, this.#copy.state, command);
     this.#restoreCopy();
@@ -124,14 +146,8 @@ export class Reference {
         findDifference(step.result, toTree(results[position]), 'the result') ??
         (isLast && after !== null ? compareStates(step.after, after) : null);
       if (found === null) continue;
-      const order =
-        before === null || position > 0
-          ? null
-          : findReordering(step.before.fields, before.fields, 'stateMachine');
       const cause =
-        order !== null
-          ? `The order of iteration changes through a snapshot: ${order.path} had the keys ${order.one}, and has ${order.other} after restore(). Keep that order in the snapshot, or sort before you iterate.`
-          : advice;
+        (before === null || position > 0 ? null : describeReordering(step.before, before)) ?? advice;
       const shared = findShared(this.machine.user, machine.user, 'stateMachine', this.#options.ignoredFields);
       const sharing =
         shared === null
@@ -142,6 +158,29 @@ export class Reference {
         `${describeDifference(who, found, `after ${describeCommand(step.command)}`)} ${cause}${sharing}`,
       );
     }
+  }
+
+  /**
+   * Reports if `query` gives another value on the reference than it gave on the suspect, or than it gives on the copy.
+   * That shows a part of the state which neither reflection nor a result does. Does nothing if the suspect, whose last
+   * command has `index`, is behind.
+   */
+  compareRead(
+    suspect: Suspect,
+    machine: GuardedMachine,
+    index: number,
+    query: (stateMachine: never) => unknown,
+    value: unknown,
+  ): void {
+    if (index !== this.#last?.index) return;
+    const { ignoredFields, violate } = this.#options;
+    const others = [{ machine, suspect }];
+    if (this.#copy !== null) others.push({ machine: this.#copy.machine, suspect: COPY });
+    const found = findReadDifference({ query, value, ignoredFields }, this.machine.user, others);
+    if (found === null) return;
+    const { property, who, advice } = found.other.suspect;
+    const cause = describeReordering(this.#state, found.other.machine.state()) ?? advice;
+    violate(property, `${describeDifference(who, found.difference, this.#where())} ${cause}`);
   }
 
   /** Compares a member that has applied the whole log. */
@@ -178,6 +217,17 @@ export class Reference {
 
   #where(): string {
     return this.#last === null ? 'in the initial state' : `after ${describeCommand(this.#last)}`;
+  }
+
+  #applyInBatch(command: Command): void {
+    const batched = this.#batched;
+    if (batched === null) return;
+    if (batched.waiting.push(command) !== BATCH_LENGTHS[batched.batches % BATCH_LENGTHS.length]) return;
+    const { machine } = batched;
+    const commands = batched.waiting.splice(0);
+    batched.batches++;
+    const results = machine.apply(commands, `It does so only in a batch. ${BATCH_ADVICE}`);
+    this.compare(BATCHED, { machine, commands, results, before: null, after: machine.state() });
   }
 
   #applyToCopy(copy: GuardedMachine, before: State, command: Command): void {
@@ -265,6 +315,13 @@ export function runCheck(check: () => unknown): { detail: string; cause?: unknow
   } catch (cause) {
     return { detail: `${whereThrown(cause).replace(/^ (.+)/, ' ($1)')}: ${messageOf(cause).trim()}`, cause };
   }
+}
+
+function describeReordering(original: State, restored: State): string | null {
+  const order = findReordering(original.fields, restored.fields, 'stateMachine');
+  return order === null
+    ? null
+    : `The order of iteration changes through a snapshot: ${order.path} had the keys ${order.one}, and has ${order.other} after restore(). Keep that order in the snapshot, or sort before you iterate.`;
 }
 
 function describeDifference(who: string, { path, one, other }: Difference, when: string): string {
