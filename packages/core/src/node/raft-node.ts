@@ -3,7 +3,7 @@ import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effec
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
 import { Raft } from '../raft/raft.ts';
-import type { Configuration, Entry, LogIndex, LogPosition, NodeId, SnapshotMeta } from '../raft/types.ts';
+import type { Configuration, Entry, LogPosition, NodeId, SnapshotMeta } from '../raft/types.ts';
 import { Applier } from './applier.ts';
 import { DataLossGuard } from './data-loss-guard.ts';
 import { DurableQueue } from './durable-queue.ts';
@@ -21,18 +21,16 @@ import type { Recovered } from './recovery.ts';
 import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { withCheckedRestore } from './restore.ts';
-import { raftConfigOf, tickMsOf } from './settings.ts';
+import { applierPaceOf, raftConfigOf, tickMsOf } from './settings.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
-import { Snapshots } from './snapshots.ts';
+import { Snapshots, type SnapshotHost } from './snapshots.ts';
 import { Ticker } from './ticker.ts';
 import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
 import { asError } from './values.ts';
 
 const DEFAULT_MAX_UNAPPLIED_BYTES = 64 * 1024 * 1024;
-/** So many time slices of applying make an election timeout. */
-const APPLY_SLICES = 10;
 
 /** A member of a Raft cluster: drives the protocol over the ports it was given. Made by {@link startNode}. */
 export class RaftNode<Result> {
@@ -84,19 +82,15 @@ export class RaftNode<Result> {
     const warn = (warning: NodeWarning): void => this.#emit(warning);
     const electionMs = config.electionTicks * tickMsOf(options);
     this.#guard = new DataLossGuard(this.#raft, options, warn, electionMs);
-    this.#applier = new Applier(
-      withCheckedRestore(options.stateMachine, warn),
-      { clock: options.clock, applyGate: options.applyGate, sliceMs: electionMs / APPLY_SLICES },
-      this.#raft.snapshotIndex,
-      {
-        onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
-        onRestored: (last) => {
-          this.#proposals.passed(last, true);
-          this.#reads.applied(last.index);
-        },
-        onError: (error) => this.#fail(error),
+    const machine = withCheckedRestore(options.stateMachine, warn);
+    this.#applier = new Applier(machine, applierPaceOf(options, electionMs), this.#raft.snapshotIndex, {
+      onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
+      onRestored: (last) => {
+        this.#proposals.passed(last, true);
+        this.#reads.applied(last.index);
       },
-    );
+      onError: (error) => this.#fail(error),
+    });
     this.#proposals = new Proposals(
       {
         step: (input) => this.#step(input),
@@ -106,20 +100,17 @@ export class RaftNode<Result> {
       },
       2 * config.electionTicks,
     );
-    this.#snapshots = new Snapshots(
-      options,
-      {
-        step: (input) => this.#step(input),
-        emit: (event) => this.#emit(event),
-        fail: (error) => this.#fail(error),
-        isHalted: () => this.#halted,
-        applied: () => this.#appliedPosition(),
-        schedule: this.#schedule,
-        onRested: () => this.#snapshotIfDue(),
-        newestSnapshot: () => this.#raft.snapshot,
-      },
-      config.seed,
-    );
+    const host: SnapshotHost = {
+      step: (input) => this.#step(input),
+      emit: (event) => this.#emit(event),
+      fail: (error) => this.#fail(error),
+      isHalted: () => this.#halted,
+      applied: () => this.#appliedPosition(),
+      schedule: this.#schedule,
+      onRested: () => this.#snapshotIfDue(),
+      newestSnapshot: () => this.#raft.snapshot,
+    };
+    this.#snapshots = new Snapshots(options, host, config.seed);
     this.#onStep = options.watchSteps?.(this.inspect());
   }
 
@@ -367,10 +358,7 @@ export class RaftNode<Result> {
         );
         return;
       case 'give-entries':
-        this.#readEntries(effect, (found) => {
-          const entries = found?.filter(({ term }) => term === effect.entriesTerm) ?? [];
-          this.#giveEntries(effect.to, effect.from, entries);
-        });
+        this.#readEntries(effect, (found) => this.#giveEntries(effect, found));
         return;
       case 'compact':
         this.#options.logStore.compact(effect.through).catch((error: unknown) => this.#fail(error));
@@ -425,7 +413,8 @@ export class RaftNode<Result> {
     this.#options.logStore.read(from, through, maxBytes).then(then, (error: unknown) => this.#fail(error));
   }
 
-  #giveEntries(to: NodeId, from: LogIndex, entries: readonly Entry[]): void {
+  #giveEntries({ to, from, entriesTerm }: GiveEntriesEffect, found: readonly Entry[] | null): void {
+    const entries = found?.filter(({ term }) => term === entriesTerm) ?? [];
     const { term } = this.#raft.view();
     if (entries.length > 0 && !this.#halted)
       this.#options.transport.send(to, { type: 'entries-response', term, from, entries });
@@ -476,7 +465,7 @@ export class RaftNode<Result> {
     void this.#snapshots.take().then(() => this.#snapshotIfDue());
   }
 
-  #appliedPosition(): ReturnType<ConstructorParameters<typeof Snapshots>[1]['applied']> {
+  #appliedPosition(): ReturnType<SnapshotHost['applied']> {
     const index = this.#applier.applied;
     const term = this.#raft.termAt(index);
     return term === undefined ? null : { index, term, configuration: this.#raft.configurationAt(index) };

@@ -3,12 +3,18 @@ import { DEFAULT_LIMITS, type RaftConfig } from '../raft/config.ts';
 import { configuration } from '../raft/configuration.ts';
 import type { Restored } from '../raft/state.ts';
 import { isNodeId, type Role } from '../raft/types.ts';
+import type { ApplierPace } from './applier.ts';
 import type { NodeOptions } from './types.ts';
 
 const DEFAULT_HEARTBEAT_MS = 100;
 const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 /** What the timers of a clock may take at most: those of Node.js take more for one millisecond. */
 const MAX_TIME_MS = 2 ** 31 - 1;
+
+/** A node applies for at most a tenth of the election timeout before it looks at timers and messages. */
+export function applierPaceOf({ clock, applyGate }: NodeOptions<unknown>, electionMs: number): ApplierPace {
+  return { clock, applyGate, sliceMs: electionMs / 10 };
+}
 
 /** How long a tick takes, in milliseconds. */
 export function tickMsOf({ heartbeatMs }: Pick<NodeOptions<unknown>, 'heartbeatMs'>): number {

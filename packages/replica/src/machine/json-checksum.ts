@@ -72,6 +72,7 @@ function* inPieces(
 function checksumOfObject(parent: object): number {
   if (Array.isArray(parent)) return withChildren(SEEDS.array, parent, null, 0, parent.length);
   // Neither can be stored, but a difference in them is worth finding before a snapshot is due.
+  // eslint-disable-next-line no-restricted-globals -- no clock is read
   if (parent instanceof Date) return jsonChecksum(parent.getTime());
   if (ArrayBuffer.isView(parent))
     return checksumOf(new Uint8Array(parent.buffer, parent.byteOffset, parent.byteLength));

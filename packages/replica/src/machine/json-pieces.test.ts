@@ -97,7 +97,7 @@ describe('JSON in pieces', () => {
     for (const flawed of [NaN, [undefined], new Map(), Buffer.alloc(99), instance, cycle, nested(255)])
       for (const size of [1, 50, 10_000]) {
         const state = { before: 'x'.repeat(60), all: [1, flawed] };
-        expect(() => finish(writeJson(state, size))).toThrow(whyNotJson(state, 'snapshot()') as string);
+        expect(() => finish(writeJson(state, size))).toThrow(whyNotJson(state, 'snapshot()') ?? 'a flaw');
       }
   });
 
