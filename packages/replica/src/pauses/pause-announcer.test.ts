@@ -15,6 +15,7 @@ function setUp(): { clock: VirtualClock; pauses: PauseAnnouncer; seen: string[] 
     links: () => [...'bcd'].map((peer) => ({ peer, state: peer === 'd' ? 'dialling' : 'open' })),
     async ask(address: string, { forMs }: { forMs: number }): Promise<void> {
       await Promise.resolve();
+      if (address === 'd') await new Promise(() => undefined);
       if (address === 'c') throw new Error('refused');
       seen.push(`${address} ${forMs}`);
     },

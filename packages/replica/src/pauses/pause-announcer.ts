@@ -27,8 +27,9 @@ export class PauseAnnouncer {
   #member: PausingMember | null = null;
   #works = 0;
   #cancelRenewal: Cancel = () => undefined;
-  /** The last request to each peer that is not answered yet. The next one waits for it, so that they arrive in order. */
-  readonly #asking = new Map<NodeId, Promise<unknown>>();
+  /** A peer gets one request at a time, so that they arrive in order; of those that wait, only the newest. */
+  readonly #asking = new Map<NodeId, Promise<void>>();
+  readonly #untold = new Map<NodeId, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -47,7 +48,9 @@ export class PauseAnnouncer {
   async during(work: () => Promise<void>): Promise<void> {
     if (this.#works++ === 0 && this.#member !== null)
       this.#cancelRenewal = every(this.#clock, RENEW_MS, () => this.#renew());
-    await Promise.all(this.#peers().map((peer) => this.#tell(peer, PAUSE_MS)));
+    // A peer may lack a connection only because of an earlier pause, so it is told too.
+    const told = this.#others().map((peer) => ({ peer, answered: this.#tell(peer, PAUSE_MS) }));
+    await Promise.all(told.filter(({ peer }) => this.#isConnected(peer)).map(({ answered }) => answered));
     const start = this.#clock.monotonicNow();
     try {
       await work();
@@ -70,28 +73,33 @@ export class PauseAnnouncer {
   }
 
   #renew(): void {
-    for (const peer of this.#peers()) if (!this.#asking.has(peer)) void this.#tell(peer, PAUSE_MS);
+    for (const peer of this.#others()) if (!this.#asking.has(peer)) void this.#tell(peer, PAUSE_MS);
   }
 
   #end(restMs: number): void {
     this.#cancelRenewal();
-    for (const peer of this.#peers()) void this.#tell(peer, restMs);
+    for (const peer of this.#others()) void this.#tell(peer, restMs);
   }
 
-  async #tell(peer: NodeId, forMs: number): Promise<void> {
-    const ask = async (): Promise<unknown> => {
-      const address = this.#member?.network.addressOf(peer) ?? null;
-      return address === null ? null : await this.#member?.network.ask(address, { ask: 'pause', forMs });
-    };
-    const asking = (this.#asking.get(peer)?.then(ask) ?? ask()).catch(() => null);
+  #tell(peer: NodeId, forMs: number): Promise<void> {
+    this.#untold.set(peer, forMs);
+    const asking = this.#asking.get(peer) ?? Promise.resolve().then(() => this.#askUntilTold(peer));
     this.#asking.set(peer, asking);
-    await asking;
-    if (this.#asking.get(peer) === asking) this.#asking.delete(peer);
+    return asking;
   }
 
-  #peers(): readonly NodeId[] {
-    const network = this.#member?.network;
-    return network === undefined ? [] : this.#others().filter((id) => isConnected(network, id));
+  async #askUntilTold(peer: NodeId): Promise<void> {
+    for (let forMs = this.#untold.get(peer); forMs !== undefined; forMs = this.#untold.get(peer)) {
+      this.#untold.delete(peer);
+      const network = this.#member?.network;
+      const address = network?.addressOf(peer) ?? null;
+      if (address !== null) await network?.ask(address, { ask: 'pause', forMs }).catch(() => null);
+    }
+    this.#asking.delete(peer);
+  }
+
+  #isConnected(peer: NodeId): boolean {
+    return this.#member !== null && isConnected(this.#member.network, peer);
   }
 
   #others(): readonly NodeId[] {
