@@ -27,7 +27,7 @@ export function firstIndexAfter(highest: number, { clock, onWarning }: MemberOpt
   if (byClock >= SHORT_LIMIT)
     throw new ReplicaError(
       'invalid_argument',
-      `the clock of this machine shows ${new Date(now).toISOString()}, which gives indexes of more than 14 digits. Indexes never go back, so correct the clock first`,
+      `the clock of this machine shows ${now} ms since 1970, which is decades ahead and gives indexes of more than 14 digits. Indexes never go back, so correct the clock first`,
     );
   if (byClock <= highest) onWarning({ component: 'server', code: 'ahead_of_clock', message: AHEAD_OF_CLOCK });
   return logIndex(floorAbove(highest, byClock));
