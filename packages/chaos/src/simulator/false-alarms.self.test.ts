@@ -4,7 +4,7 @@ import type { ApplyContext, ProposeOptions, ReplicaError } from '@seaworthy/repl
 import { expect, it } from 'vitest';
 
 import { simulate } from './index.ts';
-import { ByteCounter, Counter, counterModel, Hidden } from './machines.test.support.ts';
+import { addOne, ByteCounter, Counter, counterModel, Hidden } from './machines.test.support.ts';
 import { chooseMachinePlan } from './plan.ts';
 
 /** What fails here is a bug of the simulator, or of `startReplica`. */
@@ -59,9 +59,32 @@ it('finds nothing in equal states whose bytes differ, nor in a query that choose
     workload: async ({ replica, random }) => {
       await replica().propose(Uint8Array.of(random.below(9)));
       await replica().read(({ sums }) => sums[random.pick(['total', 'highest'] as const)]);
+      await replica().read((machine) => machine.snapshot());
     },
     seeds: [3],
     durationMs: 4_000,
+  });
+});
+
+it('lets a digest speak for a JSON snapshot that differs between equal states', async () => {
+  class Stamped extends Counter {
+    #restores = 0;
+    override snapshot(): { value: number; restores: number } {
+      return { value: this.value, restores: this.#restores };
+    }
+    override restore(snapshot: { value: number }): void {
+      super.restore(snapshot);
+      this.#restores++;
+    }
+    digest(): number {
+      return this.value;
+    }
+  }
+  await simulate({
+    stateMachine: (): Counter => new Stamped(),
+    workload: addOne,
+    seeds: 1,
+    durationMs: 2_000,
   });
 });
 

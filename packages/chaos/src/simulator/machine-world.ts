@@ -45,9 +45,8 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   rebuilds = 0;
   /** No client begins a round before this time. */
   restsUntilMs = 0;
-  /** The highest index that any log has reached, also in an earlier cluster. */
+  /** The highest index and term that any member has reached, also in an earlier cluster. */
   highestIndex = 0;
-  /** The highest term that any member of this cluster has been in. */
   highestTerm = 0;
   readonly rightClock = new ComputerClock(this.scheduler, EPOCH_MS);
   /** Set once the guards are off for good. */
@@ -125,7 +124,6 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     this.note(`${host} begins a new cluster`);
     this.replaceChecker(new SafetyChecker());
     this.rebuilds++;
-    this.highestTerm = 0;
     this.#commandsAtEvent = this.commands;
   }
 

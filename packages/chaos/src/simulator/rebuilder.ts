@@ -1,3 +1,4 @@
+import type { NodeStatus } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { AnyStateMachine } from '@seaworthy/replica';
 import {
@@ -63,19 +64,20 @@ export class Rebuilder {
   }
 
   /**
-   * Makes a new cluster of the old data that were kept, and requires that it reuses no index and no session id.
+   * Makes a new cluster of the old data that were kept, and requires that it reuses no index, term or session id.
    * The checks of the user must be over, since they do not expect acknowledged commands to be lost.
    */
   async loseCommands(): Promise<void> {
     const [world, source] = [this.#world, this.#kept];
     if (source === null || world.violation !== null) return;
-    const { highestIndex, scheduler } = world;
+    const { highestIndex, highestTerm, scheduler } = world;
     const { node } = source;
-    const seen: { session?: number; first: number } = { first: 0 };
+    const seen: { session?: number; first?: NodeStatus | null } = {};
     const open = (): void =>
-      void callMember({ node, scheduler }, undefined, ({ replica }, signal) => {
-        seen.first ||= replica.status()?.last ?? 0;
-        return replica.openSession({ signal });
+      void callMember({ node, scheduler }, undefined, async ({ replica }, signal) => {
+        await replica.ready({ signal });
+        seen.first ??= replica.status();
+        return await replica.openSession({ signal });
       }).then(
         (session) => (seen.session = session),
         () => scheduler.schedule(AGAIN_MS, open),
@@ -86,10 +88,11 @@ export class Rebuilder {
     await world.run(scheduler.nowMs + START_MS, () => seen.session !== undefined);
     if (seen.session === undefined) return world.fail('liveness', 'The new cluster opened no session.');
     world.seeSession(seen.session);
-    if (seen.first <= highestIndex)
+    const { last = 0, term = 0 } = seen.first ?? {};
+    if (last <= highestIndex || term <= highestTerm)
       world.fail(
         'number-reused',
-        `The new cluster began at index ${seen.first}, and an earlier one had reached ${highestIndex}.`,
+        `The new cluster began at index ${last} in term ${term}, and an earlier one had reached index ${highestIndex} and term ${highestTerm}.`,
       );
   }
 

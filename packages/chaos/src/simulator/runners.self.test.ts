@@ -70,6 +70,14 @@ it('leaves the platform alone for code that runs beside it', async () => {
   for (const each of seen) expect(each).toEqual(before);
 });
 
+it('runs its default seeds, however slow the machine is', async ({ onTestFinished }) => {
+  let seconds = 0;
+  const uptime = vi.spyOn(process, 'uptime').mockImplementation(() => (seconds += 60));
+  onTestFinished(() => uptime.mockRestore());
+  const { stateMachine, workload, durationMs } = options;
+  expect(await simulate({ stateMachine, workload, durationMs, clients: 1 })).toMatchObject({ seeds: 6 });
+});
+
 it('is what simulate of the main entry does with such options', async () => {
   expect(await simulateAny(options)).toEqual(await simulate(options));
 });

@@ -1,5 +1,5 @@
 import { messageOf } from '../../errors.ts';
-import { findDifference, toTree, type Difference, type ValueTree } from './value-tree.ts';
+import { findDifference, toTree, withoutBytes, type Difference, type ValueTree } from './value-tree.ts';
 
 /** A query of `read`, and the value that it gave on the first of the other state machines. */
 export interface Read {
@@ -19,16 +19,18 @@ export function findReadDifference<Other extends { readonly machine: { readonly 
 ): { readonly other: Other; readonly difference: Difference } | null {
   // The replica refuses such a query, and its error says why.
   if (value instanceof Promise) return null;
+  // A query may serialize the state, whose bytes differ between equal states.
+  const treeOf = (answer: unknown): ValueTree => withoutBytes(toTree(answer, ignoredFields));
   const ask = (user: unknown): ValueTree => {
     try {
-      return toTree(query(user as never), ignoredFields);
+      return treeOf(query(user as never));
     } catch (error) {
       return `an error: ${messageOf(error)}`;
     }
   };
   const repeats = (user: unknown, tree: ValueTree): boolean =>
     Array.from({ length: REPEATS }).every(() => findDifference(tree, ask(user), '') === null);
-  const first = toTree(value, ignoredFields);
+  const first = treeOf(value);
   const expected = ask(reference);
   for (const [position, other] of others.entries()) {
     const actual = position === 0 ? first : ask(other.machine.user);

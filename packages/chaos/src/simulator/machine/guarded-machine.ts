@@ -132,14 +132,17 @@ export class GuardedMachine {
 
 /**
  * The first difference in the fields, or else in a JSON snapshot, or else in the digest. The bytes of a binary snapshot
- * are not compared: those of `v8.serialize` or SQLite depend on how the state came about.
+ * are not compared: those of `v8.serialize` or SQLite depend on how the state came about. As in a running cluster, a digest
+ * takes the place of a JSON snapshot, which may hold such bytes too.
  */
 export function compareStates(one: State, other: State): Difference | null {
   const treeOf = ({ snapshot }: State): ValueTree =>
     typeof snapshot === 'string' ? toTree(JSON.parse(snapshot)) : null;
   return (
     findDifference(one.fields, other.fields, 'stateMachine') ??
-    (one.snapshot === other.snapshot ? null : findDifference(treeOf(one), treeOf(other), 'snapshot()')) ??
+    (one.snapshot === other.snapshot || one.digest !== undefined
+      ? null
+      : findDifference(treeOf(one), treeOf(other), 'snapshot()')) ??
     findDifference(one.digest, other.digest, 'digest()')
   );
 }

@@ -58,6 +58,14 @@ export function toTree(value: unknown, ignored = NOTHING, above: object[] = []):
   return { kind, children };
 }
 
+/** Empties all bytes in `tree`, and returns it. */
+export function withoutBytes(tree: ValueTree): ValueTree {
+  if (!isBranch(tree)) return tree;
+  if (tree.kind === 'bytes') tree.children.clear();
+  for (const child of tree.children.values()) withoutBytes(child);
+  return tree;
+}
+
 /** The first difference, whatever the order of keys. */
 export function findDifference(one: ValueTree, other: ValueTree, root: string): Difference | null {
   const found = differ(one, other);
