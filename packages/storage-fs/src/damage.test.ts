@@ -117,4 +117,15 @@ describe('a disk that says it did what it was told', () => {
     }
     expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
   });
+
+  it('does not take the end of an older segment, found under the name of the newest, for the end of the log', async () => {
+    const fileSystem = new SimulatedFileSystem();
+    const { logStore, close } = await load(fileSystem);
+    for (let index = 1; index <= 8; index++)
+      await logStore.append(write(entry(index, 1, Buffer.alloc(500, 1))));
+    await close();
+    const [older = '', newest = ''] = fileSystem.files().filter((path) => path.endsWith('.wal'));
+    fileSystem.put(newest, fileSystem.contents(older));
+    expect((await load(fileSystem, { repair: true })).log.lost).toMatchObject({ last: null });
+  });
 });

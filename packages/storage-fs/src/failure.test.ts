@@ -164,6 +164,20 @@ describe('a disk that fails', () => {
     for (let more = 0; more < 8; more++) await logStore.append(write(entry(++last, 1, new Uint8Array(300))));
   });
 
+  it('closes the files of the log although a spare file cannot be removed', async () => {
+    const closed: string[] = [];
+    const fileSystem = new SimulatedFileSystem({
+      before: (operation, path) => Promise.resolve(void (operation === 'close' && closed.push(path))),
+    });
+    const { logStore, close } = await load(fileSystem);
+    await logStore.append(write(entry(1, 1, new Uint8Array(2_500))));
+    await atRest();
+    closed.length = 0;
+    fileSystem.fail({ operation: 'remove', code: 'EIO' });
+    await failureOf(close());
+    expect(closed.filter((path) => /watermark$|\.wal$/.test(path))).toHaveLength(2);
+  });
+
   it('can be closed while it waits for space, and refuses what waited', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 14_000 });
     const { logStore, close, isSpaceLow } = await load(fileSystem, { clock: new VirtualClock() });

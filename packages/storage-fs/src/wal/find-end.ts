@@ -24,6 +24,8 @@ export async function findEnd(
   try {
     return await readSegment(fileSystem, newest.path, async (reader) => {
       const header = decodeSegmentHeader(await reader.read(0, HEADER_BYTES), newest.path);
+      // A copy of an older segment verifies too, and ends before the log did.
+      if (header.sequence !== newest.sequence) return null;
       const { last, end } = await lastOf(reader, header);
       return end < durable ? null : withEarlier(last, header.lost);
     });

@@ -213,9 +213,11 @@ export class Wal {
 
   /** Lets go of the files as they are. */
   async release(): Promise<void> {
-    await this.#allocator.close();
-    await this.#watermark.close();
-    await this.#live.close();
+    try {
+      await this.#allocator.close();
+    } finally {
+      await this.#watermark.close().finally(() => this.#live.close());
+    }
   }
 
   /** One of the segments to be kept ready is not asked for before half of this one is used, and is urgent in its last quarter. */
