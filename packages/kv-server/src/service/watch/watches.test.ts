@@ -10,7 +10,7 @@ import {
 } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -152,6 +152,14 @@ describe('a watch', () => {
     const replies = watch();
     service.refuseNew();
     expect(told(replies)).toBe('shutting_down');
+  });
+
+  it('sets no timer when a server that has stopped loses its leader', () => {
+    const { clock, node, service } = setUp();
+    service.refuseNew();
+    const schedule = vi.spyOn(clock, 'schedule');
+    node.emit({ type: 'role', role: 'follower', term: term(2), leader: null });
+    expect(schedule).not.toHaveBeenCalled();
   });
 });
 

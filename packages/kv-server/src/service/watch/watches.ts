@@ -89,6 +89,7 @@ export class Watches {
   /** Cancels the leaderless timer; null while a leader is known. */
   #cancelCutOff: Cancel | null = null;
   #isCutOff = false;
+  #isClosed = false;
   #isStalled = false;
   /**
    * Whether this node still applies entries from before it became a member. They may be those of a cluster that was recovered since,
@@ -163,7 +164,7 @@ export class Watches {
       this.#cancelCutOff?.();
       this.#cancelCutOff = null;
       this.#isCutOff = false;
-    } else
+    } else if (!this.#isClosed)
       this.#cancelCutOff ??= this.#clock.schedule(LEADERLESS_MS, () => {
         this.#isCutOff = true;
         this.#endAll(redirect(CUT_OFF));
@@ -177,6 +178,7 @@ export class Watches {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#cancelCutOff?.();
     this.#endAll({ ok: false, refusal: refusal('shutting_down', 'this server is stopping') });
   }
