@@ -149,6 +149,10 @@ export const EXPLAINED: readonly Explained[] = [
     id: 'client/connection/session-manager:order:61341a6a',
     why: 'A flag is set, and a timer is cancelled; neither reads the other.',
   },
+  {
+    id: 'storage-fs/wal/saved-entries:bound:8677ffa3',
+    why: 'The segment in which the log was cut off stays part of it, and is never among the files that were set aside.',
+  },
 ];
 
 /**

@@ -2,6 +2,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { SAFETY_PROPERTIES } from '../sim/safety/safety-checker.ts';
+import { AUDIT_PROPERTIES } from './audits/properties.ts';
 import { choosePlan } from './choose-plan.ts';
 import { RETRY_PROPERTIES } from './clients/retry-check.ts';
 import { CONTRACT_PROPERTIES } from './contracts/properties.ts';
@@ -15,6 +16,7 @@ describe('the manual on simulations', () => {
       ...SAFETY_PROPERTIES,
       ...CONTRACT_PROPERTIES,
       ...RETRY_PROPERTIES,
+      ...AUDIT_PROPERTIES,
       ...FEATURE_PROPERTIES,
       ...SLOW_CLIENT_PROPERTIES,
     }))

@@ -79,6 +79,7 @@ const plan = clusterPlan
     scrubEveryMs: z.number().int().min(1).exactOptional(),
     load: load.exactOptional(),
     lostAnswers: periods.exactOptional(),
+    hasAudits: z.boolean().exactOptional(),
     keysLoad: keysLoad.exactOptional(),
     transactionLoad: transactionLoad.exactOptional(),
     features: features.exactOptional(),

@@ -124,6 +124,11 @@ export interface Plan extends ClusterPlan {
    * the end. Without effect with `hasConnections`. Default: none.
    */
   readonly lostAnswers?: readonly { readonly atMs: number; readonly forMs: number }[];
+  /**
+   * Whether the run also has unusual clients and malformed messages, and ends with a shutdown and an audit of a disk. Without
+   * effect with `hasConnections`. Default false.
+   */
+  readonly hasAudits?: boolean;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
   /** Default: no such transactions. */

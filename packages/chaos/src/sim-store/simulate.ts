@@ -68,9 +68,13 @@ function playClients(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
   return play(world, {
     start: () => {
       clients.start();
+      world.audits?.start();
       if (world.plan.keysLoad !== undefined) watchers.start();
     },
-    finish: (faults) => finish(world, faults, clients, finalSteps(clients)),
+    finish: async (faults) => {
+      await finish(world, faults, clients, finalSteps(clients));
+      await world.audits?.finish();
+    },
     judge: () => {
       watchers.end();
       const unknown = world.violation === null ? judge(world, recorder, watchers) : null;

@@ -8,6 +8,7 @@ import {
 
 import type { ProcessContext, Program } from '../sim/world/program.ts';
 import type { SimulatedNode } from '../sim/world/simulated-node.ts';
+import type { Audits } from './audits/audits.ts';
 import type { ContractChecks } from './contracts/contract-checks.ts';
 import type { Limits, Plan } from './plan.ts';
 
@@ -26,6 +27,7 @@ export class StoreProgram implements Program<KvServer> {
   /** Called when a server's scrubbing reports damage on `host`. */
   onDamageFound: (host: string, message: string) => void = () => undefined;
   checks: ContractChecks | null = null;
+  audits: Audits | null = null;
   /** The native API of the latest server on each host, if it has no listeners. */
   readonly #natives = new Map<string, NativeApi>();
 
@@ -35,7 +37,8 @@ export class StoreProgram implements Program<KvServer> {
     this.#limits = limits;
   }
 
-  start(context: ProcessContext): Promise<KvServer> {
+  start(given: ProcessContext): Promise<KvServer> {
+    const context = this.audits?.follow(given) ?? given;
     const { host, options, createTransport, onWarning } = context;
     return startServer({
       ...options,

@@ -4,6 +4,7 @@ import type { KvServer } from '@seaworthy/kv-server';
 import type { EventLoop } from '../sim/world/event-loop.ts';
 import { LEAD_MS } from '../sim/world/load-throttle.ts';
 import { World, type WorldOptions } from '../sim/world/world.ts';
+import { Audits } from './audits/audits.ts';
 import type { SendCommand } from './clients/direct-client.ts';
 import { Connection } from './clients/simulated-sockets.ts';
 import { ContractChecks } from './contracts/contract-checks.ts';
@@ -41,12 +42,18 @@ export class StoreWorld extends World<KvServer, Plan> {
     };
     // A restore or a recovery begins another log.
     if (features === undefined) program.checks = new ContractChecks(this);
+    if (options.plan.hasAudits === true && program.checks !== null && this.connections === null)
+      program.audits = new Audits(this, program.checks.reference);
     for (const { atMs, forMs } of options.plan.lostAnswers ?? []) {
       this.scheduler.schedule(atMs - LEAD_MS, () => this.throttle.startBurst());
       this.scheduler.schedule(atMs + forMs, () =>
         this.#breakWhere(({ hasGap }) => hasGap, 'answers were lost'),
       );
     }
+  }
+
+  get audits(): Audits | null {
+    return this.#program.audits;
   }
 
   /** Whether one of the plan's `lostAnswers` is in force. */
@@ -64,6 +71,8 @@ export class StoreWorld extends World<KvServer, Plan> {
         delayMs: () => this.clientDelayMs(),
         reaches: () => !this.#breaks(entry),
         losesAnswer: () => (entry.hasGap ||= this.losesAnswers),
+        // A node that stops would wait for a silent connection with a timer, which an audit takes for a leak.
+        resetsServer: this.audits !== null,
       },
       client,
       number,

@@ -10,6 +10,8 @@ export interface ClientNetwork {
   reaches(client: number, node: number): boolean;
   /** Whether what the node sends now is lost. */
   losesAnswer(): boolean;
+  /** Whether the node notices at once that a connection broke, instead of by its silence. */
+  readonly resetsServer: boolean;
 }
 
 /** One connection between a client and a node, each behind a loop of its own. Nothing is reordered on it. */
@@ -77,6 +79,7 @@ export class Connection {
 
   /** Breaks the connection, as when the node or the link fails. The client notices after a network delay. */
   break(reason: string): void {
+    if (this.#network.resetsServer) this.#endServer();
     this.#serverHandlers = null;
     this.#near.schedule(this.#server, this.#network.delayMs(), () => this.#endClient(new Error(reason)));
   }

@@ -8,8 +8,8 @@ import { ReferenceStore } from './reference-store.ts';
 /** Checks the `CONTRACT_PROPERTIES` on all processes of one cluster. */
 export class ContractChecks {
   readonly #world: StoreWorld;
-  readonly #reference = new ReferenceStore();
-  readonly #proposals = new ProposalCheck(this.#reference);
+  readonly reference = new ReferenceStore();
+  readonly #proposals = new ProposalCheck(this.reference);
   /** By disk: a disk that replaces another has a history of its own. */
   readonly #logStores = new WeakMap<object, LogStoreCheck>();
 
@@ -25,7 +25,7 @@ export class ContractChecks {
     this.#logStores.set(node.disk, logStore);
     const run = (check: () => void): void => this.#world.check(check);
     return new ProcessChecks(node, context, {
-      reference: this.#reference,
+      reference: this.reference,
       proposals: this.#proposals,
       logStore,
       run,

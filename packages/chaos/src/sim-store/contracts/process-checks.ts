@@ -185,8 +185,12 @@ export class ProcessChecks {
     const request = { what, tick: this.#ticks };
     this.#open.add(request);
     return (outcome) => {
-      this.#open.delete(request);
-      if (!this.#context.loop.isClosed) this.#shared.run(() => check?.(outcome));
+      const wasOpen = this.#open.delete(request);
+      if (!this.#context.loop.isClosed)
+        this.#shared.run(() => {
+          assertContract(wasOpen, 'proposal-outcome', () => `${this.#node.id} answers a ${what} twice`);
+          check?.(outcome);
+        });
       settle(outcome);
     };
   }

@@ -15,6 +15,12 @@ export class ReferenceStore {
   readonly #machine = new KvStateMachine();
   readonly #sessions = new SessionCheck();
   readonly #committed: Committed[] = [];
+  readonly #log: Entry[] = [];
+
+  /** All committed entries. */
+  get log(): readonly Entry[] {
+    return this.#log;
+  }
 
   /** The highest index that any node has committed. */
   get index(): number {
@@ -25,6 +31,11 @@ export class ReferenceStore {
     return this.#committed[index - 1];
   }
 
+  /** How often a key that was never deleted has been written. */
+  versionOf(key: string): number {
+    return this.#machine.get(Buffer.from(key)).current?.version ?? 0;
+  }
+
   hash(): string {
     return this.#machine.hash();
   }
@@ -32,6 +43,7 @@ export class ReferenceStore {
   /** Applies the entry after {@link index}. */
   apply(entry: Entry): void {
     const [replies = []] = entry.kind === 'command' ? this.#machine.apply([entry]) : [];
+    this.#log.push(entry);
     this.#committed.push({ term: entry.term, replies: replies.map(describeReply).join(', ') });
     if (entry.kind === 'command') this.#sessions.applied(entry, replies, this.#machine);
   }

@@ -44,7 +44,8 @@ export class SessionCheck {
       if (operation === 'append' || operation === 'txn') this.#limitMemory(settings);
     }
     this.#sessions = this.#sessions.slice(-settings.maxSessions);
-    this.#limitMemory(settings);
+    // A new limit takes effect with the next request.
+    if (data[0] === BATCH || peekOperation(data) !== undefined) this.#limitMemory(settings);
     assertContract(
       machine.sessions === this.#sessions.length,
       'session-rules',

@@ -23,9 +23,11 @@ export function hasEpisodes(seed: number): boolean {
 export function chooseEpisodePlan(seed: number): Plan {
   const random = new SeededRandom(seed ^ 0xe915);
   const main = KINDS[Math.floor(seed / EVERY_SEEDS) % KINDS.length] as EpisodeKind;
-  const size = random.chance(main === 'damage' || main === 'truncation' ? 0.4 : 0.1) ? 5 : 3;
+  const size = random.chance(main === 'damage' ? 0.6 : main === 'truncation' ? 0.4 : 0.1) ? 5 : 3;
   // An interrupted snapshot is resumed only after a whole chunk of its file, which has 256 KiB.
   const hasLargeState = main === 'resumption';
+  // Two damaged nodes need each other's saved entries only where no snapshot has replaced them.
+  const keepsLog = hasLargeState || (main === 'damage' && size === 5);
   const faults: Fault[] = [];
   const lostAnswers: NonNullable<Plan['lostAnswers']>[number][] = [];
   // Disks are damaged on the same minority for the whole run, so that a majority keeps what they lose.
@@ -53,7 +55,7 @@ export function chooseEpisodePlan(seed: number): Plan {
     atMs += episode.forMs + random.pick([700, 1_200, 2_600]);
   }
   const valueBytes = hasLargeState ? 30_000 : random.pick([0, 400, 400, 5_000]);
-  const limits = chooseLimits(random, valueBytes, main === 'session' || random.chance(0.3));
+  const limits = chooseLimits(random, valueBytes, main === 'session' || random.chance(0.5));
   const minDelayMs = random.pick([0.1, 2]);
   return {
     seed,
@@ -69,7 +71,7 @@ export function chooseEpisodePlan(seed: number): Plan {
     },
     electionTimeoutMs: 500,
     heartbeatMs: 100,
-    snapshotEveryEntries: hasLargeState
+    snapshotEveryEntries: keepsLog
       ? 100_000
       : random.pick(main === 'snapshot' ? [10, 40] : [20, 150, 100_000]),
     keepEntries: random.pick([0, 0, 5]),
@@ -95,6 +97,7 @@ export function chooseEpisodePlan(seed: number): Plan {
     },
     keysLoad: { clients: 3, operationsPerSecond: 6, keys: 3, bulk: 0, compaction: 0 },
     lostAnswers,
+    hasAudits: true,
     faults,
   };
 }
@@ -105,7 +108,8 @@ function chooseLimits(random: SeededRandom, valueBytes: number, hasTightSessions
     { sessionTtlMs: 1_000 },
     { maxSessions: 3 },
     { maxSessionAnswers: 2 },
-    { maxAnswerMemoryBytes: 1_200 },
+    // Ten answers without values take exactly this much.
+    { maxAnswerMemoryBytes: 1_280 },
   ]);
   return {
     // Some segments must have room for records behind a long value.

@@ -33,8 +33,9 @@ export const EPISODES = {
 export type EpisodeKind = keyof typeof EPISODES;
 
 /** Followers return with damaged disks, often when the leader is gone and the other followers lack what they had acknowledged. */
-function chooseDamage(random: SeededRandom, { leader, fragile, sound }: Roles): Episode {
-  // Two nodes with damage of the same kind can give each other what they have saved from behind it.
+function chooseDamage(random: SeededRandom, roles: Roles): Episode {
+  if (roles.fragile.length > 1 && random.chance(0.4)) return chooseMutualRepair(roles);
+  const { leader, fragile, sound } = roles;
   const where = random.pick([...DISK_PARTS, 'log', 'log', 'log', 'log-end'] as const);
   const damage = (node: number): Fault =>
     random.chance(0.8)
@@ -54,8 +55,21 @@ function chooseDamage(random: SeededRandom, { leader, fragile, sound }: Roles): 
   return { faults, forMs: 2_800 };
 }
 
+/** Two damaged nodes give each other the entries that they have saved: the leader is gone, and the others lag too far to be elected. */
+function chooseMutualRepair({ leader, fragile, sound }: Roles): Episode {
+  const faults = [
+    cut(300, 700, sound, 'both'),
+    ...fragile.map((node): Fault => ({ type: 'bit-rot', atMs: 200, node, where: 'log' })),
+    // A node that starts waits three seconds for a peer that does not answer.
+    cut(650, 4_800, [leader], 'both'),
+  ];
+  return { faults, forMs: 5_500 };
+}
+
 /** A follower misses the commit of what it has forwarded, and then gets a snapshot instead, while its own writes are pending. */
-function chooseSnapshot(random: SeededRandom, { all, leader, follower }: Roles): Episode {
+function chooseSnapshot(random: SeededRandom, roles: Roles): Episode {
+  if (random.chance(0.25)) return chooseLateAnswer(random, roles);
+  const { all, leader, follower } = roles;
   const awayMs = random.pick([700, 900, 1_300]);
   const backAtMs = 150 + awayMs;
   const faults = [
@@ -86,6 +100,18 @@ function chooseSnapshot(random: SeededRandom, { all, leader, follower }: Roles):
     }),
   ];
   return { faults, forMs: backAtMs + 700 };
+}
+
+/** A follower that hears nothing forwards writes, and gets a snapshot with them while it still waits for the leader's answers. */
+function chooseLateAnswer(random: SeededRandom, { leader, follower }: Roles): Episode {
+  const backAtMs = random.pick([510, 560]);
+  const faults: readonly Fault[] = [
+    cut(0, backAtMs, [follower], 'in'),
+    // A transfer to the leader itself only brings the clients to their full rate.
+    { type: 'transfer', atMs: 350, to: leader },
+    { type: 'snapshot', atMs: backAtMs - 10, node: leader },
+  ];
+  return { faults, forMs: backAtMs + 500 };
 }
 
 /** A large snapshot is on its way to a slow disk when its transfer breaks off, or when another leader makes it needless. */
@@ -163,6 +189,7 @@ function chooseRecovery(random: SeededRandom, { all, leader, follower, sound }: 
     ...sometimes(random, 0.5, slowDisk(-80, 200, node, 40)),
     ...sometimes(random, 0.5, { type: 'snapshot', atMs: random.pick([-40, 1]), node }),
     first,
+    ...(first.type === 'disk-full' ? [{ type: 'snapshot', atMs: 50, node: first.node } as const] : []),
     ...sometimes(random, 0.7, { ...crash(random, random.pick([50, 300]), ['here']), when: when() }),
     ...sometimes(random, 0.3, { ...crash(random, 400, ['here']), when: 'vote' }),
   ];

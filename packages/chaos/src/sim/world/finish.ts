@@ -45,9 +45,12 @@ export async function finish(
       'liveness',
       `no write succeeded within ${RECOVERY_TIMEOUTS} election timeouts of healing`,
     );
-  for (const { begin, failure } of steps)
+  for (const { begin, failure } of steps) {
+    // After a violation, clients may still have calls open, and cannot begin others.
+    if (world.violation !== null) return;
     if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, begin())))
       return world.violate('liveness', failure);
+  }
   await converge(world, () => faults.whyUnsettled());
 }
 
@@ -66,7 +69,8 @@ export async function converge(world: World, whyUnsettled: () => string | null):
   compareStates(world);
 }
 
-async function within(world: World, ms: number, condition: () => boolean): Promise<boolean> {
+/** Runs the world for up to `ms`. Resolves with whether `condition` has come to hold, or a property was violated meanwhile. */
+export async function within(world: World, ms: number, condition: () => boolean): Promise<boolean> {
   const held = await world.run(world.scheduler.nowMs + ms, condition);
   return held || world.violation !== null;
 }

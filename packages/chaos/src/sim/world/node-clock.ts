@@ -49,10 +49,16 @@ export class ComputerClock {
 export class ProcessClock implements Clock {
   readonly #computer: ComputerClock;
   readonly #loop: EventLoop;
+  #timers = 0;
 
   constructor(computer: ComputerClock, loop: EventLoop) {
     this.#computer = computer;
     this.#loop = loop;
+  }
+
+  /** The number of timers that have neither fired nor been cancelled. */
+  get timers(): number {
+    return this.#timers;
   }
 
   monotonicNow(): number {
@@ -64,7 +70,15 @@ export class ProcessClock implements Clock {
   }
 
   schedule(delayMs: number, run: () => void): Cancel {
-    return this.#loop.schedule('timers', Math.max(0, delayMs) / this.#computer.rate, run);
+    let isPending = true;
+    const end = (then: () => void): void => {
+      if (isPending) this.#timers--;
+      isPending = false;
+      then();
+    };
+    this.#timers++;
+    const cancel = this.#loop.schedule('timers', Math.max(0, delayMs) / this.#computer.rate, () => end(run));
+    return () => end(cancel);
   }
 
   defer(run: () => void): void {

@@ -1,0 +1,28 @@
+import type { FileHandle, FileSystem } from '@seaworthy/storage-fs';
+
+/** The files that are open on one disk. */
+export class OpenFiles {
+  readonly #paths = new Map<FileHandle, string>();
+
+  constructor(disk: FileSystem) {
+    const open = disk.open.bind(disk);
+    disk.open = async (path, mode) => {
+      const file = await open(path, mode);
+      this.#paths.set(file, path);
+      const close = (): Promise<void> => {
+        this.#paths.delete(file);
+        return file.close();
+      };
+      return { ...file, close };
+    };
+  }
+
+  get paths(): readonly string[] {
+    return [...this.#paths.values()];
+  }
+
+  /** The process has ended, and its files with it. */
+  clear(): void {
+    this.#paths.clear();
+  }
+}

@@ -1,0 +1,63 @@
+import type { Entry, SnapshotStore } from '@seaworthy/core';
+import { KvStateMachine } from '@seaworthy/kv-server';
+
+import { assertAudit, outcomeOf } from './properties.ts';
+
+/** Restoring a snapshot takes long, so only these are: the ones during whose writing most was applied. */
+const CHECKED = 4;
+
+interface Written {
+  readonly host: string;
+  readonly index: number;
+  readonly chunks: readonly Uint8Array[];
+  readonly appliedMeanwhile: number;
+}
+
+/** Compares snapshots with the state at their indices. Most are replaced before any node restores them, so a flaw stays unseen. */
+export class SnapshotCheck {
+  #written: readonly Written[] = [];
+
+  /** `applied`: how far the node has applied its log by now. `pause`: waits, so that it applies more before the first chunk. */
+  follow(host: string, store: SnapshotStore, applied: () => number, pause: () => Promise<void>): void {
+    const write = store.write.bind(store);
+    store.write = async (meta, source) => {
+      const chunks: Uint8Array[] = [];
+      let appliedMeanwhile = 0;
+      async function* copied(): AsyncIterable<Uint8Array> {
+        await pause();
+        for await (const chunk of source) {
+          chunks.push(new Uint8Array(chunk));
+          appliedMeanwhile = applied() - meta.index;
+          yield chunk;
+        }
+      }
+      await write(meta, copied());
+      this.#written = [...this.#written, { host, index: meta.index, chunks, appliedMeanwhile }]
+        .sort((one, other) => other.appliedMeanwhile - one.appliedMeanwhile)
+        .slice(0, CHECKED);
+    };
+  }
+
+  /** `log`: all committed entries. */
+  async compare(log: readonly Entry[]): Promise<void> {
+    const replayed = new KvStateMachine();
+    let through = 0;
+    for (const { host, index, chunks } of this.#written.toSorted((one, other) => one.index - other.index)) {
+      replayed.apply(log.slice(through, index).filter(({ kind }) => kind === 'command'));
+      through = index;
+      const restored = new KvStateMachine();
+      const outcome = await outcomeOf(restored.restore(streamOf(chunks)));
+      assertAudit(
+        outcome === 'success' && restored.hash() === replayed.hash(),
+        'snapshot-exact',
+        () => `the snapshot of ${host} at ${index} is not the state at that index (restoring it: ${outcome})`,
+      );
+    }
+  }
+}
+
+/** Yields `chunks`, and then fails with `error` if there is one. */
+export async function* streamOf(chunks: readonly Uint8Array[], error?: Error): AsyncIterable<Uint8Array> {
+  for (const chunk of chunks) yield await Promise.resolve(chunk);
+  if (error !== undefined) throw error;
+}
