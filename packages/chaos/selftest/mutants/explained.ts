@@ -130,10 +130,6 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'The queue is marked for sorting once more, and is sorted in a later tick, when the call has its order.',
   },
   {
-    id: 'client/connection/channel:bound:4eb0d401',
-    why: 'The additional flush finds an empty queue, and sends nothing.',
-  },
-  {
     id: 'client/connection/session-manager:order:c7f6d0d9',
     why: 'A submitted call is sent in a later tick, when it has joined its session.',
   },
@@ -152,6 +148,22 @@ export const EXPLAINED: readonly Explained[] = [
   {
     id: 'storage-fs/wal/saved-entries:bound:8677ffa3',
     why: 'The segment in which the log was cut off stays part of it, and is never among the files that were set aside.',
+  },
+  {
+    id: 'core/raft/election:order:77473630',
+    why: 'A timeout is drawn, and a term is stored; neither reads the other.',
+  },
+  {
+    id: 'storage-fs/wal/record-buffer:order:3e7979a8',
+    why: 'Both write to the same record, but to different bytes of it.',
+  },
+  {
+    id: 'client/connection/channel:order:5de4b8c0',
+    why: 'A time is noted, and a link is forgotten; neither reads the other.',
+  },
+  {
+    id: 'client/connection/call:order:778de804',
+    why: 'Two fields are set from the argument; neither reads the other.',
   },
 ];
 
@@ -191,5 +203,25 @@ export const HARMLESS: readonly Explained[] = [
   {
     id: 'storage-fs/wal/segment-reader:bound:39356dcb',
     why: 'The rest of one segment is read at once instead of in windows, with the same bytes.',
+  },
+  {
+    id: 'storage-fs/snapshot/file-snapshot-store:bound:5d8636be',
+    why: 'A directory is also synced when no snapshot was removed from it.',
+  },
+  {
+    id: 'core/node/forwarded-proposals:forgotten:9bd23d0d',
+    why: 'Results that are still true are dropped with the next answer to a forwarded write, instead of at once.',
+  },
+  {
+    id: 'client/connection/channel:forgotten:da7c2982',
+    why: 'A queue that is in order is sorted again, which leaves it as it is.',
+  },
+  {
+    id: 'core/raft/idle-ticks:bound:4420ec3d',
+    why: 'An idle follower sleeps until its shortest election timeout, instead of for two heartbeats.',
+  },
+  {
+    id: 'core/raft/leader:bound:1985a7e7',
+    why: 'After one late rejection, the leader probes once more from where the follower is known to agree.',
   },
 ];
