@@ -224,4 +224,8 @@ export const HARMLESS: readonly Explained[] = [
     id: 'core/raft/leader:bound:1985a7e7',
     why: 'After one late rejection, the leader probes once more from where the follower is known to agree.',
   },
+  {
+    id: 'client/connection/channel:bound:5f665fd5',
+    why: 'The search for a leader also starts without a call, and stops at its first step, as nothing waits.',
+  },
 ];
