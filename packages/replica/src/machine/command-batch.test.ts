@@ -73,6 +73,11 @@ describe('a binary state machine', () => {
     expect(outcomes.slice(3)).toMatchObject(['"1"', '"2"', '"3"', '"2"'].map((text) => ({ text })));
   });
 
+  it('gets no more than 32 commands between two checks of the time, however quick the last ones were', () => {
+    const log = logOf(Array.from({ length: 128 }, (_, at) => command(2, at + 1, 5, 0)));
+    expect(new ReplicatedMachine(new Padder()).gate(log)).toBe(32);
+  });
+
   it('cannot change the bytes of the log', () => {
     const entries = [...START, command(2, 1, 5, 1)];
     const log = logOf(entries);

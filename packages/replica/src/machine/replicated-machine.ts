@@ -21,6 +21,12 @@ export type { Outcome };
 /** The payload of a digest entry at which the checksum of results begins anew. */
 const RESTART = 1;
 
+/**
+ * The node sizes a batch by the time of the last one, which says nothing where slow commands follow quick ones. Only a
+ * binary machine gains by longer batches.
+ */
+const MOST_PER_BATCH = { json: 8, binary: 32 } as const;
+
 /** The users' state machines that a replica has, or has changed. */
 const claimed = new WeakSet<AnyStateMachine>();
 
@@ -136,7 +142,8 @@ export class ReplicatedMachine<
 
   /** The node's `applyGate`. A batch ends at a digest entry, since the digest may go on reading the state after it. */
   gate(entries: readonly Entry[]): number | Promise<void> {
-    return this.#hold?.released ?? (entries.findIndex(isDigestEntry) + 1 || entries.length);
+    const most = MOST_PER_BATCH[this.kind];
+    return this.#hold?.released ?? (entries.slice(0, most).findIndex(isDigestEntry) + 1 || most);
   }
 
   apply(entries: readonly Entry[]): readonly Outcome[] {

@@ -1,4 +1,4 @@
-import type { SnapshotBytes, SnapshotMeta } from '@seaworthy/core';
+import type { SnapshotBytes } from '@seaworthy/core';
 import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
 import { messageOf, ReplicaError } from '../errors.ts';
@@ -7,7 +7,7 @@ import { openFiles } from '../member/open-directory.ts';
 import { decodeRecord } from '../members/member-record.ts';
 import { founderOf } from './founder.ts';
 import { keepLog, type KeptLog } from './keep-log.ts';
-import { dropOldLog, firstIndexAfter, succeed } from './succession.ts';
+import { dropOldLog, firstIndexAfter, succeed, verifySnapshot } from './succession.ts';
 import { survivorOf, type Survivor } from './survivor.ts';
 import type { DirectoryOptions } from './types.ts';
 
@@ -35,29 +35,34 @@ export async function inspectDirectory(options: DirectoryOptions): Promise<Survi
 
 /**
  * Makes the member the only voter of a new cluster, with all that its log holds. Resolves with the directory as it was
- * before. `machine` must be in its initial state.
+ * before. The machine is made only once the directory is locked, since a running member may use the same files.
  */
 export async function recoverDirectory(
-  machine: ReplicatedMachine,
+  makeMachine: () => ReplicatedMachine,
   options: DirectoryOptions,
 ): Promise<Survivor> {
   const survivor = await inspectDirectory(options);
-  machine.claim();
-  let storage: Storage | undefined;
+  // Damaged data are accepted as they are: no peer is left to repair them from.
+  const storage = await openFiles(options, true);
+  let claimed: ReplicatedMachine | undefined;
   try {
-    // Damaged data are accepted as they are: no peer is left to repair them from.
-    storage = await openFiles(options, true);
+    const machine = makeMachine();
+    machine.claim();
+    claimed = machine;
     const log = await keepLog(storage);
     const index = firstIndexAfter(log.kept.index, options);
     await replay(machine, storage, log, await committedIn(storage));
     const founder = founderOf(survivor, options.members?.keys() ?? []);
     const meta = await succeed(storage, { founder, log, index }, chunksOf(machine.snapshot()), options);
-    await verify(machine, storage, meta, options);
+    // The old log may be the last copy of the data.
+    await verifySnapshot(() => machine, storage, meta, options).catch((cause: unknown) => {
+      throw cause instanceof StorageError ? cause : cannotRestoreOwn(cause);
+    });
     await dropOldLog(storage, meta);
     return { ...survivor, position: log.kept };
   } finally {
-    machine.release();
-    await storage?.close();
+    claimed?.release();
+    await storage.close();
   }
 }
 
@@ -100,26 +105,12 @@ async function committedIn({ note }: Storage): Promise<number> {
   return bytes === null ? 0 : (decodeRecord(bytes).marks?.committed.index ?? 0);
 }
 
-/** The old log may be the last copy of the data, so a snapshot that cannot be restored must not take its place. */
-async function verify(
-  machine: ReplicatedMachine,
-  { snapshotStore }: Storage,
-  meta: SnapshotMeta,
-  { dataDirectory, fileSystem }: DirectoryOptions,
-): Promise<void> {
-  try {
-    await machine.restore(snapshotStore.read(meta));
-  } catch (cause) {
-    const { path, snapshots } = await inspectStorage(dataDirectory, fileSystem);
-    for (const snapshot of snapshots) if (snapshot.id === meta.id) await fileSystem.remove(snapshot.path);
-    await fileSystem.syncDirectory(`${path}/snapshots`);
-    if (cause instanceof StorageError) throw cause;
-    throw new ReplicaError(
-      'invalid_state_machine',
-      `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept; correct it, and recover again`,
-      { cause },
-    );
-  }
+function cannotRestoreOwn(cause: unknown): ReplicaError {
+  return new ReplicaError(
+    'invalid_state_machine',
+    `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept; correct it, and recover again`,
+    { cause },
+  );
 }
 
 async function* chunksOf(bytes: SnapshotBytes): AsyncIterable<Uint8Array> {

@@ -95,6 +95,15 @@ async function untilThreeVoters(replica: Replica<Tickets>): Promise<void> {
   });
 }
 
+it('makes no second state machine for the directory of a running member, whose files it could destroy', async () => {
+  let made = 0;
+  const options = optionsOn(new SimulatedFileSystem(), { stateMachine: () => (made++, new Tickets()) });
+  await (await start(options)).propose('x', PATIENT);
+  await expect(startReplica(options)).rejects.toMatchObject({ code: 'locked' });
+  await expect(recoverReplica(options)).rejects.toMatchObject({ code: 'locked' });
+  expect(made).toBe(1);
+});
+
 describe('a restored cluster', () => {
   it('reuses no index, term or session id, also when the backup is restored twice', async () => {
     const cluster = await threeAddresses();
@@ -173,6 +182,17 @@ describe('a restored cluster', () => {
     await expect(restoreReplica(elsewhere, 'backup.bin' as never)).rejects.toThrow('createReadStream');
     expect(contentsOf(disk)).toEqual(before);
     expect(await disk.kind('/new')).toBe(null);
+  });
+
+  it('is not made of a backup that the state machine cannot restore, and no file stays', async () => {
+    const { backup } = await stoppedMember();
+    const disk = new SimulatedFileSystem();
+    const stateMachine = (): Tickets =>
+      Object.assign(new Tickets(), { restore: (): unknown => JSON.parse('{') });
+    await expect(restoreReplica(optionsOn(disk, { stateMachine }), backup)).rejects.toThrow(
+      'restore() threw',
+    );
+    expect(contentsOf(disk)).toEqual({});
   });
 
   it('goes on above its backup, and warns, if the clock is behind', async () => {

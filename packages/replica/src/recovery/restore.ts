@@ -3,28 +3,39 @@ import { resolve } from 'node:path';
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
 import { ReplicaError } from '../errors.ts';
+import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import { openFiles } from '../member/open-directory.ts';
 import { isHalfRecovered } from '../members/member-record.ts';
 import { openBackup, type OpenBackup } from './backup-format.ts';
 import { keepLog } from './keep-log.ts';
-import { dropOldLog, firstIndexAfter, succeed } from './succession.ts';
+import { dropOldLog, firstIndexAfter, succeed, verifySnapshot } from './succession.ts';
 import { identityIn } from './survivor.ts';
 import type { DirectoryOptions } from './types.ts';
 
-/** Makes a directory without data that of the only member of a new cluster, which has the state of the backup. */
+type MakeMachine = (() => ReplicatedMachine) | null;
+
+/**
+ * Makes a directory without data that of the only member of a new cluster, which has the state of the backup. With
+ * `makeMachine`, it keeps only a backup that such a machine can restore.
+ */
 export async function restoreDirectory(
   backup: AsyncIterable<unknown>,
+  makeMachine: MakeMachine,
   options: DirectoryOptions,
 ): Promise<void> {
   const chunks = backup[Symbol.asyncIterator]();
   try {
-    await restore(await openBackup(chunks), options);
+    await restore(await openBackup(chunks), makeMachine, options);
   } finally {
     await chunks.return?.();
   }
 }
 
-async function restore({ header, snapshot }: OpenBackup, options: DirectoryOptions): Promise<void> {
+async function restore(
+  { header, snapshot }: OpenBackup,
+  makeMachine: MakeMachine,
+  options: DirectoryOptions,
+): Promise<void> {
   const { fileSystem, id, members } = options;
   const directory = resolve(options.dataDirectory);
   const index = firstIndexAfter(header.index, options);
@@ -36,7 +47,9 @@ async function restore({ header, snapshot }: OpenBackup, options: DirectoryOptio
     try {
       const founder = { name: id, member: id, names: [...(members?.keys() ?? [id])] };
       const log = await keepLog(storage);
-      await dropOldLog(storage, await succeed(storage, { founder, log, index }, snapshot, options));
+      const meta = await succeed(storage, { founder, log, index }, snapshot, options);
+      if (makeMachine !== null) await verifySnapshot(makeMachine, storage, meta, options);
+      await dropOldLog(storage, meta);
     } catch (error) {
       await storage.logStore.close().catch(() => undefined);
       // What stays after a failure here is refused at the start, and accepted by the next restore.

@@ -1,11 +1,13 @@
 import { configuration, logIndex, term, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
-import type { Storage } from '@seaworthy/storage-fs';
+import { inspectStorage, type Storage } from '@seaworthy/storage-fs';
 
 import { ReplicaError } from '../errors.ts';
+import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { MemberOptions } from '../member/member-options.ts';
 import { floorAbove, floorAt, SHORT_LIMIT } from '../util/floor.ts';
 import { recordFounder, type Founder } from './founder.ts';
 import type { KeptLog } from './keep-log.ts';
+import type { DirectoryOptions } from './types.ts';
 
 /*
  * A replica's numbers, `context.index` and the session ids, are indexes of its log. So the log of a restored or recovered
@@ -45,6 +47,23 @@ export async function succeed(
   const meta = { index, term: firstTerm, id: identity, configuration: configuration([id]) };
   await storage.snapshotStore.write(meta, snapshot);
   return meta;
+}
+
+/** Restores the snapshot of {@link succeed} into a machine, and removes it if that fails. */
+export async function verifySnapshot(
+  makeMachine: () => ReplicatedMachine,
+  { snapshotStore }: Storage,
+  meta: SnapshotMeta,
+  { dataDirectory, fileSystem }: DirectoryOptions,
+): Promise<void> {
+  try {
+    await makeMachine().restore(snapshotStore.read(meta));
+  } catch (error) {
+    const { path, snapshots } = await inspectStorage(dataDirectory, fileSystem);
+    for (const snapshot of snapshots) if (snapshot.id === meta.id) await fileSystem.remove(snapshot.path);
+    await fileSystem.syncDirectory(`${path}/snapshots`);
+    throw error;
+  }
 }
 
 /** Lets the log begin at the snapshot of {@link succeed}. After a crash before this, the next start does it. */

@@ -47,8 +47,8 @@ export class InitialState {
     this.#identity = identity.identity;
     if (stored.hasSnapshot) return;
     const kept = await readSound(note);
-    // The directory is of a release that stored none.
-    if (kept === null && !stored.isBlank) return;
+    if (kept === null && !stored.isBlank)
+      return this.#warnOfUnknown('an earlier release has formed the cluster');
     const own = await bytesOf(this.#machine);
     const isFounding = stored.isBlank && identity.since === 0;
     const initial = kept instanceof Uint8Array ? kept : isFounding ? own : await this.#fetch(start, own);
@@ -93,10 +93,15 @@ export class InitialState {
       }
       if (silent.size < start.peerAddresses.length) return null;
     }
-    this.#warn(
-      'no member gave the state with which the cluster began, so the log is applied to the state machine as it is. If that keeps its state on disk, empty it before each start',
-    );
+    this.#warnOfUnknown('no member has answered');
     return null;
+  }
+
+  /** A refusal would stop all programs whose state is in memory, and for which nothing is wrong. */
+  #warnOfUnknown(why: string): void {
+    this.#warn(
+      `the initial state is unknown, because ${why}. The log is applied to the state machine as it is, which is right unless that has kept its state on disk. This ends with the member's first snapshot; see takeSnapshot()`,
+    );
   }
 }
 

@@ -9,8 +9,7 @@ import { inspectDirectory, recoverDirectory } from '../recovery/recover.ts';
 import { restoreDirectory } from '../recovery/restore.ts';
 import type { DirectoryOptions } from '../recovery/types.ts';
 import { checkOptions } from './check-options.ts';
-import { EventSink } from './event-sink.ts';
-import { memberOptionsOf } from './settings.ts';
+import { memberOptionsBeforeStart } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { ReplicaOptions } from './types.ts';
 
@@ -36,7 +35,10 @@ export async function restoreReplica<Machine extends AnyStateMachine>(
 ): Promise<void> {
   const directory = directoryOptionsOf(options, 'restoreReplica');
   try {
-    await restoreDirectory(chunksOf(backup), directory);
+    const { stateMachine } = options;
+    // A machine that is given as an object is for the start, and must stay as it is.
+    const makeMachine = typeof stateMachine === 'function' ? () => new ReplicatedMachine(stateMachine) : null;
+    await restoreDirectory(chunksOf(backup), makeMachine, directory);
   } catch (cause) {
     throw withRemedy(cause);
   }
@@ -57,7 +59,7 @@ export async function recoverReplica<Machine extends AnyStateMachine>(
   try {
     const { position, damage } = isDryRun(how)
       ? await inspectDirectory(directory)
-      : await recoverDirectory(new ReplicatedMachine(options.stateMachine), directory);
+      : await recoverDirectory(() => new ReplicatedMachine(options.stateMachine), directory);
     return { term: position.term, index: position.index, damage };
   } catch (cause) {
     throw withRemedy(cause);
@@ -65,12 +67,7 @@ export async function recoverReplica<Machine extends AnyStateMachine>(
 }
 
 function directoryOptionsOf(options: ReplicaOptions<AnyStateMachine>, caller: string): DirectoryOptions {
-  const settings = checkOptions(options, caller);
-  const events = new EventSink(settings.nodeId, settings.onEvent);
-  const member = memberOptionsOf(settings, {
-    onWarning: ({ code, message }) => events.emit({ type: 'warning', code, message }),
-    onRemoved: () => undefined,
-  });
+  const member = memberOptionsBeforeStart(checkOptions(options, caller));
   return { ...member, fileSystem: member.fileSystem ?? new NodeFileSystem() };
 }
 

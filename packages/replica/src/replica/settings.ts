@@ -2,6 +2,7 @@ import { nodeId, systemClock, systemRandom } from '@seaworthy/core';
 
 import type { AnyStateMachine } from '../machine/types.ts';
 import { DEFAULT_SCRUB_EVERY_MS, type MemberOptions } from '../member/member-options.ts';
+import { EventSink } from './event-sink.ts';
 import type { ReplicaOptions } from './types.ts';
 
 /**
@@ -40,4 +41,15 @@ export function memberOptionsOf<Machine extends AnyStateMachine>(
     id: nodeId(settings.nodeId),
     clusterId: CLUSTER_ID_PREFIX + (settings.clusterId ?? DEFAULT_CLUSTER_ID),
   };
+}
+
+/** As {@link memberOptionsOf}, for work on the directory while no replica exists. */
+export function memberOptionsBeforeStart<Machine extends AnyStateMachine>(
+  settings: ReplicaSettings<Machine>,
+): MemberOptions {
+  const events = new EventSink(settings.nodeId, settings.onEvent);
+  return memberOptionsOf(settings, {
+    onWarning: ({ code, message }) => events.emit({ type: 'warning', code, message }),
+    onRemoved: () => undefined,
+  });
 }

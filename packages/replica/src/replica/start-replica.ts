@@ -1,6 +1,9 @@
 import type { AnyStateMachine } from '../machine/types.ts';
+import { isAlone } from '../member/membership-options.ts';
+import { openDirectory } from '../member/open-directory.ts';
 import { checkOptions } from './check-options.ts';
 import { openReplica } from './local-replica.ts';
+import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
 
@@ -15,8 +18,23 @@ export async function startReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
 ): Promise<Replica<Machine>> {
   try {
-    return await openReplica(checkOptions(options));
+    const settings = checkOptions(options);
+    return await (typeof settings.stateMachine === 'function' ? openLocked(settings) : openReplica(settings));
   } catch (cause) {
     throw withRemedy(cause);
+  }
+}
+
+/** Locks the directory before the machine is made: a second start by mistake must not touch the files of a running one. */
+async function openLocked<Machine extends AnyStateMachine>(
+  settings: ReplicaSettings<Machine>,
+): Promise<Replica<Machine>> {
+  const options = memberOptionsBeforeStart(settings);
+  const storage = await openDirectory(options, !isAlone(options));
+  try {
+    return await openReplica({ ...settings, openStorage: () => Promise.resolve(storage) });
+  } catch (error) {
+    await storage.close().catch(() => undefined);
+    throw error;
   }
 }
