@@ -177,8 +177,8 @@ export class Rebuilder {
     });
     // The simulated nodes open their storage under this name.
     const options = { ...member, clusterId: 'seaworthy', fileSystem: disk };
-    if ('disk' in source) await recoverDirectory(new ReplicatedMachine(stateMachine), options);
-    else await restoreDirectory(chunksOf(source.backup), options);
+    if ('disk' in source) await recoverDirectory(() => new ReplicatedMachine(stateMachine), options);
+    else await restoreDirectory(chunksOf(source.backup), null, options);
     return disk;
   }
 
