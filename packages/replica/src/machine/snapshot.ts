@@ -73,6 +73,11 @@ export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: Snap
     : prepend(Buffer.concat([start, json]), begun(user));
 }
 
+/** A snapshot as `restore` and the store take it. */
+export async function* chunksOf(bytes: SnapshotBytes): AsyncIterable<Uint8Array> {
+  yield* bytes instanceof Uint8Array ? [bytes] : bytes;
+}
+
 /** Reads the replica's state, and hands it to `use` with the chunks of the user's. */
 export async function readSnapshot(
   kind: MachineKind,

@@ -1,8 +1,8 @@
-import type { SnapshotBytes } from '@seaworthy/core';
 import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
 import { messageOf, ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
+import { chunksOf } from '../machine/snapshot.ts';
 import { openFiles } from '../member/open-directory.ts';
 import { decodeRecord } from '../members/member-record.ts';
 import { founderOf } from './founder.ts';
@@ -111,8 +111,4 @@ function cannotRestoreOwn(cause: unknown): ReplicaError {
     `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept; correct it, and recover again`,
     { cause },
   );
-}
-
-async function* chunksOf(bytes: SnapshotBytes): AsyncIterable<Uint8Array> {
-  yield* bytes instanceof Uint8Array ? [bytes] : bytes;
 }

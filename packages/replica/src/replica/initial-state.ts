@@ -4,6 +4,7 @@ import type { StateMachine } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
 import { z } from 'zod';
 
+import { chunksOf } from '../machine/snapshot.ts';
 import type { MemberStart } from '../member/member.ts';
 import type { Note } from '../members/member-record-store.ts';
 import type { PeerHooks } from '../members/peers.ts';
@@ -54,7 +55,7 @@ export class InitialState {
     const initial = kept instanceof Uint8Array ? kept : isFounding ? own : await this.#fetch(start, own);
     if (initial === null) return;
     if (initial !== kept) await note.write(initial);
-    if (!own.equals(initial)) await this.#machine.restore(inOnePart(initial));
+    if (!own.equals(initial)) await this.#machine.restore(chunksOf(initial));
   }
 
   /** Adds the answer to a joining member's request. */
@@ -129,16 +130,10 @@ async function readSound(note: Note): Promise<Uint8Array | 'damaged' | null> {
 }
 
 async function bytesOf(machine: Machine): Promise<Buffer> {
-  const snapshot = machine.snapshot();
   const parts: Uint8Array[] = [];
   // The machine may reuse the memory of a part.
-  for await (const part of snapshot instanceof Uint8Array ? [snapshot] : snapshot)
-    parts.push(Buffer.from(part));
+  for await (const part of chunksOf(machine.snapshot())) parts.push(Buffer.from(part));
   return Buffer.concat(parts);
-}
-
-async function* inOnePart(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield await Promise.resolve(bytes);
 }
 
 function hashOf(bytes: Uint8Array): string {

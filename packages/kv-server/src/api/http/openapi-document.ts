@@ -4,7 +4,7 @@ import { VERSION } from '../../version.ts';
 
 type OpenApiDocument = ReturnType<OpenAPIHono['getOpenAPI31Document']>;
 
-export const OPENAPI_HEAD = {
+const OPENAPI_HEAD = {
   openapi: '3.1.0',
   info: { title: 'Seaworthy', version: VERSION, description: 'A linearizable key-value store on Raft.' },
 } as const;

@@ -43,8 +43,7 @@ export interface NewCluster {
   readonly isAheadOfClock: boolean;
 }
 
-/**
- * Makes this node the only voter of a new cluster, like etcd's `--force-new-cluster`. */
+/** Makes this node the only voter of a new cluster, like etcd's `--force-new-cluster`. */
 export async function forceNewCluster(
   storage: Storage,
   founder: ServerFounder,
