@@ -142,7 +142,7 @@ export class ReplicatedMachine<
 
   /** The node's `applyGate`. A batch ends at a digest entry, since the digest may go on reading the state after it. */
   gate(entries: readonly Entry[]): number | Promise<void> {
-    const most = MOST_PER_BATCH[this.kind];
+    const most = Math.min(entries.length, MOST_PER_BATCH[this.kind]);
     return this.#hold?.released ?? (entries.slice(0, most).findIndex(isDigestEntry) + 1 || most);
   }
 
