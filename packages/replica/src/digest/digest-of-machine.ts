@@ -54,15 +54,15 @@ function* withState(ofResults: string, state: unknown): Generator<void, string, 
 
 function textOf(digest: unknown): string {
   if (typeof digest === 'number') return String(digest);
-  if (typeof digest === 'string') return digest.length > MAX_CHARACTERS ? hash(digest) : digest;
+  if (typeof digest === 'string') return digest.length > MAX_CHARACTERS ? hashOf(digest) : digest;
   if (digest instanceof Uint8Array)
-    return 2 * digest.length > MAX_CHARACTERS ? hash(digest) : Buffer.from(digest).toString('hex');
+    return 2 * digest.length > MAX_CHARACTERS ? hashOf(digest) : Buffer.from(digest).toString('hex');
   // An unhandled rejection of an `async digest()` would end the process.
   if (digest instanceof Promise) digest.catch(() => undefined);
   const type = digest instanceof Promise ? 'a promise' : digest === null ? 'null' : typeof digest;
   throw new TypeError(`digest() must return a string, a number or a Uint8Array, and returned ${type}`);
 }
 
-function hash(data: string | Uint8Array): string {
+export function hashOf(data: string | Uint8Array): string {
   return createHash('sha256').update(data).digest('hex').slice(0, 32);
 }

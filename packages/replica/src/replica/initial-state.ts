@@ -1,9 +1,8 @@
-import { createHash } from 'node:crypto';
-
 import type { StateMachine } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
 import { z } from 'zod';
 
+import { hashOf } from '../digest/digest-of-machine.ts';
 import { chunksOf } from '../machine/snapshot.ts';
 import type { MemberStart } from '../member/member.ts';
 import type { Note } from '../members/member-record-store.ts';
@@ -134,8 +133,4 @@ async function bytesOf(machine: Machine): Promise<Buffer> {
   // The machine may reuse the memory of a part.
   for await (const part of chunksOf(machine.snapshot())) parts.push(Buffer.from(part));
   return Buffer.concat(parts);
-}
-
-function hashOf(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex');
 }
