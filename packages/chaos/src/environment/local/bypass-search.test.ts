@@ -35,9 +35,11 @@ async function start(runtime: 'node' | 'native', isDirect: boolean): Promise<Env
   const environment = await createLocalEnvironment({ system, nodes: ['n1', 'n2'], runId: 'test', directory });
   onTestFinished(() => environment.stop().then(() => rm(directory, { recursive: true })));
   await environment.start();
+  // A node that starts late gets the answers to several connections through the proxy before it connects directly.
+  const wanted = isDirect ? /directly/g : /through the proxy/g;
   const count = async (): Promise<number> =>
-    (await readFile(environment.logFile('n1'), 'utf8')).split('\n').length;
-  await until('some connections', async () => (await count()) > 3);
+    (await readFile(environment.logFile('n1'), 'utf8')).match(wanted)?.length ?? 0;
+  await until('some connections', async () => (await count()) > 2);
   await environment.cut([{ from: 'n1', to: 'n2' }]);
   return environment;
 }
