@@ -55,16 +55,16 @@ const perPackage = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
   rules: boundaries(name, allowed),
 }));
 
-/** The general runner of chaos tests any system; what knows Seaworthy's server is in `systems/seaworthy` or above. */
+/** The general runner of chaos tests any system; what knows Seaworthy's server is in `seaworthy`. */
 const generalRunner = {
-  files: ['packages/chaos/src/{run,report,check,nemesis,workload,clients,environment,history,util}/**/*.ts'],
+  files: ['packages/chaos/src/{runner,util}/**/*.ts'],
   ignores: TESTS,
   rules: boundaries('chaos', ['core', 'porcupine']),
 };
 
-/** The general simulator runs any program on a replica; what knows the store is in `sim-store`. */
+/** The general simulator runs any program on a replica; what knows the store is in `seaworthy/simulation`. */
 const generalSimulator = {
-  files: ['packages/chaos/src/{sim,simulator}/**/*.ts'],
+  files: ['packages/chaos/src/simulator/**/*.ts'],
   ignores: TESTS,
   rules: boundaries('chaos', ['core', 'transport-ws', 'storage-fs', 'replica', 'porcupine']),
 };
@@ -267,7 +267,7 @@ export default tseslint.config(
     languageOptions: { parserOptions: { projectService: false, project: false } },
   },
   {
-    files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**', 'packages/chaos/src/run/progress*.ts'],
+    files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**', 'packages/chaos/src/runner/run/progress*.ts'],
     rules: { 'no-console': 'off' },
   },
   {

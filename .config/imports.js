@@ -15,7 +15,7 @@ export const MAY_IMPORT = {
 /** Folders under `packages` with a rule of their own. Their code is bundled into the script of a web page. */
 export const PAGE_MAY_IMPORT = {
   'kv-server/src/page': ['core', 'porcupine/page'],
-  'chaos/src/scenarios/live/page': ['kv-server/live/page', 'porcupine/page'],
+  'chaos/src/seaworthy/live/page': ['kv-server/live/page', 'porcupine/page'],
 };
 
 /** Folders under `packages` that are entry points for the tests of users. The daemon does not contain them. */
@@ -79,17 +79,18 @@ export const LAYERS = {
     ['cli.ts', 'index.ts'],
     'deprecated.ts',
     'cli',
-    'scenarios',
-    'sim-store',
-    'systems/naive',
-    'systems/seaworthy',
-    'test-file',
-    'run',
-    'report',
-    'check',
-    ['nemesis', 'workload'],
-    ['checkers', 'generators', 'clients', 'simulator'],
-    ['environment', 'history', 'sim'],
+    ['seaworthy/features', 'seaworthy/hostile', 'seaworthy/live'],
+    'seaworthy/operators',
+    'seaworthy/simulation',
+    'seaworthy/naive',
+    'seaworthy/system',
+    ['runner/test-file', 'simulator/index.ts'],
+    'runner/run',
+    'runner/report',
+    'runner/verdict',
+    ['runner/nemesis', 'runner/workloads'],
+    ['runner/checkers', 'runner/generators', 'runner/clients', 'simulator/machine'],
+    ['runner/environment', 'runner/history', 'simulator/engine'],
     'util',
     ['errors.ts', 'version.ts'],
   ],

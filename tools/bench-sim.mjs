@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 
-import { chooseOrdinaryPlan } from '../packages/chaos/dist/sim-store/choose-plan.js';
-import { simulate } from '../packages/chaos/dist/sim-store/simulate.js';
+import { chooseOrdinaryPlan } from '../packages/chaos/dist/seaworthy/simulation/choose-plan.js';
+import { simulate } from '../packages/chaos/dist/seaworthy/simulation/simulate.js';
 
 const IDLE = { size: 5, spares: 0, faults: [], clients: 1, operationsPerSecond: 0.1 };
 const IDLE_RUNS = 20;

@@ -61,7 +61,7 @@ describe('lint guards the shape', () => {
     ['../systems/seaworthy/server.ts', 'seaworthy/layers'],
   ])('the general runner of chaos may not import %s', async (imported, rule) => {
     const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
-    expect(await broken('packages/chaos/src/run/lint-probe.ts', code)).toEqual([rule]);
+    expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
   it('the client library uses nothing of Node.js', async () => {

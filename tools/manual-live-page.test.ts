@@ -6,7 +6,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 const packages = fileURLToPath(new URL('../packages', import.meta.url));
-const FOLDERS = ['kv-server/src/page', 'chaos/src/scenarios/live/page'];
+const FOLDERS = ['kv-server/src/page', 'chaos/src/seaworthy/live/page'];
 
 it('the manual quotes only labels that the live page has', () => {
   const source = FOLDERS.flatMap((folder) =>

@@ -63,7 +63,7 @@ function report(name, problems) {
 async function openFresh(url) {
   const [meta = '', token] =
     /<meta name="storm" content="([^"]+)">/.exec(await (await fetch(url)).text()) ?? [];
-  const source = token === undefined ? 'kv-server/src/page' : 'chaos/src/scenarios/live/page';
+  const source = token === undefined ? 'kv-server/src/page' : 'chaos/src/seaworthy/live/page';
   const { html, headers } = livePage(await bundleParts(inRepository(`packages/${source}`)), meta);
   const page = await browser.open('about:blank', {
     permissions: ['local-network-access'],

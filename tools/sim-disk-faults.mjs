@@ -3,8 +3,8 @@
 // npx nx run tools:sim-disk-faults [--seeds 1..1000] [--fragile 2]
 import { parseArgs } from 'node:util';
 
-import { chooseOrdinaryPlan } from '../packages/chaos/dist/sim-store/choose-plan.js';
-import { simulate } from '../packages/chaos/dist/sim-store/simulate.js';
+import { chooseOrdinaryPlan } from '../packages/chaos/dist/seaworthy/simulation/choose-plan.js';
+import { simulate } from '../packages/chaos/dist/seaworthy/simulation/simulate.js';
 import { SeededRandom } from '../packages/core/dist/testing/index.js';
 
 const { values: flags } = parseArgs({

@@ -8,14 +8,14 @@ const command = 'build-report.mjs';
 
 await bundlePage({
   root,
-  page: 'src/report/page',
-  target: 'src/report/page-script.generated.ts',
+  page: 'src/runner/report/page',
+  target: 'src/runner/report/page-script.generated.ts',
   command,
 });
 await bundlePage({
   root,
-  page: 'src/scenarios/live/page',
-  target: 'src/scenarios/live/page-script.generated.ts',
+  page: 'src/seaworthy/live/page',
+  target: 'src/seaworthy/live/page-script.generated.ts',
   command,
   hashes: true,
 });

@@ -6,7 +6,7 @@ import { Session } from 'node:inspector/promises';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
-import { PHASES } from './dist/sim/world/phase.js';
+import { PHASES } from './dist/simulator/engine/world/phase.js';
 
 const PACKAGES = ['core', 'storage-fs', 'replica', 'kv-server', 'client', 'transport-ws'];
 const SCRIPT = /\/packages\/([\w-]+)\/dist\/(?!.*testing\/)(.*\.js)$/;
@@ -19,8 +19,8 @@ async function simulateAll({ from, to, step }) {
   session.connect();
   await session.post('Profiler.enable');
   await session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true });
-  const { simulate } = await import('./dist/sim-store/simulate.js');
-  const { choosePlan } = await import('./dist/sim-store/choose-plan.js');
+  const { simulate } = await import('./dist/seaworthy/simulation/simulate.js');
+  const { choosePlan } = await import('./dist/seaworthy/simulation/choose-plan.js');
   const runs = [];
   for (let seed = from; seed <= to; seed += step) {
     const { verdict, violation, met } = await simulate(choosePlan(seed));

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { runCli } from './cli/program.ts';
-import { EXIT } from './run/exit-codes.ts';
+import { EXIT } from './runner/run/exit-codes.ts';
 
 // A closed output pipe does not end the run, unless the parent process has exited too.
 const parent = process.ppid;

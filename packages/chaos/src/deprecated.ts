@@ -1,16 +1,16 @@
 // Former public names. Each stays as an alias, so that code written against an earlier release still compiles.
-import type { RunCheckInput } from './check/check-run.ts';
-import type { RunRequirements } from './check/efficacy.ts';
-import type { FinalState, LeaderTerm } from './check/results.ts';
-import type { KeysCheckInput } from './check/revisions/check-keys.ts';
-import type { LinkTraffic, ProcessStatus, WipeResult } from './environment/environment.ts';
-import type { WatchEvent, WatchRevision } from './history/keys.ts';
-import type { AnalyzeOptions } from './run/analyze.ts';
-import type { StoredFailure } from './sim-store/failure-folder.ts';
-import type { FailureReport } from './sim-store/run-seeds.ts';
-import type { ShrinkResult } from './sim-store/shrink.ts';
-import type { SeedNote } from './sim-store/tally.ts';
-import type { InvariantChecker } from './sim/world/world.ts';
+import type { RunCheckInput } from './runner/verdict/check-run.ts';
+import type { RunRequirements } from './runner/verdict/efficacy.ts';
+import type { FinalState, LeaderTerm } from './runner/verdict/results.ts';
+import type { KeysCheckInput } from './runner/workloads/ordered-keys/checker/check-keys.ts';
+import type { LinkTraffic, ProcessStatus, WipeResult } from './runner/environment/environment.ts';
+import type { WatchEvent, WatchRevision } from './runner/history/keys.ts';
+import type { AnalyzeOptions } from './runner/run/analyze.ts';
+import type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
+import type { FailureReport } from './seaworthy/simulation/run-seeds.ts';
+import type { ShrinkResult } from './seaworthy/simulation/shrink.ts';
+import type { SeedNote } from './seaworthy/simulation/tally.ts';
+import type { InvariantChecker } from './simulator/engine/world/world.ts';
 
 /** @deprecated Use {@link LinkTraffic}. */
 export type Carried = LinkTraffic;
@@ -63,4 +63,4 @@ export type Watch = InvariantChecker;
 export {
   /** @deprecated Use `SafetyChecker`. */
   SafetyChecker as SafetyWatch,
-} from './sim/safety/safety-checker.ts';
+} from './simulator/engine/safety/safety-checker.ts';

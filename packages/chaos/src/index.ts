@@ -4,12 +4,12 @@
  *
  * @packageDocumentation
  */
-export { defineTest, type ChaosTest } from './test-file/define-test.ts';
-export type { Duration, TestDefinition } from './test-file/test-definition.ts';
-export { connectLines, type LineConnection } from './clients/connect-lines.ts';
-export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
-export { runExperiment } from './systems/seaworthy/run-experiment.ts';
-export type { Experiment } from './run/experiment.ts';
+export { defineTest, type ChaosTest } from './runner/test-file/define-test.ts';
+export type { Duration, TestDefinition } from './runner/test-file/test-definition.ts';
+export { connectLines, type LineConnection } from './runner/clients/connect-lines.ts';
+export type { RunOptions, RunOutcome } from './runner/run/run-experiment.ts';
+export { runExperiment } from './seaworthy/system/run-experiment.ts';
+export type { Experiment } from './runner/run/experiment.ts';
 export {
   defineSystem,
   type SetUpActions,
@@ -17,34 +17,34 @@ export {
   type SystemNode,
   type SystemStatus,
   type Words,
-} from './environment/define-system.ts';
-export type { Endpoint } from './environment/endpoint.ts';
-export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
-export type { Json, Operation, Outcome } from './history/operation.ts';
-export type { Nemesis, NemesisContext, RunParameters } from './nemesis/nemesis.ts';
-export { nemesis, type NemesisOptions } from './nemesis/make-nemesis.ts';
+} from './runner/environment/define-system.ts';
+export type { Endpoint } from './runner/environment/endpoint.ts';
+export type { Client, Connection, ConnectionContext } from './runner/clients/connection.ts';
+export type { Json, Operation, Outcome } from './runner/history/operation.ts';
+export type { Nemesis, NemesisContext, RunParameters } from './runner/nemesis/nemesis.ts';
+export { nemesis, type NemesisOptions } from './runner/nemesis/make-nemesis.ts';
 export {
   defineFault,
   type FaultDefinition,
   type ListedFault,
   type NodeFaultState,
   type ShortEvidence,
-} from './nemesis/define-fault.ts';
+} from './runner/nemesis/define-fault.ts';
 export type {
   Fault as NemesisFault,
   FaultContext,
   FaultState,
   PlanContext,
   TargetPlan,
-} from './nemesis/fault.ts';
-export * as faults from './nemesis/faults/factories.ts';
-export type { JitterOptions } from './nemesis/faults/jitter.ts';
-export type { LatencyOptions } from './nemesis/faults/latency.ts';
-export type { LossOptions } from './nemesis/faults/loss.ts';
-export type { NarrowOptions } from './nemesis/faults/narrow.ts';
-export type { TrafficFaultOptions } from './nemesis/traffic-fault.ts';
-export type { LinkShape, ShapedTraffic, TrafficControl } from './environment/network/traffic.ts';
-export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
+} from './runner/nemesis/fault.ts';
+export * as faults from './runner/nemesis/faults/factories.ts';
+export type { JitterOptions } from './runner/nemesis/faults/jitter.ts';
+export type { LatencyOptions } from './runner/nemesis/faults/latency.ts';
+export type { LossOptions } from './runner/nemesis/faults/loss.ts';
+export type { NarrowOptions } from './runner/nemesis/faults/narrow.ts';
+export type { TrafficFaultOptions } from './runner/nemesis/traffic-fault.ts';
+export type { LinkShape, ShapedTraffic, TrafficControl } from './runner/environment/controls/network/traffic.ts';
+export type { DamageOptions } from './runner/nemesis/disk/damage-fault.ts';
 export type {
   DamagedFile,
   DataFile,
@@ -52,25 +52,25 @@ export type {
   FileDamage,
   FreezeCycle,
   PowerLoss,
-} from './environment/disk/disks.ts';
-export type { FaultPlan, LeftOutFault, ScheduledFault } from './nemesis/fault-plan.ts';
-export { readFaultPlan } from './run/read-fault-plan.ts';
+} from './runner/environment/controls/disk/disks.ts';
+export type { FaultPlan, LeftOutFault, ScheduledFault } from './runner/nemesis/fault-plan.ts';
+export { readFaultPlan } from './runner/run/read-fault-plan.ts';
 export {
   shrinkFaults,
   type RunAgain,
   type ShrinkFaultsOptions,
   type ShrunkFaults,
-} from './run/shrink-faults.ts';
-export type { Evidence, Measured } from './nemesis/injection.ts';
-export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
-export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
-export { EXIT, exitCodeOf } from './run/exit-codes.ts';
-export { repeatTest, type RepeatOptions, type RepeatOutcome } from './run/repeat-test.ts';
-export type { FinishedRun } from './report/finished-run.ts';
-export { renderJunit } from './report/junit.ts';
-export { renderMarkdown } from './report/markdown.ts';
-export { summarize } from './run/summary.ts';
-export type { Output } from './run/progress.ts';
+} from './runner/run/shrink-faults.ts';
+export type { Evidence, Measured } from './runner/nemesis/injection.ts';
+export { analyzeRun, type AnalyzeOptions } from './runner/run/analyze.ts';
+export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/run-folder.ts';
+export { EXIT, exitCodeOf } from './runner/run/exit-codes.ts';
+export { repeatTest, type RepeatOptions, type RepeatOutcome } from './runner/run/repeat-test.ts';
+export type { FinishedRun } from './runner/report/finished-run.ts';
+export { renderJunit } from './runner/report/junit.ts';
+export { renderMarkdown } from './runner/report/markdown.ts';
+export { summarize } from './runner/run/summary.ts';
+export type { Output } from './runner/run/progress.ts';
 
 export type {
   Bypass,
@@ -88,12 +88,12 @@ export type {
   NodeExit,
   NodePool,
   ProcessCount,
-} from './environment/environment.ts';
+} from './runner/environment/environment.ts';
 export {
   chooseEnvironment,
   ENVIRONMENT_CHOICES,
   type EnvironmentChoice,
-} from './environment/choose-environment.ts';
+} from './runner/environment/choose-environment.ts';
 export type {
   ClusterMember,
   ContainerImage,
@@ -104,12 +104,12 @@ export type {
   NodeStatus,
   StateDigest,
   SystemUnderTest,
-} from './environment/system.ts';
-export { seaworthyServer, type SeaworthyServerOptions } from './systems/seaworthy/server.ts';
-export { httpStatus } from './systems/seaworthy/status.ts';
-export { naiveSystem } from './systems/naive/naive-system.ts';
+} from './runner/environment/system.ts';
+export { seaworthyServer, type SeaworthyServerOptions } from './seaworthy/system/server.ts';
+export { httpStatus } from './seaworthy/system/status.ts';
+export { naiveSystem } from './seaworthy/naive/naive-system.ts';
 
-export { plannedNemesis, type PlannedNemesisOptions } from './nemesis/planned-nemesis.ts';
+export { plannedNemesis, type PlannedNemesisOptions } from './runner/nemesis/planned-nemesis.ts';
 export {
   FAULT_GROUPS,
   FAULT_KINDS,
@@ -119,8 +119,8 @@ export {
   type PlannedFault,
   type PlanOptions,
   type Target,
-} from './nemesis/schedule.ts';
-export type { OneWay } from './nemesis/grudge.ts';
+} from './runner/nemesis/schedule.ts';
+export type { OneWay } from './runner/nemesis/grudge.ts';
 
 export type {
   ClientContext,
@@ -132,26 +132,26 @@ export type {
   StoreTransaction,
   TestClient,
   TransactionCompletion,
-} from './clients/client.ts';
-export { HttpClient } from './systems/seaworthy/http-client.ts';
-export { LibraryClient } from './systems/seaworthy/library-client.ts';
-export { SeaworthyClient } from './systems/seaworthy/seaworthy-client.ts';
-export { WORKLOAD_NAMES } from './workload/workload-names.ts';
+} from './runner/clients/client.ts';
+export { HttpClient } from './seaworthy/system/http-client.ts';
+export { LibraryClient } from './seaworthy/system/library-client.ts';
+export { SeaworthyClient } from './seaworthy/system/seaworthy-client.ts';
+export { WORKLOAD_NAMES } from './runner/workloads/workload-names.ts';
 export {
   defineWorkload,
   type BuiltInWorkloadName,
   type FinalOperations,
   type Workload,
   type WorkloadName,
-} from './workload/workload.ts';
-export { workloads } from './workload/workloads.ts';
-export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './workload/options.ts';
-export type { BankOptions } from './workload/bank-workload.ts';
-export type { TransactionOptions } from './workload/transaction-workload.ts';
-export type { TransactionShape } from './generators/transaction-generator.ts';
-export type { QueueOptions } from './workload/queue-workload.ts';
-export type { LockOptions } from './workload/lock-workload.ts';
-export { gen } from './generators/gen.ts';
+} from './runner/workloads/workload.ts';
+export { workloads } from './runner/workloads/workloads.ts';
+export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './runner/workloads/options.ts';
+export type { BankOptions } from './runner/workloads/bank/bank-workload.ts';
+export type { TransactionOptions } from './runner/workloads/transactions/transaction-workload.ts';
+export type { TransactionShape } from './runner/generators/transaction-generator.ts';
+export type { QueueOptions } from './runner/workloads/queue/queue-workload.ts';
+export type { LockOptions } from './runner/workloads/lock/lock-workload.ts';
+export { gen } from './runner/generators/gen.ts';
 export type {
   GeneratorContext,
   GeneratorSetting,
@@ -159,11 +159,11 @@ export type {
   OperationSource,
   StatefulGenerator,
   Wait,
-} from './generators/generator.ts';
-export type { PerKeyOptions } from './generators/per-key.ts';
-export type { IsolationFindings, ReportedResult, ReportedViolation } from './checkers/checker.ts';
-export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
-export type { CompletedOperation } from './history/completed-operation.ts';
+} from './runner/generators/generator.ts';
+export type { PerKeyOptions } from './runner/generators/per-key.ts';
+export type { IsolationFindings, ReportedResult, ReportedViolation } from './runner/checkers/checker.ts';
+export type { CheckerFunction, Checkers } from './runner/checkers/checkers-of.ts';
+export type { CompletedOperation } from './runner/history/completed-operation.ts';
 
 export type {
   EventType,
@@ -173,7 +173,7 @@ export type {
   NoteRecord,
   OperationEvent,
   Value,
-} from './history/event.ts';
+} from './runner/history/event.ts';
 export type {
   Item,
   KeysAnswer,
@@ -182,9 +182,9 @@ export type {
   WatchEvent,
   WatchRevision,
   WatchedKeys,
-} from './history/keys.ts';
-export type { KeysPlan, KeysRange } from './history/transaction.ts';
-export { parseHistory, readHistoryFile } from './history/reader.ts';
+} from './runner/history/keys.ts';
+export type { KeysPlan, KeysRange } from './runner/history/transaction.ts';
+export { parseHistory, readHistoryFile } from './runner/history/reader.ts';
 export {
   fileSink,
   Recorder,
@@ -193,21 +193,21 @@ export {
   type HistorySink,
   type Invocation,
   type MonotonicNanoseconds,
-} from './history/recorder.ts';
+} from './runner/history/recorder.ts';
 
 export {
   checkLinearizability,
   type LinearizabilityOptions,
   type ModelName,
-} from './check/linearizability.ts';
-export { linearizable, type LinearizableOptions } from './checkers/linearizable.ts';
-export { isolation, type IsolationOptions } from './checkers/isolation.ts';
-export { checkKeys, type KeysCheckInput, type KeysResults } from './check/revisions/check-keys.ts';
-export type { KeysCheck, KeysViolation } from './check/revisions/violation.ts';
-export { checkInvariants } from './check/invariants.ts';
-export { parseNodeLog, type NodeLog, type RaftEvent } from './check/node-log.ts';
-export { checkRun, type RunCheckInput } from './check/check-run.ts';
-export type { RunRequirements } from './check/efficacy.ts';
+} from './runner/verdict/linearizability.ts';
+export { linearizable, type LinearizableOptions } from './runner/checkers/linearizable.ts';
+export { isolation, type IsolationOptions } from './runner/checkers/isolation.ts';
+export { checkKeys, type KeysCheckInput, type KeysResults } from './runner/workloads/ordered-keys/checker/check-keys.ts';
+export type { KeysCheck, KeysViolation } from './runner/workloads/ordered-keys/checker/violation.ts';
+export { checkInvariants } from './runner/verdict/invariants.ts';
+export { parseNodeLog, type NodeLog, type RaftEvent } from './runner/verdict/node-log.ts';
+export { checkRun, type RunCheckInput } from './runner/verdict/check-run.ts';
+export type { RunRequirements } from './runner/verdict/efficacy.ts';
 export type {
   Anomaly,
   CheckReport,
@@ -220,8 +220,8 @@ export type {
   MemoryUse,
   Results,
   Verdict,
-} from './check/results.ts';
-export { renderReport, type ReportInput } from './report/render-report.ts';
+} from './runner/verdict/results.ts';
+export { renderReport, type ReportInput } from './runner/report/render-report.ts';
 
 export {
   runSeeds,
@@ -229,28 +229,28 @@ export {
   type SeedsProgress,
   type SeedsResults,
   type FailureReport,
-} from './sim-store/run-seeds.ts';
-export { parseSeeds, type SeedRange } from './sim/seed-range.ts';
-export type { SeedNote } from './sim-store/tally.ts';
-export type { StoredFailure } from './sim-store/failure-folder.ts';
-export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './sim-store/shrink.ts';
-export { readPlan } from './sim-store/plan-schema.ts';
-export { choosePlan } from './sim-store/choose-plan.ts';
-export { simulate, type SimulateOptions } from './sim-store/simulate.ts';
-export { SimulationError, type SimulationProperty } from './simulator/simulation-error.ts';
-export type { SimulatedClient, SimulationOptions, SimulationSummary } from './simulator/types.ts';
-export { ViolationError, type InvariantChecker } from './sim/world/world.ts';
-export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './sim/safety/safety-checker.ts';
-export type { Fault, LinkQuality, Observation, Target as FaultTarget, Violation } from './sim/plan.ts';
-export type { Exercised, Plan, RunResult } from './sim-store/plan.ts';
+} from './seaworthy/simulation/run-seeds.ts';
+export { parseSeeds, type SeedRange } from './simulator/engine/seed-range.ts';
+export type { SeedNote } from './seaworthy/simulation/tally.ts';
+export type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
+export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './seaworthy/simulation/shrink.ts';
+export { readPlan } from './seaworthy/simulation/plan-schema.ts';
+export { choosePlan } from './seaworthy/simulation/choose-plan.ts';
+export { simulate, type SimulateOptions } from './seaworthy/simulation/simulate.ts';
+export { SimulationError, type SimulationProperty } from './simulator/machine/simulation-error.ts';
+export type { SimulatedClient, SimulationOptions, SimulationSummary } from './simulator/machine/types.ts';
+export { ViolationError, type InvariantChecker } from './simulator/engine/world/world.ts';
+export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './simulator/engine/safety/safety-checker.ts';
+export type { Fault, LinkQuality, Observation, Target as FaultTarget, Violation } from './simulator/engine/plan.ts';
+export type { Exercised, Plan, RunResult } from './seaworthy/simulation/plan.ts';
 
 export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
 
 export * from './deprecated.ts';
-export { programClient } from './clients/program-client.ts';
-export { createComposeEnvironment, type ComposeOptions } from './environment/compose/compose-environment.ts';
-export { createSshEnvironment, type SshEnvironmentOptions } from './environment/ssh/ssh-environment.ts';
-export type { SshOptions } from './environment/ssh/ssh-options.ts';
-export type { CpuControl } from './environment/cpu/node-cpus.ts';
-export type { CpuThrottling } from './environment/cpu/cgroup.ts';
-export type { MonotonicControl } from './environment/clock/time-namespaces.ts';
+export { programClient } from './runner/clients/program-client.ts';
+export { createComposeEnvironment, type ComposeOptions } from './runner/environment/containers/compose/compose-environment.ts';
+export { createSshEnvironment, type SshEnvironmentOptions } from './runner/environment/ssh/ssh-environment.ts';
+export type { SshOptions } from './runner/environment/ssh/ssh-options.ts';
+export type { CpuControl } from './runner/environment/controls/cpu/node-cpus.ts';
+export type { CpuThrottling } from './runner/environment/controls/cpu/cgroup.ts';
+export type { MonotonicControl } from './runner/environment/controls/clock/time-namespaces.ts';

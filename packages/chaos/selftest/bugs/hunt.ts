@@ -1,9 +1,9 @@
-import { chooseOrdinaryPlan, choosePlan } from '../../src/sim-store/choose-plan.ts';
-import { chooseTransactionLoad } from '../../src/sim-store/choose-transactions.ts';
-import { chooseFeaturePlan } from '../../src/sim-store/features/choose-features.ts';
-import type { Plan } from '../../src/sim-store/plan.ts';
-import { simulate } from '../../src/sim-store/simulate.ts';
-import { chooseSlowClientsPlan } from '../../src/sim-store/slow-clients/choose-slow-clients.ts';
+import { chooseOrdinaryPlan, choosePlan } from '../../src/seaworthy/simulation/choose-plan.ts';
+import { chooseTransactionLoad } from '../../src/seaworthy/simulation/choose-transactions.ts';
+import { chooseFeaturePlan } from '../../src/seaworthy/simulation/features/choose-features.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
+import { simulate } from '../../src/seaworthy/simulation/simulate.ts';
+import { chooseSlowClientsPlan } from '../../src/seaworthy/simulation/slow-clients/choose-slow-clients.ts';
 
 /** The job of a hunting process, passed as JSON in its first argument. */
 export interface Hunt {

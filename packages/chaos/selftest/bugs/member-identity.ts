@@ -1,5 +1,5 @@
-import type { Plan } from '../../src/sim-store/plan.ts';
-import type { Fault } from '../../src/sim/plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
+import type { Fault } from '../../src/simulator/engine/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const CHANGES = 'replica/src/members/member-changes.ts';

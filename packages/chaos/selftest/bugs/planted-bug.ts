@@ -1,4 +1,4 @@
-import type { Plan } from '../../src/sim-store/plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
 import type { Bug } from '../planting/bug.ts';
 
 /** A known bug of a consensus system, planted to test that the simulator finds it. */

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, it } from 'vitest';
 
-import type { Plan } from '../../src/sim-store/plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
 import { plantBugs } from './plant-bugs.ts';
 import { SLOW_CLIENT_BUGS } from './slow-clients.ts';
 

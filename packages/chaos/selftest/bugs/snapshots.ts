@@ -1,4 +1,4 @@
-import type { Plan } from '../../src/sim-store/plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 /** Followers fall behind repeatedly and get snapshots, and every node restarts now and then. */

@@ -1,4 +1,4 @@
-import type { Plan } from '../../src/sim-store/plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 /** Nodes lose power, all at once or two at a time, and with it some of their unsynced writes. */

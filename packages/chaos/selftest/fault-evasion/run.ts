@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { until } from '@seaworthy/test-support';
 
-import { freePorts } from '../../src/environment/free-ports.ts';
+import { freePorts } from '../../src/runner/environment/free-ports.ts';
 import {
   chooseEnvironment,
   plannedNemesis,

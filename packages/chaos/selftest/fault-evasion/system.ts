@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 
-import { prepareImage } from '../../src/environment/docker/image.ts';
+import { prepareImage } from '../../src/runner/environment/containers/docker/image.ts';
 import type {
   ClientContext,
   NodeCommand,

@@ -6,10 +6,10 @@ import { parseArgs } from 'node:util';
 
 import type { Plugin } from 'esbuild';
 
-import { choosePlan } from '../../src/sim-store/choose-plan.ts';
-import type { Plan } from '../../src/sim-store/plan.ts';
-import { WorkerPool } from '../../src/sim-store/pool/worker-pool.ts';
-import { parseSeeds } from '../../src/sim/seed-range.ts';
+import { choosePlan } from '../../src/seaworthy/simulation/choose-plan.ts';
+import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
+import { WorkerPool } from '../../src/seaworthy/simulation/pool/worker-pool.ts';
+import { parseSeeds } from '../../src/simulator/engine/seed-range.ts';
 import { bundle } from '../planting/bundle.ts';
 import { readAreas } from './areas.ts';
 import { findMarks } from './find-marks.ts';

@@ -1,6 +1,6 @@
-import type { RunResult } from '../../src/sim-store/plan.ts';
-import { serveJobs } from '../../src/sim-store/pool/serve-jobs.ts';
-import { simulate } from '../../src/sim-store/simulate.ts';
+import type { RunResult } from '../../src/seaworthy/simulation/plan.ts';
+import { serveJobs } from '../../src/seaworthy/simulation/pool/serve-jobs.ts';
+import { simulate } from '../../src/seaworthy/simulation/simulate.ts';
 import { takeReached } from './probes.ts';
 
 export interface MarkedResult extends RunResult {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { Command, InvalidArgumentError, Option } from 'commander';
 
-import { defaultStore } from '../../src/run/run-folder.ts';
+import { defaultStore } from '../../src/runner/run/run-folder.ts';
 import { WORKLOADS } from './defects.ts';
 import { judge } from './judge.ts';
 import { planTrials, type Selection } from './plan-trials.ts';

@@ -1,5 +1,5 @@
-import type { Json } from '../../src/history/operation.ts';
-import { defineTest, type ChaosTest } from '../../src/test-file/define-test.ts';
+import type { Json } from '../../src/runner/history/operation.ts';
+import { defineTest, type ChaosTest } from '../../src/runner/test-file/define-test.ts';
 import { clusterOf, type Trial } from './trial.ts';
 
 /** The part of `fetch` that the test uses. */

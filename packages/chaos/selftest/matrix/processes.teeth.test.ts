@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { it } from 'vitest';
 
-import { executeExperiment } from '../../src/run/run-experiment.ts';
-import { toExperiment } from '../../src/test-file/to-experiment.ts';
+import { executeExperiment } from '../../src/runner/run/run-experiment.ts';
+import { toExperiment } from '../../src/runner/test-file/to-experiment.ts';
 import { withBundle } from './bundle.ts';
 import { plainTest } from './plain-test.ts';
 import { expectedOf, type Trial } from './trial.ts';

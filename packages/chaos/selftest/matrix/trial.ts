@@ -1,4 +1,4 @@
-import type { Verdict } from '../../src/check/results.ts';
+import type { Verdict } from '../../src/runner/verdict/results.ts';
 import { DEFECTS, type DefectName, type WorkloadName } from './defects.ts';
 import type { ClusterSettings, Failover } from './server/settings.ts';
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import { ChaosError } from '../../src/errors.ts';
-import { EXIT } from '../../src/run/exit-codes.ts';
+import { EXIT } from '../../src/runner/run/exit-codes.ts';
 import type { Reach } from '../marks/reach.ts';
 import { readReach } from '../marks/read-reach.ts';
 import { Copy } from './copy.ts';

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { choosePlan } from '../../src/sim-store/choose-plan.ts';
-import { WorkerPool, type Outcome } from '../../src/sim-store/pool/worker-pool.ts';
+import { choosePlan } from '../../src/seaworthy/simulation/choose-plan.ts';
+import { WorkerPool, type Outcome } from '../../src/seaworthy/simulation/pool/worker-pool.ts';
 import { bundle } from '../planting/bundle.ts';
 import type { Copy } from './copy.ts';
 
-const WORKER = 'chaos/src/sim-store/pool/worker.ts';
+const WORKER = 'chaos/src/seaworthy/simulation/pool/worker.ts';
 /**
  * The limit for a run that normally takes a second. It catches runs that make progress, which satisfies the
  * pool, but never end.

@@ -4,17 +4,17 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import type { MakeClient } from '../../src/clients/client.ts';
-import { createLocalEnvironment } from '../../src/environment/local/local-environment.ts';
-import type { SystemUnderTest } from '../../src/environment/system.ts';
-import type { Nemesis } from '../../src/nemesis/nemesis.ts';
-import { exitCodeOf } from '../../src/run/exit-codes.ts';
-import type { RunOutcome } from '../../src/run/run-experiment.ts';
-import { naiveSystem } from '../../src/systems/naive/naive-system.ts';
-import { HttpClient } from '../../src/systems/seaworthy/http-client.ts';
-import { runExperiment } from '../../src/systems/seaworthy/run-experiment.ts';
-import { SeaworthyClient } from '../../src/systems/seaworthy/seaworthy-client.ts';
-import { seaworthyServer } from '../../src/systems/seaworthy/server.ts';
+import type { MakeClient } from '../../src/runner/clients/client.ts';
+import { createLocalEnvironment } from '../../src/runner/environment/local/local-environment.ts';
+import type { SystemUnderTest } from '../../src/runner/environment/system.ts';
+import type { Nemesis } from '../../src/runner/nemesis/nemesis.ts';
+import { exitCodeOf } from '../../src/runner/run/exit-codes.ts';
+import type { RunOutcome } from '../../src/runner/run/run-experiment.ts';
+import { naiveSystem } from '../../src/seaworthy/naive/naive-system.ts';
+import { HttpClient } from '../../src/seaworthy/system/http-client.ts';
+import { runExperiment } from '../../src/seaworthy/system/run-experiment.ts';
+import { SeaworthyClient } from '../../src/seaworthy/system/seaworthy-client.ts';
+import { seaworthyServer } from '../../src/seaworthy/system/server.ts';
 import type { Bug } from '../planting/bug.ts';
 import { bundleServer } from './bundle-server.ts';
 import { MUTANTS } from './mutants.ts';

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { readHistoryFile } from '../../src/history/reader.ts';
+import { readHistoryFile } from '../../src/runner/history/reader.ts';
 import { bundleServer } from './bundle-server.ts';
 
 const CLI = fileURLToPath(new URL('../../dist/cli.js', import.meta.url));

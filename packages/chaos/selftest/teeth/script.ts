@@ -1,6 +1,6 @@
-import type { Environment, Link } from '../../src/environment/environment.ts';
-import type { FaultRecord } from '../../src/history/event.ts';
-import type { Nemesis, NemesisContext } from '../../src/nemesis/nemesis.ts';
+import type { Environment, Link } from '../../src/runner/environment/environment.ts';
+import type { FaultRecord } from '../../src/runner/history/event.ts';
+import type { Nemesis, NemesisContext } from '../../src/runner/nemesis/nemesis.ts';
 import { pauseFor } from '../../src/util/pause-for.ts';
 
 /** Helpers for scripted nemeses, which inject faults at known times into nodes chosen by role. */

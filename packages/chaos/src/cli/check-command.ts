@@ -1,6 +1,6 @@
 import { MODEL_NAMES, reportFullHeap } from '@seaworthy/porcupine';
 
-import { exitCodeOf } from '../run/exit-codes.ts';
+import { exitCodeOf } from '../runner/run/exit-codes.ts';
 import { checkForeignHistory } from './check/check-foreign-history.ts';
 import { checkModel } from './check/check-model.ts';
 import { checkRunHistory, findObstacle, findRun } from './check/check-run-history.ts';

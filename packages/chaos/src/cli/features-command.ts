@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto';
 
-import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
-import { EXIT } from '../run/exit-codes.ts';
-import { listenForInterrupts } from '../run/interrupt.ts';
-import { runFeatures } from '../scenarios/features/run-features.ts';
+import { temporaryFolder } from '../runner/environment/process/cleanup/temporary-folder.ts';
+import { EXIT } from '../runner/run/exit-codes.ts';
+import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import { runFeatures } from '../seaworthy/features/run-features.ts';
 
 export interface FeaturesFlags {
   readonly seed?: number;

@@ -1,14 +1,14 @@
 import { randomInt } from 'node:crypto';
 
-import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
+import { temporaryFolder } from '../runner/environment/process/cleanup/temporary-folder.ts';
 import { ChaosError } from '../errors.ts';
-import { EXIT } from '../run/exit-codes.ts';
-import { listenForInterrupts } from '../run/interrupt.ts';
-import { judgeHostile } from '../scenarios/hostile/judge.ts';
-import { KIND_NAMES, type KindName } from '../scenarios/hostile/kinds/index.ts';
-import { planHostile } from '../scenarios/hostile/plan.ts';
-import { formatBaseline, formatSummary, formatStep } from '../scenarios/hostile/report.ts';
-import { runHostile } from '../scenarios/hostile/run-hostile.ts';
+import { EXIT } from '../runner/run/exit-codes.ts';
+import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import { judgeHostile } from '../seaworthy/hostile/judge.ts';
+import { KIND_NAMES, type KindName } from '../seaworthy/hostile/kinds/index.ts';
+import { planHostile } from '../seaworthy/hostile/plan.ts';
+import { formatBaseline, formatSummary, formatStep } from '../seaworthy/hostile/report.ts';
+import { runHostile } from '../seaworthy/hostile/run-hostile.ts';
 import { formatDuration } from '../util/temporal.ts';
 
 const LEAST_MS = 20_000;

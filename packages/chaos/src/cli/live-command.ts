@@ -4,13 +4,13 @@ import type { AddressInfo } from 'node:net';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
 
-import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
-import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
-import { CheckedLoad } from '../scenarios/live/checked-load.ts';
-import { createLiveServer } from '../scenarios/live/live-server.ts';
-import { ManualNemesis } from '../scenarios/live/manual-nemesis.ts';
-import { createLiveFeed } from '../systems/seaworthy/live-feed.ts';
-import { seaworthyServer } from '../systems/seaworthy/server.ts';
+import { chooseEnvironment, type EnvironmentChoice } from '../runner/environment/choose-environment.ts';
+import { temporaryFolder } from '../runner/environment/process/cleanup/temporary-folder.ts';
+import { CheckedLoad } from '../seaworthy/live/checked-load.ts';
+import { createLiveServer } from '../seaworthy/live/live-server.ts';
+import { ManualNemesis } from '../seaworthy/live/manual-nemesis.ts';
+import { createLiveFeed } from '../seaworthy/system/live-feed.ts';
+import { seaworthyServer } from '../seaworthy/system/server.ts';
 
 export interface LiveOptions {
   readonly nodes: number;

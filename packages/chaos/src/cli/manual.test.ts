@@ -2,7 +2,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { EXIT, RUN_FILES, WORKLOAD_NAMES } from '../index.ts';
-import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
+import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
 import { runCli } from './program.ts';
 
 /** What `--help` lists in a column, sorted: subcommands or flags. */

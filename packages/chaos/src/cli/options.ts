@@ -1,13 +1,13 @@
 import { z } from 'zod';
 
-import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
+import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { ChaosError } from '../errors.ts';
-import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
-import { list, SETTINGS, whole } from '../run/settings.ts';
+import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
+import { list, SETTINGS, whole } from '../runner/run/settings.ts';
 import { describeUnknown, nearestName } from '../util/unknown-names.ts';
-import { isolationLevel } from '../workload/options.ts';
-import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
-import type { WorkloadName } from '../workload/workload.ts';
+import { isolationLevel } from '../runner/workloads/options.ts';
+import { WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
+import type { WorkloadName } from '../runner/workloads/workload.ts';
 
 /** Each is a test file in `examples`. */
 export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] as const;

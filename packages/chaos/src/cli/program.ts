@@ -5,12 +5,12 @@ import { resolve } from 'node:path';
 import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
-import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
+import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
-import { listenForInterrupts } from '../run/interrupt.ts';
-import type { Output } from '../run/progress.ts';
-import { defaultStore, RunFolder } from '../run/run-folder.ts';
+import { EXIT, exitCodeOf } from '../runner/run/exit-codes.ts';
+import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import type { Output } from '../runner/run/progress.ts';
+import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { checkCommand } from './check-command.ts';
@@ -151,10 +151,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--variant <name>', 'with --test: a test that the file exports by name')
     .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
-      const { analyzeRun } = await import('../run/analyze.ts');
-      const { summarize } = await import('../run/summary.ts');
-      const { loadTest } = await import('../test-file/load-test.ts');
-      const { workloadOf } = await import('../test-file/to-experiment.ts');
+      const { analyzeRun } = await import('../runner/run/analyze.ts');
+      const { summarize } = await import('../runner/run/summary.ts');
+      const { loadTest } = await import('../runner/test-file/load-test.ts');
+      const { workloadOf } = await import('../runner/test-file/to-experiment.ts');
       const { test, variant } = flags;
       const { isolation } = readSettings({ isolation: flags.isolation }, FLAGS);
       if (test === undefined && variant !== undefined)

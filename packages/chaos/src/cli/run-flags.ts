@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 
-import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
-import { RULES } from '../history/run-notes.ts';
-import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
-import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
+import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
+import { RULES } from '../runner/history/run-notes.ts';
+import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
+import { WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
 import { API_NAMES, SYSTEM_NAMES } from './options.ts';
 
 /** Adds the command `run` with its flags, whose values `readSettings` and `readSimSettings` validate. */

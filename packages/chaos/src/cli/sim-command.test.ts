@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import type { Plan } from '../sim-store/plan.ts';
-import { planOf, SCRIPTED_WORKER, SEEDS } from '../sim-store/pool/scripted-engine.test.support.ts';
+import type { Plan } from '../seaworthy/simulation/plan.ts';
+import { planOf, SCRIPTED_WORKER, SEEDS } from '../seaworthy/simulation/pool/scripted-engine.test.support.ts';
 import { runCli } from './program.ts';
 import { simCommand } from './sim-command.ts';
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { runName, whole } from '../run/settings.ts';
-import { parseSeeds, type SeedRange } from '../sim/seed-range.ts';
+import { runName, whole } from '../runner/run/settings.ts';
+import { parseSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { flagOf } from './options.ts';
 

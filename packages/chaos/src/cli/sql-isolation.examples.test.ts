@@ -7,8 +7,8 @@ import type { IsolationLevel } from '@seaworthy/porcupine';
 import { TestProcess } from '@seaworthy/test-support';
 import { it } from 'vitest';
 
-import type { Results, Verdict } from '../check/results.ts';
-import { exitCodeOf } from '../run/exit-codes.ts';
+import type { Results, Verdict } from '../runner/verdict/results.ts';
+import { exitCodeOf } from '../runner/run/exit-codes.ts';
 
 const CLI = fileURLToPath(new URL('../../bin/seaworthy-chaos.js', import.meta.url));
 const RUN_MS = 200_000;

@@ -1,9 +1,9 @@
 import { ChaosError } from '../errors.ts';
-import { loadTest } from '../test-file/load-test.ts';
-import type { TestDefinition } from '../test-file/test-definition.ts';
-import { toExperiment } from '../test-file/to-experiment.ts';
+import { loadTest } from '../runner/test-file/load-test.ts';
+import type { TestDefinition } from '../runner/test-file/test-definition.ts';
+import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { definedOf } from '../util/defined-of.ts';
-import { ISOLATION_WORKLOAD_NAMES } from '../workload/workload-names.ts';
+import { ISOLATION_WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
 import { examplePath, findPath, isFile } from './files.ts';
 import { EXAMPLE_SYSTEMS, faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';

@@ -5,6 +5,6 @@
  */
 export { ChaosError, type ChaosErrorCode } from '../errors.ts';
 export type { Random } from '../util/random.ts';
-export { simulate } from './simulate.ts';
-export { SimulationError, type SimulationProperty } from './simulation-error.ts';
-export type { SimulatedClient, SimulationOptions, SimulationSummary } from './types.ts';
+export { simulate } from './machine/simulate.ts';
+export { SimulationError, type SimulationProperty } from './machine/simulation-error.ts';
+export type { SimulatedClient, SimulationOptions, SimulationSummary } from './machine/types.ts';

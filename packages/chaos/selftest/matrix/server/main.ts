@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 
-import type { NodeLocation } from '../../../src/environment/system.ts';
+import type { NodeLocation } from '../../../src/runner/environment/system.ts';
 import { startNode } from './node.ts';
 import type { Command, DiskRecord, Message } from './ports.ts';
 import type { ClusterSettings } from './settings.ts';

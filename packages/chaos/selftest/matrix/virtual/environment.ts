@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { ClockSetting, Environment } from '../../../src/environment/environment.ts';
-import type { SystemUnderTest } from '../../../src/environment/system.ts';
+import type { ClockSetting, Environment } from '../../../src/runner/environment/environment.ts';
+import type { SystemUnderTest } from '../../../src/runner/environment/system.ts';
 import { NODES } from '../trial.ts';
 import type { Cluster } from './cluster.ts';
 

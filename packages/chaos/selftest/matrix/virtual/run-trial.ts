@@ -1,9 +1,9 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import { defineSystem, type SystemDefinition } from '../../../src/environment/define-system.ts';
-import { executeExperiment, type RunOutcome } from '../../../src/run/run-experiment.ts';
-import type { TestDefinition } from '../../../src/test-file/test-definition.ts';
-import { toExperiment } from '../../../src/test-file/to-experiment.ts';
+import { defineSystem, type SystemDefinition } from '../../../src/runner/environment/define-system.ts';
+import { executeExperiment, type RunOutcome } from '../../../src/runner/run/run-experiment.ts';
+import type { TestDefinition } from '../../../src/runner/test-file/test-definition.ts';
+import { toExperiment } from '../../../src/runner/test-file/to-experiment.ts';
 import { plainTest } from '../plain-test.ts';
 import { clusterOf, isDefect, type Trial } from '../trial.ts';
 import { Cluster } from './cluster.ts';

@@ -2,11 +2,11 @@ import { performance } from 'node:perf_hooks';
 
 import { readOrStop } from '@seaworthy/porcupine';
 
-import { HistoryCheck } from '../../check/history-check.ts';
-import type { CheckReport } from '../../check/results.ts';
-import { checkersOf } from '../../checkers/checkers-of.ts';
+import { HistoryCheck } from '../../runner/verdict/history-check.ts';
+import type { CheckReport } from '../../runner/verdict/results.ts';
+import { checkersOf } from '../../runner/checkers/checkers-of.ts';
 import { ChaosError } from '../../errors.ts';
-import { builtInWorkload } from '../../workload/resolve-workload.ts';
+import { builtInWorkload } from '../../runner/workloads/resolve-workload.ts';
 import { findTransactionCheck } from './check-model.ts';
 import { StandIns } from './stand-ins.ts';
 import { countUnread, withFinalDequeue, withFinalRead, type JudgedOperation } from './final-operations.ts';

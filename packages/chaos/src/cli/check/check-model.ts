@@ -12,7 +12,7 @@ import {
   type CheckResult,
 } from '@seaworthy/porcupine';
 
-import { UNKNOWN_REASONS } from '../../checkers/linearizable.ts';
+import { UNKNOWN_REASONS } from '../../runner/checkers/linearizable.ts';
 import { ChaosError } from '../../errors.ts';
 import type { HistorySource } from './history-source.ts';
 import { DEFAULT_TIME_LIMIT_MS, type CheckCommandOptions } from './options.ts';

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 
 import { describe, expect, it } from 'vitest';
 
-import type { Json } from '../../history/operation.ts';
+import type { Json } from '../../runner/history/operation.ts';
 import { checkText, temporaryFile } from './check.test.support.ts';
 
 type Step = readonly [f: string, value: Json, result: Json, final?: true];

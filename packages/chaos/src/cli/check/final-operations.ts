@@ -1,5 +1,5 @@
 // The runner's checkers judge each key by one final operation. Other tools mark several, or none.
-import type { Json } from '../../history/operation.ts';
+import type { Json } from '../../runner/history/operation.ts';
 import type { ForeignOperation } from './foreign-operations.ts';
 
 export type JudgedOperation = ForeignOperation & { readonly final?: true };

@@ -7,7 +7,7 @@ import {
   type ReadOptions,
 } from '@seaworthy/porcupine';
 
-import type { Json } from '../../history/operation.ts';
+import type { Json } from '../../runner/history/operation.ts';
 import { showValue } from '../../util/show-value.ts';
 import type { StandIns } from './stand-ins.ts';
 

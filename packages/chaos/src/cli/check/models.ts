@@ -1,7 +1,7 @@
 import { MODEL_NAMES } from '@seaworthy/porcupine';
 
 import { ChaosError } from '../../errors.ts';
-import { workloads } from '../../workload/workloads.ts';
+import { workloads } from '../../runner/workloads/workloads.ts';
 import type { CheckCommandOptions } from './options.ts';
 
 /** What `--model` and the flags about consistency ask for. */

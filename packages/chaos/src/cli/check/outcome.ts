@@ -1,7 +1,7 @@
 import type { Verdict } from '@seaworthy/porcupine';
 
-import { describeCounts } from '../../check/all-checks.ts';
-import type { CheckReport } from '../../check/results.ts';
+import { describeCounts } from '../../runner/verdict/all-checks.ts';
+import type { CheckReport } from '../../runner/verdict/results.ts';
 import { formatDuration } from '../../util/temporal.ts';
 
 /** The result of `check`, ready to be printed either way. */

@@ -1,4 +1,4 @@
-import type { Json } from '../../history/operation.ts';
+import type { Json } from '../../runner/history/operation.ts';
 
 /** No count or index in a sentence is that large. */
 const FIRST = 8e15;

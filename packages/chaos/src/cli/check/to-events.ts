@@ -1,4 +1,4 @@
-import type { OperationEvent } from '../../history/event.ts';
+import type { OperationEvent } from '../../runner/history/event.ts';
 import type { JudgedOperation } from './final-operations.ts';
 import type { StandIns } from './stand-ins.ts';
 

@@ -1,0 +1,194 @@
+import { performance } from 'node:perf_hooks';
+
+import {
+  ArgumentError,
+  checkHistory,
+  createChecker,
+  HistoryError,
+  readHistory,
+  type Explanation,
+  type HistoryCodec,
+  type Model,
+  type PartitionKey,
+  type StreamChecker,
+  type StreamPartition,
+  type UnknownReason,
+} from '@seaworthy/porcupine';
+
+import { ChaosError } from '../../errors.ts';
+import type { HistoryEvent, OperationEvent } from '../history/event.ts';
+import type { Check, Checker, CheckerResult, CheckerViolation } from './checker.ts';
+
+export const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
+  time: 'the search ran out of time',
+  memory: 'the search ran out of memory',
+  aborted: 'the check was aborted',
+  stopped: 'the search was stopped',
+  'no-success': 'no operation succeeded',
+};
+
+export interface LinearizableOptions {
+  /** A history of up to this many events is searched as a whole, which explains best. Default 200,000. */
+  readonly windowEvents?: number;
+}
+
+/** A history that cannot be streamed is held up to this many windows. */
+const MAX_WINDOWS = 5;
+/** Streaming is given up if it costs more than this, plus a share for each event. */
+const STREAM_BUDGET = { baseMs: 3000, perEventMs: 0.25 };
+/** The streaming checker starts half a window late, and takes this many events for each new one. */
+const CATCH_UP = 4;
+
+/**
+ * Checks that a history is linearizable with respect to a model of `@seaworthy/porcupine`. A model without
+ * `readInput` gets `{ f, key, value }` as its input, and one without `readOutput` the value of the `ok` as its output.
+ */
+export function linearizable<State, Input, Output>(
+  model: Model<State, Input, Output> & Partial<HistoryCodec<Input, Output>>,
+  { windowEvents = 200_000 }: LinearizableOptions = {},
+): Checker {
+  const given = model as Partial<typeof model> | undefined;
+  if (typeof given?.init !== 'function' || typeof given.step !== 'function' || typeof given.name !== 'string')
+    throw new ChaosError('bad_arguments', 'linearizable: expected a model with a name, init() and step()');
+  if (!(windowEvents >= 2))
+    throw new ChaosError('bad_arguments', `windowEvents: expected at least 2, found ${windowEvents}`);
+  const readable = withCodec(model);
+  return {
+    name: 'linearizable',
+    model: model.name,
+    start: ({ timeLimitMs = 120_000 } = {}) => new LinearizabilityCheck(readable, windowEvents, timeLimitMs),
+  };
+}
+
+type ReadableModel = Model<unknown, unknown, unknown> & HistoryCodec<unknown, unknown>;
+
+function withCodec(model: Model<unknown, unknown, unknown> & Partial<ReadableModel>): ReadableModel {
+  // The streaming checker knows built-in models by their identity.
+  if (model.readInput !== undefined && model.readOutput !== undefined) return model as ReadableModel;
+  const plain: HistoryCodec<unknown, unknown> = {
+    readInput: ({ f, fields: { key, value = null } }) => ({ f, key, value }),
+    readOutput: (_input, { fields: { value = null } }) => value,
+  };
+  return Object.create(model, {
+    readInput: { value: (model.readInput ?? plain.readInput).bind(model) },
+    readOutput: { value: (model.readOutput ?? plain.readOutput).bind(model) },
+  }) as ReadableModel;
+}
+
+/**
+ * Holds a window of the latest events. While that is the whole history, the search over all of it decides; once
+ * events have been dropped, the streaming checker does.
+ */
+class LinearizabilityCheck implements Check {
+  readonly #model: ReadableModel;
+  readonly #windowEvents: number;
+  readonly #timeLimitMs: number;
+  readonly #window: OperationEvent[] = [];
+  readonly #streamed: CheckerViolation[] = [];
+  /** Undefined if this history cannot be streamed. */
+  #stream: StreamChecker | undefined;
+  /** How many events of the window the streaming checker has taken. */
+  #taken = 0;
+  #streamMs = 0;
+  #operations = 0;
+  #hasDroppedStart = false;
+  #hasDroppedEnd = false;
+
+  constructor(model: ReadableModel, windowEvents: number, timeLimitMs: number) {
+    this.#model = model;
+    this.#windowEvents = windowEvents;
+    this.#timeLimitMs = timeLimitMs;
+    const onInvalid = (partition: StreamPartition): void =>
+      void this.#streamed.push(this.#explain(partition));
+    this.#stream = createChecker(model, { timeLimit: timeLimitMs, contextKeys: 256, onInvalid });
+  }
+
+  observe(event: HistoryEvent): void {
+    if (event.process === 'nemesis') return;
+    if (event.type === 'invoke') this.#operations++;
+    this.#hasDroppedEnd ||= this.#window.length >= MAX_WINDOWS * this.#windowEvents;
+    if (this.#hasDroppedEnd) return;
+    if (this.#window.length === this.#windowEvents) this.#slide();
+    this.#window.push(event);
+    if (this.#window.length > this.#windowEvents / 2) this.#feed(CATCH_UP);
+  }
+
+  isViolated(): boolean {
+    this.#feed(Infinity);
+    return this.#streamed.length > 0;
+  }
+
+  finish(): CheckerResult {
+    const counts = { operations: this.#operations };
+    if (this.#stream !== undefined && this.#hasDroppedStart) {
+      this.#feed(Infinity);
+      const { verdict, reason } = this.#stream.finish();
+      const why = reason === undefined ? {} : { reason: UNKNOWN_REASONS[reason] };
+      return { verdict, violations: this.#streamed, counts, ...why };
+    }
+    const result = this.#search(this.#window, this.#timeLimitMs);
+    if (result.verdict === 'unknown' && this.#streamed.length > 0)
+      return { verdict: 'invalid', violations: this.#streamed, counts };
+    if (result.verdict !== 'valid' || !this.#hasDroppedEnd) return { ...result, counts };
+    const reason = `this history cannot be checked as a stream, and only its first ${this.#window.length} events fit into memory`;
+    return { verdict: 'unknown', violations: [], counts, reason };
+  }
+
+  /** Drops the older half of the window, unless the streaming checker turns out to hold most operations itself. */
+  #slide(): void {
+    this.#feed(Infinity);
+    if (!this.#hasDroppedStart) {
+      const waiting = this.#stream?.status().waiting.filter(({ hold }) => hold === 'orders') ?? [];
+      if (waiting.reduce((sum, { held }) => sum + held, 0) > this.#operations / 4) this.#stream = undefined;
+    }
+    if (this.#stream === undefined) return;
+    this.#taken -= this.#window.splice(0, Math.ceil(this.#windowEvents / 2)).length;
+    this.#hasDroppedStart = true;
+  }
+
+  #feed(most: number): void {
+    for (let fed = 0; fed < most && this.#stream !== undefined && this.#taken < this.#window.length; fed++) {
+      const start = performance.now();
+      try {
+        this.#stream.add(this.#window[this.#taken++]);
+      } catch (error) {
+        // The search takes what a stream does not, such as the drain of a queue; otherwise it fails in the same way.
+        if (this.#hasDroppedStart || !(error instanceof HistoryError || error instanceof ArgumentError))
+          throw error;
+        this.#stream = undefined;
+      }
+      this.#streamMs += performance.now() - start;
+      const budgetMs = STREAM_BUDGET.baseMs + STREAM_BUDGET.perEventMs * this.#taken;
+      if (!this.#hasDroppedStart && this.#streamMs > budgetMs) this.#stream = undefined;
+    }
+  }
+
+  #search(events: readonly OperationEvent[], timeLimit: number): CheckerResult {
+    const result = checkHistory(readHistory(events, this.#model), this.#model, { timeLimit });
+    return {
+      verdict: result.verdict,
+      violations: result.partitions.flatMap(({ key, verdict, explanation }) =>
+        verdict === 'invalid' && explanation !== undefined ? [toViolation(key, explanation)] : [],
+      ),
+      ...(result.reason === undefined ? {} : { reason: UNKNOWN_REASONS[result.reason] }),
+    };
+  }
+
+  /** The streaming checker remembers few operations, so a search explains better if the window has all of the key. */
+  #explain({ key, operations, explanation, startingFrom }: StreamPartition): CheckerViolation {
+    const events = this.#window.slice(0, this.#taken).filter((event) => event.key === key);
+    const isWhole = events.filter(({ type }) => type === 'invoke').length === operations;
+    if (isWhole && events[0]?.type === 'invoke') {
+      const [searched] = this.#search(events, 1000).violations;
+      if (searched !== undefined) return searched;
+    }
+    if (explanation === undefined)
+      return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered.` };
+    const sentence = `${explanation.sentence} (earlier operations, no longer in memory, had left ${startingFrom ?? 'the initial state'})`;
+    return toViolation(key, { ...explanation, sentence });
+  }
+}
+
+function toViolation(key: PartitionKey, { sentence, operations, minimal }: Explanation): CheckerViolation {
+  return { ...(key === null ? {} : { key: String(key) }), sentence: `${sentence}.`, operations, minimal };
+}

@@ -1,0 +1,72 @@
+import { z } from 'zod';
+
+import { messageOf } from '../../errors.ts';
+import type { Json, Operation, Outcome } from '../history/operation.ts';
+
+/** The line that a client program reads. `id` counts the operations of one program. */
+export interface ProgramRequest extends Operation {
+  readonly id: number;
+}
+
+const QUOTED_CHARACTERS = 200;
+
+// Strict, since a misspelled `value` would otherwise count as a wrong answer of the system.
+const schema = z.strictObject({
+  type: z.enum(['ok', 'fail', 'info'], 'expected "ok", "fail" or "info"'),
+  value: z.unknown().optional(),
+  error: z.string().nullish(),
+  node: z.string().nullish(),
+  commit: z.union([z.number(), z.string()], 'expected a whole number').nullish(),
+  id: z.unknown().optional(),
+  f: z.unknown().optional(),
+  key: z.unknown().optional(),
+});
+
+/** Reads the answer to `request`. If the line is none, the error's message continues "the client …". */
+export function parseAnswer(line: string, request: ProgramRequest): Outcome {
+  const parsed = schema.safeParse(parseJson(line));
+  if (!parsed.success) {
+    const [{ path, message }] = parsed.error.issues as [z.core.$ZodIssue];
+    const problem = [...path.map(String), message].join(': ');
+    throw new Error(`answered ${quote(line)}, which is not like {"type":"ok","value":1} (${problem})`);
+  }
+  const { type, value, error, node, commit = null } = parsed.data;
+  for (const field of ['id', 'f', 'key'] as const) {
+    if ((parsed.data[field] ?? request[field]) !== request[field])
+      throw new Error(
+        `answered ${quote(JSON.stringify(request))} with ${quote(line)}, whose ${field} differs`,
+      );
+  }
+  return {
+    type,
+    ...(value === undefined ? {} : { value: value as Json }),
+    ...(error ? { error } : {}),
+    ...(node ? { node } : {}),
+    ...(commit === null ? {} : { commit }),
+  };
+}
+
+/** A program's output in a message: short, and without control characters. */
+export function quote(text: string): string {
+  const shown = text.slice(0, QUOTED_CHARACTERS).replace(/\p{Cc}/gu, '\uFFFD');
+  return `\`${shown}${text.length > QUOTED_CHARACTERS ? '…' : ''}\``;
+}
+
+function parseJson(line: string): unknown {
+  try {
+    return JSON.parse(line, refuseRounded);
+  } catch (cause) {
+    const why =
+      cause instanceof SyntaxError
+        ? 'which is not one line of JSON; anything but answers belongs on standard error'
+        : `which cannot be recorded: ${messageOf(cause)}`;
+    throw new Error(`printed ${quote(line)}, ${why}`, { cause });
+  }
+}
+
+/** Two 64-bit ids that are rounded to one number would count as a duplicate. */
+function refuseRounded(_: string, value: unknown): unknown {
+  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+    throw new RangeError('a number beyond 2^53 loses digits, so send it as a string');
+  return value;
+}

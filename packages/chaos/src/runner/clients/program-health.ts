@@ -1,0 +1,73 @@
+import { ChaosError } from '../../errors.ts';
+
+/** A cluster that is slow to start has this long, as it has to elect a leader. */
+const FIRST_ANSWER_MS = 30_000;
+/** So many crashes on one function, without one answer to it, are no accident. */
+const CRASHES = 3;
+
+/** An operation that a program did not answer. */
+export interface Silence {
+  readonly f: string;
+  readonly isCrash: boolean;
+  /** Continues "the client …". */
+  readonly what: string;
+  readonly stderr: string;
+}
+
+/**
+ * Tells a broken client from one that suffers under faults, over all programs of a run. A crash or a timeout is normal by itself.
+ * The client is broken if it breaks the protocol, never answers at all, or crashes on every operation of one function.
+ */
+export class ProgramHealth {
+  readonly #name: string;
+  readonly #answered = new Set<string>();
+  readonly #crashes = new Map<string, { readonly count: number; readonly last: Silence }>();
+  #firstSilenceAt: number | undefined;
+  #lastSilence: Silence | undefined;
+  #mistake: ChaosError | undefined;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  noteAnswer(f: string): void {
+    this.#answered.add(f);
+  }
+
+  noteSilence(silence: Silence, nowMs: number): void {
+    const { f, isCrash } = silence;
+    if (isCrash) this.#crashes.set(f, { count: (this.#crashes.get(f)?.count ?? 0) + 1, last: silence });
+    this.#lastSilence = silence;
+    this.#firstSilenceAt ??= nowMs;
+    if (nowMs - this.#firstSilenceAt >= FIRST_ANSWER_MS) this.#expectAnyAnswer();
+  }
+
+  /** `what` continues "the client …". Only the first mistake is kept: later ones may follow from it. */
+  noteMistake(what: string, stderr: string): void {
+    const quoted = stderr === '' ? '' : `\nIts standard error ends with:\n${stderr}`;
+    const message = `the client ${this.#name} ${what}${quoted}`.replace(/[^\P{Cc}\n\t]/gu, '');
+    this.#mistake ??= new ChaosError('bad_client', message);
+  }
+
+  /** After the last operation, a missing answer can no longer come. */
+  noteEnd(): void {
+    this.#expectAnyAnswer();
+    for (const [f, { count, last }] of this.#crashes) {
+      if (count >= CRASHES && !this.#answered.has(f))
+        this.noteMistake(`never answered the function ${f}: it ${last.what}`, last.stderr);
+    }
+  }
+
+  throwIfBroken(): void {
+    if (this.#mistake !== undefined) throw this.#mistake;
+  }
+
+  #expectAnyAnswer(): void {
+    const last = this.#lastSilence;
+    if (this.#answered.size > 0 || last === undefined) return;
+    const advice = last.isCrash
+      ? ''
+      : '. It must end each answer with a newline and flush its output, start within the timeout, and answer "fail" or "info" if its node is silent';
+    this.noteMistake(`never answered an operation: it ${last.what}${advice}`, last.stderr);
+  }
+}

@@ -1,0 +1,133 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { removeAtExit } from '../environment/process/cleanup/remove-at-exit.ts';
+import { newMarker, withMarker } from '../environment/process/marker.ts';
+import { isBusy } from '../environment/process/process-table.ts';
+import { ProcessTree } from '../environment/process/process-tree.ts';
+
+const MAX_LINE_MIB = 64;
+const STDERR_CHARACTERS = 1500;
+/** Less than the runner's deadline for opening a connection. */
+const START_MS = 4000;
+const START_POLL_MS = 10;
+const KILL_MS = 5000;
+/** A process that escaped the kill may keep the pipes open for ever. */
+const DRAIN_MS = 1000;
+
+export interface ProgramListener {
+  /** A line of standard output that is not blank, trimmed. */
+  onLine(line: string): void;
+  /** The program breaks the protocol; `what` continues "the client …". */
+  onMistake(what: string): void;
+  onStderr(text: string): void;
+}
+
+/** One start of a client program, with all processes that it starts. None of them outlives this process. */
+export class ProgramProcess {
+  /** Resolves, with a phrase such as "exited with code 1", when all processes are gone and all output is read. */
+  readonly ended: Promise<string>;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #listener: ProgramListener;
+  readonly #tree: ProcessTree | undefined;
+  #partialLine = '';
+  #stderr = '';
+
+  constructor(argv: readonly string[], env: NodeJS.ProcessEnv, listener: ProgramListener) {
+    const marker = newMarker();
+    const launch = withMarker({ program: argv[0] ?? '', args: argv.slice(1), env }, marker);
+    // Before the spawn, since the runner may be killed right after it.
+    const cancelRemoval = removeAtExit({ kind: 'processes', tree: { marker, since: 0, members: [] } });
+    // In a session of its own, so that Ctrl-C in a terminal reaches the run and not its clients.
+    const detached = process.platform !== 'win32';
+    const child = spawn(launch.program, launch.args, { env: launch.env, detached, windowsHide: true });
+    this.#child = child;
+    this.#listener = listener;
+    this.#tree = child.pid === undefined ? undefined : ProcessTree.of(child.pid, marker);
+    // Without `/proc` the marker cannot be read.
+    const cancelRoot = this.#tree && removeAtExit({ kind: 'processes', tree: this.#tree.record });
+    // A program may end without reading its input.
+    child.stdin.on('error', () => undefined);
+    child.stdout.setEncoding('utf8').on('data', (text: string) => this.#read(text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-STDERR_CHARACTERS);
+      listener.onStderr(text);
+    });
+    this.ended = this.#awaitEnd().finally(() => {
+      cancelRoot?.();
+      cancelRemoval();
+    });
+  }
+
+  get hasExited(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+  }
+
+  /** What it printed after its last newline. */
+  get partialLine(): string {
+    return this.#partialLine.trim();
+  }
+
+  /** The end of its standard error. */
+  get stderr(): string {
+    return this.#stderr.trim();
+  }
+
+  /** Resolves when it first waits for something, so that its start does not count against the timeout of an operation. */
+  async started(): Promise<void> {
+    const end = performance.now() + START_MS;
+    // One look may fall between two steps of the start.
+    for (let idle = 0; idle < 2 && !this.hasExited && performance.now() < end;) {
+      await delay(START_POLL_MS);
+      idle = isBusy(this.#child.pid ?? 0) ? 0 : idle + 1;
+    }
+  }
+
+  writeLine(line: string): void {
+    this.#child.stdin.write(`${line}\n`);
+  }
+
+  /** Closes its input, and kills it unless it exits within `graceMs`. */
+  async stop(graceMs: number): Promise<void> {
+    this.#child.stdin.end();
+    const timer = setTimeout(() => this.kill(), graceMs);
+    await this.ended;
+    clearTimeout(timer);
+  }
+
+  kill(): void {
+    if (!this.hasExited) this.#tree?.killNow();
+  }
+
+  async #awaitEnd(): Promise<string> {
+    const child = this.#child;
+    const closed = new Promise((resolve) => child.once('close', resolve));
+    const how = await new Promise<string>((resolve) => {
+      child.once('error', (error) => resolve(`could not be started (${error.message})`));
+      child.once('exit', (code, signal) => {
+        this.#tree?.rootEnded(child.pid as number);
+        resolve(signal === null ? `exited with code ${code}` : `was ended by ${signal}`);
+      });
+    });
+    if (this.#tree?.record.members.length) await this.#tree.kill(KILL_MS);
+    const timer = setTimeout(() => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy()), DRAIN_MS);
+    await closed;
+    clearTimeout(timer);
+    return how;
+  }
+
+  #read(text: string): void {
+    const pieces = text.split('\n');
+    const rest = pieces.pop() ?? '';
+    for (const piece of pieces) {
+      // `trim` also removes a carriage return and a byte order mark.
+      const line = (this.#partialLine + piece).trim();
+      this.#partialLine = '';
+      if (line !== '') this.#listener.onLine(line);
+    }
+    this.#partialLine += rest;
+    if (this.#partialLine.length <= MAX_LINE_MIB * 1024 * 1024) return;
+    this.#partialLine = '';
+    this.#listener.onMistake(`printed a line of more than ${MAX_LINE_MIB} MiB`);
+  }
+}

@@ -1,0 +1,89 @@
+import { ChaosError, messageOf } from '../../errors.ts';
+import { describeUnknown, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { engineVersion } from './containers/docker/docker-cli.ts';
+import { createDockerEnvironment } from './containers/docker/docker-environment.ts';
+import type { Environment, EnvironmentOptions } from './environment.ts';
+import type { NetworkChoice } from './local/create-network.ts';
+import { createLocalEnvironment } from './local/local-environment.ts';
+
+export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local', 'namespaces', 'proxies'] as const;
+export type EnvironmentChoice = (typeof ENVIRONMENT_CHOICES)[number];
+
+export interface ChooseEnvironmentOptions extends EnvironmentOptions {
+  /**
+   * Whether `local` and `auto` put processes into network namespaces where these work. Default: only if the system
+   * declares `ports`, since other programs may depend on loopback addresses.
+   */
+  readonly prefersNamespaces?: boolean;
+}
+
+/**
+ * Creates an environment; its `description` says which and why. `auto` takes containers if an engine responds,
+ * the image can be built and its ports can be reached, else `local`: processes, in `namespaces` or behind `proxies`. `docker` and `namespaces`
+ * throw `environment_unavailable` where they do not work.
+ */
+export async function chooseEnvironment(
+  choice: EnvironmentChoice,
+  options: ChooseEnvironmentOptions,
+): Promise<Environment> {
+  checkOptions(choice, options);
+  switch (choice) {
+    case 'local':
+      return await createLocalEnvironment(options, 'as asked', networkFor(options));
+    case 'namespaces':
+    case 'proxies':
+      return await createLocalEnvironment(options, 'as asked', choice);
+    case 'docker':
+      return await createDockerEnvironment(options);
+    case 'auto':
+      return await bestEnvironment(options);
+  }
+}
+
+function networkFor({
+  system,
+  prefersNamespaces = system.ports !== undefined,
+}: ChooseEnvironmentOptions): NetworkChoice {
+  return prefersNamespaces ? 'best' : 'proxies';
+}
+
+/** Tests also come from JavaScript. */
+function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptions): void {
+  if (!ENVIRONMENT_CHOICES.includes(choice))
+    throw new ChaosError(
+      'bad_arguments',
+      describeUnknown('environment', String(choice), ENVIRONMENT_CHOICES),
+    );
+  warnOfUnknownOptions('chooseEnvironment', options, {
+    ...{ system: true, nodes: true, runId: true, prefersNamespaces: true },
+    ...{ directory: true, firstPort: true, keepData: true, facilities: true, diskMegabytes: true },
+  });
+  const { system } = options;
+  warnOfUnknownOptions('the system under test', system, {
+    ...{ name: true, electionTimeoutMs: true, runtime: true, command: true },
+    ...{ container: true, status: true, look: true, members: true },
+    ...{ hasStatus: true, leadership: true, ports: true, setUp: true, user: true, requires: true },
+  });
+  if (system.container === undefined) return;
+  warnOfUnknownOptions('the container of the system under test', system.container, {
+    ...{ image: true, clientPort: true, peerPort: true, dataDir: true },
+    ...{ keepsClocks: true, folder: true, command: true },
+  });
+}
+
+async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Environment> {
+  if (options.system.container === undefined) {
+    return await createLocalEnvironment(
+      options,
+      `because the test names no image for ${options.system.name}`,
+      networkFor(options),
+    );
+  }
+  try {
+    await engineVersion();
+    return await createDockerEnvironment(options, 'because a Docker engine is running');
+  } catch (error) {
+    if (!(error instanceof ChaosError) || error.code !== 'environment_unavailable') throw error;
+    return await createLocalEnvironment(options, `as ${messageOf(error)}`, networkFor(options));
+  }
+}

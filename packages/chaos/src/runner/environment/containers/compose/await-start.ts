@@ -1,0 +1,69 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ChaosError } from '../../../../errors.ts';
+import { pauseFor } from '../../../../util/pause-for.ts';
+import { docker, lines } from '../docker/docker-cli.ts';
+import type { ServiceContainer } from './compose-model.ts';
+import type { ComposeNode } from './compose-node.ts';
+import { containerState, isStopped, type ContainerState } from './container-state.ts';
+
+const LISTEN_MS = 60_000;
+const POLL_MS = 250;
+/** The engine doubles its pause from 100 ms, so this many restarts take six seconds: time for a peer to come up. */
+const MAX_RESTARTS = 6;
+const RESTART_MS = 3000;
+const QUOTED_LINES = 5;
+
+export interface AwaitedNode {
+  readonly node: ComposeNode;
+  readonly port: number;
+  /** Whether the compose file gives it a health check. That of an image may not suit the file's command. */
+  readonly hasHealthCheck: boolean;
+}
+
+/** Waits until the node listens, and its health check has a result. Throws `environment_failed` if it exits or never listens. */
+export async function awaitStart(
+  { node, port, hasHealthCheck }: AwaitedNode,
+  signal: AbortSignal,
+): Promise<void> {
+  const end = performance.now() + LISTEN_MS;
+  for (;;) {
+    signal.throwIfAborted();
+    const state = await node.refresh();
+    if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container, state))))
+      throw new ChaosError('environment_failed', await describeExit(node.id, node.container, state));
+    if (!hasHealthCheck || state.health !== 'starting' || state.isRestarting) {
+      if (await node.listens()) return;
+      if (performance.now() > end)
+        throw new ChaosError(
+          'environment_failed',
+          `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port`,
+        );
+    }
+    await pauseFor(POLL_MS, signal);
+  }
+}
+
+/** A sentence about the first of the containers that has failed for good. */
+export async function findFailure(containers: readonly ServiceContainer[]): Promise<string | undefined> {
+  for (const { service, id } of containers) {
+    const state = await containerState(id);
+    if (state.exitCode !== 0 && (await staysDown(id, state))) return await describeExit(service, id, state);
+  }
+  return undefined;
+}
+
+/** Podman reports a container as stopped until its restart policy has started it again. */
+async function staysDown(container: string, state: ContainerState): Promise<boolean> {
+  if (!isStopped(state) || !state.hasRestartPolicy) return isStopped(state);
+  await delay(RESTART_MS);
+  return (await containerState(container)).startedAt === state.startedAt;
+}
+
+async function describeExit(service: string, container: string, state: ContainerState): Promise<string> {
+  const output = await docker(['logs', '--tail', String(QUOTED_LINES), container], { both: true });
+  const quoted = lines(output).map((line) => `\n  ${line.slice(0, 300).replace(/\p{Cc}/gu, '')}`);
+  const times = state.restarts > 0 ? ` after ${state.restarts} restarts` : '';
+  const printed = quoted.length === 0 ? ', and printed nothing' : `. Its output ends with:${quoted.join('')}`;
+  return `the container of ${service} exited with code ${state.exitCode}${times}${printed}`;
+}

@@ -1,0 +1,51 @@
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ChaosError } from '../../../../errors.ts';
+import { checkPorts, FORWARD_MS, mountObstacle } from '../docker/check-engine.ts';
+import { docker } from '../docker/docker-cli.ts';
+import { labelFlags } from '../docker/labels.ts';
+import { createNetwork } from '../docker/networks.ts';
+import { freePorts } from '../../free-ports.ts';
+import { unescapeDollars, type ComposeModel } from './compose-model.ts';
+
+// A dev container or a CI job may have the engine's socket, and share neither its loopback nor its files.
+
+const RETRY_MS = 250;
+/** `InSegs` in /proc/net/snmp, when it is not 0. */
+const HAS_RECEIVED = /^Tcp:( -?\d+){9} [1-9]/m;
+
+/** Throws `environment_unavailable` unless a published port leads to its container. `image` needs no server for that. */
+export async function checkPublishedPorts(image: string): Promise<void> {
+  await checkPorts((runId) => probe(image, runId));
+}
+
+async function probe(image: string, runId: string): Promise<boolean> {
+  const name = `seaworthy-${runId}`;
+  await createNetwork(name, runId, []);
+  const [port = 0] = await freePorts(1, []);
+  await docker([
+    ...['run', '--detach', '--name', name, ...labelFlags(runId), '--no-healthcheck', '--stop-signal', 'KILL'],
+    ...['--network', name, '--publish', `127.0.0.1:${port}:${port}`, '--entrypoint', 'sleep', image, '600'],
+  ]);
+  const deadline = performance.now() + FORWARD_MS;
+  do {
+    await text(connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(FORWARD_MS) })).catch(() => '');
+    if (HAS_RECEIVED.test(await docker(['exec', name, 'cat', '/proc/net/snmp']))) return true;
+    await delay(RETRY_MS);
+  } while (performance.now() < deadline);
+  return false;
+}
+
+/** Throws `environment_unavailable` unless the engine sees what the services mount. Compose would mount empty folders instead. */
+export async function checkMounts(model: ComposeModel, image: string): Promise<void> {
+  const sources = Object.values(model.services)
+    .flatMap(({ volumes = [] }) => volumes)
+    .flatMap((mount) => (typeof mount === 'object' && mount.type === 'bind' ? (mount.source ?? []) : []));
+  if (sources.length === 0) return;
+  const obstacle = await mountObstacle(image, ...new Set(sources.map(unescapeDollars)));
+  if (obstacle === undefined) return;
+  const message = `the engine does not see a file that a service mounts (${obstacle}); share the project's folder and the temporary folder (TMPDIR) with the engine at the same paths, or run on its machine`;
+  throw new ChaosError('environment_unavailable', message);
+}

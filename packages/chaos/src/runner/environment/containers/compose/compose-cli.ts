@@ -1,0 +1,74 @@
+import { spawn } from 'node:child_process';
+
+import { ChaosError } from '../../../../errors.ts';
+import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
+import { ProcessTree } from '../../process/process-tree.ts';
+import { LOCAL_SHELL, runIn } from '../../shell.ts';
+
+/** The plugin, and the separate program of version 1 or 2. */
+const COMMANDS = [['docker', 'compose'], ['docker-compose']] as const;
+const ERROR_LINES = 6;
+/** Progress and warnings, which would hide the cause of a failure. */
+const NOISE =
+  /level=warning|^(Creating|Starting|Building) |^(Container|Network|Volume|Image) \S+ +(Creat|Start|Wait|Health|Build|Runn)/;
+
+/** The `docker compose` command. */
+export class ComposeCli {
+  readonly #command: readonly string[];
+  readonly #running = new Set<ProcessTree>();
+
+  private constructor(command: readonly string[]) {
+    this.#command = command;
+  }
+
+  /** Throws `environment_unavailable` if Compose is not installed. */
+  static async find(): Promise<ComposeCli> {
+    for (const command of COMMANDS) {
+      const version = await runIn(LOCAL_SHELL, [...command, 'version', '--short']).catch(() => undefined);
+      if (version !== undefined) return new ComposeCli(command);
+    }
+    throw new ChaosError(
+      'environment_unavailable',
+      'neither `docker compose` nor `docker-compose` is installed; on Debian: apt-get install docker-compose',
+    );
+  }
+
+  /** Resolves with the standard output; rejects with the end of the standard error. */
+  run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
+    const [program = '', ...flags] = this.#command;
+    return new Promise((resolve, reject) => {
+      const child = spawn(program, [...flags, ...args], {
+        env: { ...process.env, COMPOSE_HTTP_TIMEOUT: '300', ...env },
+        stdio: ['ignore', 'pipe', 'pipe'],
+        windowsHide: true,
+      });
+      child.once('error', reject);
+      if (child.pid === undefined) return;
+      // Left to itself, Compose would go on creating containers after the runner has removed them.
+      const tree = ProcessTree.of(child.pid);
+      const cancelRemoval = removeAtExit({ kind: 'processes', tree: tree.record });
+      this.#running.add(tree);
+      let [stdout, stderr] = ['', ''];
+      child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+      child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-8000)));
+      child.once('close', (code, signal) => {
+        this.#running.delete(tree);
+        cancelRemoval();
+        if (code === 0) resolve(stdout);
+        else reject(new Error(causeIn(stderr) || `Compose ended with ${signal ?? `exit code ${code}`}`));
+      });
+    });
+  }
+
+  /** Kills the commands that still run. */
+  abort(): void {
+    for (const tree of this.#running) tree.killNow();
+  }
+}
+
+function causeIn(stderr: string): string {
+  const lines = stderr.split(/[\r\n]+/).map((line) => line.trim());
+  return [...new Set(lines.filter((line) => line !== '' && !NOISE.test(line)))]
+    .slice(-ERROR_LINES)
+    .join('; ');
+}

@@ -1,0 +1,395 @@
+import { mkdir } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+
+import { z } from 'zod';
+
+import { ChaosError, messageOf } from '../../../../errors.ts';
+import { parseDefinition } from '../../../../util/parse-definition.ts';
+import { warn } from '../../../../util/unknown-names.ts';
+import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
+import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
+import { defineSystem } from '../../define-system.ts';
+import { NodeDisks, type DiskHost, type PlainDirectory } from '../../controls/disk/node-disks.ts';
+import { besideContainer, containerTail } from '../docker/container-disks.ts';
+import { docker, dockerQuietly, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
+import type {
+  Bypass,
+  Capability,
+  Environment,
+  EnvironmentOptions,
+  FaultClass,
+  Link,
+  LinkTraffic,
+  NodeAddress,
+  NodeExit,
+  ProcessCount,
+} from '../../environment.ts';
+import { ExitReporter } from '../../process/exits/exit-reporter.ts';
+import { freePorts } from '../../free-ports.ts';
+import { PacketNetwork } from '../../controls/network/packet-network.ts';
+import type { TrafficControl } from '../../controls/network/traffic.ts';
+import { LOCAL_SHELL, runIn } from '../../shell.ts';
+import type { NodeActions, PortSpec, SystemUnderTest } from '../../system.ts';
+import { awaitStart, findFailure } from './await-start.ts';
+import type { Mount } from './compose-model.ts';
+import { ComposeNode } from './compose-node.ts';
+import { ComposeProject } from './compose-project.ts';
+import { containerState, isStopped } from './container-state.ts';
+import { helperImage } from './helper-image.ts';
+import { networkShell } from './network-access.ts';
+import { folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
+import { servicePorts } from './service-ports.ts';
+
+const ENGINE_MS = 30_000;
+const COPY_MS = 60_000;
+const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
+
+export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
+  /** A compose file, or several that are merged. `nodes` are names of its services. */
+  readonly compose: string | readonly string[];
+  /** Adds `status` and names of ports; its `command` and `setUp` are not used. Default: a system without a leader. */
+  readonly system?: SystemUnderTest | undefined;
+  /** The port for clients inside the containers. Default: the first that the system, the file or the image names. */
+  readonly port?: number | undefined;
+  /** The services that may reach outside the run: by the network, sockets, devices and privileges. Default: none. */
+  readonly allowOutside?: readonly string[] | undefined;
+  /** Cuts links through a helper container, also where the runner could enter the nodes' namespaces itself. */
+  readonly useHelper?: boolean | undefined;
+}
+
+const schema = z.object({
+  compose: z.union(
+    [z.string().min(1), z.array(z.string().min(1)).min(1)],
+    'expected the path of a compose file',
+  ),
+  nodes: z
+    .array(z.string())
+    .min(1)
+    .refine((nodes) => new Set(nodes).size === nodes.length, 'expected each service once'),
+  port: z.int().min(1).max(65_535).optional(),
+  allowOutside: z.array(z.string(), 'expected the names of services').default([]),
+});
+
+/** A node's ports by name, the clients' first, each with the port of this computer that leads to it. */
+type Ports = readonly (PortSpec & { readonly name: string; readonly published: number })[];
+
+/**
+ * Runs the services of a compose file beside whatever else the engine runs, and injects faults from outside their containers.
+ * Builds or pulls the images; starts nothing yet.
+ */
+export async function createComposeEnvironment(options: ComposeOptions): Promise<Environment> {
+  const { compose, nodes, allowOutside } = parseDefinition('compose', schema, options);
+  const files = [compose].flat();
+  const version = await engineVersion(ENGINE_MS);
+  await expectLocalEngine();
+  const engine = { isPodman: await isPodman() };
+  const project = await ComposeProject.load({ ...engine, files, nodes, allowOutside, runId: options.runId });
+  const ports = await choosePorts(project, options).catch(async (error: unknown) => {
+    await project.remove();
+    throw error;
+  });
+  const system = options.system ?? deriveSystem(files[0] ?? '', ports.get(nodes[0] ?? '') ?? []);
+  const description = `compose: ${nodes.length} services of ${files.join(', ')} in ${engine.isPodman ? 'Podman' : 'Docker'} ${version}`;
+  return new ComposeEnvironment({ ...options, ...engine, system, project, ports, description });
+}
+
+async function choosePorts(project: ComposeProject, options: ComposeOptions): Promise<Map<string, Ports>> {
+  const { nodes, port } = options;
+  const ports = new Map<string, Ports>();
+  for (const id of nodes) {
+    const named = port === undefined ? options.system?.ports : undefined;
+    const specs = Object.entries(
+      named ?? servicePorts(project.declared[id] ?? {}, project.imageOf(id), port),
+    );
+    if (specs.length === 0)
+      throw new ChaosError(
+        'bad_arguments',
+        `neither the service ${id} nor its image names a port; name the clients' port with --port`,
+      );
+    const taken = [...ports.values()].flat().map(({ published }) => published);
+    const free = await freePorts(specs.length, taken, options.firstPort);
+    ports.set(
+      id,
+      specs.map(([name, spec], index) => ({ ...spec, name, published: free[index] as number })),
+    );
+  }
+  return ports;
+}
+
+/** Clients reach the nodes through ports that are published on loopback. */
+async function expectLocalEngine(): Promise<void> {
+  const endpoint = await dockerQuietly(['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
+  if (/^(tcp|ssh):\/\/(?!(localhost|127\.0\.0\.1)(:|$))/.test(endpoint))
+    throw new ChaosError(
+      'environment_unavailable',
+      `a compose file needs an engine on this computer, not ${endpoint}`,
+    );
+}
+
+/** Named after the folder of the file, as Compose names a project. */
+function deriveSystem(file: string, ports: Ports): SystemUnderTest {
+  return defineSystem({
+    name: basename(dirname(resolve(file))) || 'compose',
+    ports: Object.fromEntries(
+      ports.map(({ name, port, protocol }) => [name, `${port}/${protocol}` as const]),
+    ),
+  });
+}
+
+interface Parts extends ComposeOptions {
+  readonly system: SystemUnderTest;
+  readonly isPodman: boolean;
+  readonly project: ComposeProject;
+  readonly ports: ReadonlyMap<string, Ports>;
+  readonly description: string;
+}
+
+class ComposeEnvironment implements Environment {
+  readonly name = 'compose';
+  readonly description: string;
+  /** Services wait for each other's health checks. */
+  readonly startTimeoutMs = 600_000;
+  readonly system: SystemUnderTest;
+  readonly traffic: TrafficControl;
+  readonly cpu = new NodeCpus(
+    (node) => this.#node(node).host,
+    containerLimiter((node) => this.#node(node).container),
+  );
+  readonly disks: NodeDisks;
+  /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
+  bypasses?: () => Promise<readonly Bypass[]>;
+  readonly #volumes: ReadonlyMap<string, readonly Mount[]>;
+  readonly #parts: Parts;
+  readonly #project: ComposeProject;
+  readonly #exits = new ExitReporter();
+  readonly #network = new PacketNetwork();
+  readonly #stopped = new AbortController();
+  readonly #denials = new Set<string>();
+  #nodes: readonly ComposeNode[] = [];
+  #stopping: Promise<void> | undefined;
+
+  constructor(parts: Parts) {
+    this.description = [parts.description, ...parts.project.notes].join('; ');
+    this.system = parts.system;
+    this.traffic = this.#network.traffic;
+    this.#parts = parts;
+    this.#project = parts.project;
+    this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
+    const [bare] = [...this.#volumes].find(([, mounts]) => mounts.length === 0) ?? [];
+    const obstacle = bare === undefined ? undefined : `the service ${bare} has no volume of its own`;
+    this.disks = new NodeDisks(parts, (node) => this.#diskHost(node), obstacle);
+  }
+
+  get nodes(): readonly NodeAddress[] {
+    return [...this.#parts.ports].map(([id, ports]) => {
+      const [peerHost] = this.#addressesOf(id);
+      return {
+        ...{ id, clientUrl: `http://127.0.0.1:${ports[0]?.published}` },
+        ports: Object.fromEntries(ports.map(({ name, published }) => [name, published])),
+        ...(peerHost === undefined ? {} : { peerHost }),
+      };
+    });
+  }
+
+  async start(): Promise<void> {
+    try {
+      await this.#start();
+    } catch (cause) {
+      await this.stop().catch(() => undefined);
+      const notes = [...this.#project.notes.filter((note) => note.includes('mounts')), ...this.#denials];
+      if (!(cause instanceof ChaosError) || notes.length === 0) throw cause;
+      throw new ChaosError(cause.code, `${cause.message}\nIn a run, ${notes.join('; ')}.`, { cause });
+    }
+  }
+
+  capability(fault: FaultClass): Capability {
+    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    return fault === 'kill' || fault === 'pause'
+      ? { available: true }
+      : { available: false, reason: NO_CLOCKS };
+  }
+
+  async kill(node: string): Promise<void> {
+    await this.disks.thaw(node);
+    await this.#node(node).kill();
+  }
+
+  async restart(node: string): Promise<void> {
+    await this.#node(node).restart();
+  }
+
+  async pause(node: string): Promise<void> {
+    await this.#node(node).pause();
+  }
+
+  async resume(node: string): Promise<void> {
+    await this.#node(node).resume();
+  }
+
+  async processes(node: string): Promise<ProcessCount> {
+    return await this.#node(node).processes();
+  }
+
+  async listens(node: string): Promise<boolean> {
+    return await this.#node(node).listens();
+  }
+
+  watchExits(listener: (exit: NodeExit) => void): void {
+    this.#exits.watch(listener);
+  }
+
+  actions(node: string): NodeActions {
+    const { container } = this.#node(node);
+    return {
+      run: (argv, options) => runIn((words) => ['docker', 'exec', '-i', container, ...words], argv, options),
+    };
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.#network.cut(links);
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.witness();
+  }
+
+  async probe(link: Link): Promise<boolean | undefined> {
+    if (!this.#node(link.from).runs || !this.#node(link.to).isResponsive) return undefined;
+    return await this.#network.probe(link);
+  }
+
+  setClock(): Promise<never> {
+    return Promise.reject(new ChaosError('fault_unsupported', NO_CLOCKS));
+  }
+
+  resetClock(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  readClock(): Promise<never> {
+    return this.setClock();
+  }
+
+  logFile(service: string): string {
+    return join(this.#parts.directory, 'logs', `${service}.log`);
+  }
+
+  stop(): Promise<void> {
+    return (this.#stopping ??= this.#stop());
+  }
+
+  async #start(): Promise<void> {
+    const { ports, runId, useHelper = false, directory } = this.#parts;
+    const { signal } = this.#stopped;
+    const project = this.#project;
+    await mkdir(join(directory, 'logs'), { recursive: true });
+    await this.#warnOfDenials();
+    await project.createNetworks();
+    for (const [id, service] of Object.entries(project.model.services))
+      service.ports = (ports.get(id) ?? []).map(
+        (to) => `127.0.0.1:${to.published}:${to.port}/${to.protocol}`,
+      );
+    for (const [node, mounts] of this.#volumes)
+      await moveToDisk(project, this.disks, { node, mounts, runId });
+    signal.throwIfAborted();
+    await project.up(signal).catch(async (cause: unknown) => {
+      const failure = await findFailure(await project.containers());
+      if (failure === undefined) throw cause;
+      throw new ChaosError('environment_failed', `${messageOf(cause)}; ${failure}`, { cause });
+    });
+    const containers = await project.containers();
+    const holders = await project.holders();
+    const nodes = [...ports].map(async ([id, own]) => {
+      const [clientPort] = own;
+      const container = containers.find(({ service }) => service === id)?.id;
+      const holder = holders.find(({ service }) => service === id)?.id;
+      if (container === undefined || holder === undefined || clientPort === undefined)
+        throw new ChaosError('environment_failed', `Compose made no container for ${id}`);
+      const addresses = this.#addressesOf(id);
+      const tcpPorts = own.filter(({ protocol }) => protocol === 'tcp').map(({ port }) => port);
+      return new ComposeNode({
+        ...{ id, container, addresses, clientPort, tcpPorts, shell: await networkShell(holder, useHelper) },
+        ...{ network: this.#network, exits: this.#exits, isPodman: this.#parts.isPodman },
+      });
+    });
+    this.#nodes = await Promise.all(nodes);
+    await this.#network.attach(this.#nodes.map(({ host }) => host));
+    await Promise.all(
+      this.#nodes.map((node) => {
+        const hasHealthCheck = project.declared[node.id]?.healthcheck !== undefined;
+        return awaitStart({ node, hasHealthCheck, port: ports.get(node.id)?.[0]?.port ?? 0 }, signal);
+      }),
+    );
+    const failure = await findFailure(containers);
+    if (failure !== undefined) throw new ChaosError('environment_failed', failure);
+    for (const node of this.#nodes) node.watch();
+    const others = containers.filter(({ service }) => !ports.has(service));
+    const states = await Promise.all(others.map(({ id }) => containerState(id)));
+    if (states.every(isStopped)) this.bypasses = () => Promise.resolve([]);
+    await this.#warnOfDenials();
+  }
+
+  async #warnOfDenials(): Promise<void> {
+    for (const denial of await this.#project.denials()) {
+      if (!this.#denials.has(denial)) warn(denial);
+      this.#denials.add(denial);
+    }
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopped.abort(new ChaosError('interrupted', 'the environment was stopped'));
+    this.#project.abort();
+    try {
+      await this.cpu.stop();
+      await this.disks.thaw();
+      await Promise.all(this.#nodes.map((node) => node.close()));
+      await this.#network.clear().catch(() => undefined);
+      const containers = await this.#project.containers();
+      // Those that have exited refuse the kill.
+      if (containers.length > 0)
+        await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
+      await this.#warnOfDenials();
+      await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));
+      if (this.#parts.keepData) await Promise.allSettled(this.#nodes.map((node) => this.#keepData(node)));
+    } finally {
+      await this.#project.remove().finally(() => this.disks.remove());
+    }
+  }
+
+  /** Copies a node's volumes to the run's folder, as {@link NodeDisks} does with a disk. */
+  async #keepData({ id, container }: ComposeNode): Promise<void> {
+    if (this.disks.dataDir(id) !== undefined) return;
+    const folder = resolve(this.#parts.directory, 'data', id);
+    await mkdir(folder, { recursive: true });
+    for (const [index, mount] of (this.#volumes.get(id) ?? []).entries())
+      await docker(['cp', `${container}:${mount.target}`, join(folder, folderName(mount, index))], {
+        timeoutMs: COPY_MS,
+      });
+  }
+
+  /** Without a disk, only the first volume is reached. */
+  #diskHost(node: string): DiskHost {
+    const directory = this.#volumes.get(node)?.[0]?.target;
+    const container = (): string => this.#node(node).container;
+    const plain = async (): Promise<PlainDirectory | undefined> =>
+      directory === undefined
+        ? undefined
+        : { shell: besideContainer(container(), await helperImage(), this.#parts.runId), directory };
+    return {
+      ...{ machine: LOCAL_SHELL, plain },
+      pids: () => this.#node(node).host.pids(),
+      tail: (lines) => containerTail(container())(lines),
+    };
+  }
+
+  #addressesOf(node: string): string[] {
+    const attachments = Object.values(this.#project.model.services[node]?.networks ?? {});
+    return attachments.flatMap((attachment) => attachment?.ipv4_address ?? []);
+  }
+
+  #node(id: string): ComposeNode {
+    const node = this.#nodes.find((each) => each.id === id);
+    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return node;
+  }
+}

@@ -1,0 +1,215 @@
+import { writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+
+import { ChaosError, messageOf } from '../../../../errors.ts';
+import { describeUnknown } from '../../../../util/unknown-names.ts';
+import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
+import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import { docker, lines } from '../docker/docker-cli.ts';
+import { labelsOf, removeLeftovers, removeRun } from '../docker/labels.ts';
+import { howToAllow } from './allow-outside.ts';
+import { checkMounts, checkPublishedPorts } from './check-engine-access.ts';
+import { chownVolumes } from './chown-volumes.ts';
+import { ComposeCli } from './compose-cli.ts';
+import type { ComposeModel, ServiceContainer } from './compose-model.ts';
+import { createNetworks, type Subnet } from './create-networks.ts';
+import { helperImage } from './helper-image.ts';
+import { isolateMounts } from './isolate-mounts.ts';
+import { isolateServices, splitReplicas } from './isolate-services.ts';
+import { confine, describeBlocked, holdersOf, joinHolders } from './network-holders.ts';
+import { prepareImages, type ImageConfig } from './prepare-images.ts';
+import { readModel } from './read-model.ts';
+
+/** Podman removes a container only after those in its namespaces: a sidecar, then its service, then the holder. */
+const PODMAN_REMOVAL_ROUNDS = 4;
+
+export interface ProjectOptions {
+  readonly files: readonly string[];
+  readonly nodes: readonly string[];
+  readonly allowOutside: readonly string[];
+  readonly runId: string;
+  readonly isPodman: boolean;
+}
+
+/**
+ * A private copy of the user's compose project: its own name, networks, volumes and ports. Compose runs on a rewritten model and
+ * not on an override file, since an override can add to a file but, in version 1, remove nothing.
+ */
+export class ComposeProject {
+  /** What Compose will run. It may be changed until {@link ComposeProject.up}. */
+  readonly model: ComposeModel;
+  /** The services as the user wrote them. */
+  readonly declared: ComposeModel['services'];
+  /** What differs from the user's file, as sentences. */
+  readonly notes: string[] = [];
+  readonly #options: ProjectOptions;
+  readonly #cli: ComposeCli;
+  readonly #folder: string;
+  readonly #name: string;
+  /** The settings and mounts that each service has lost. */
+  readonly #withheld = new Map<string, string[]>();
+  #helperImage = '';
+  #subnets: readonly Subnet[] = [];
+  /** The holders that have an egress filter. */
+  #confined: readonly ServiceContainer[] = [];
+  #images = new Map<string, ImageConfig>();
+  /** Outside the run's folder, which gets shared: the model holds the contents of `.env`. */
+  #scratch: TemporaryFolder | undefined;
+  readonly #removalRounds: number;
+  readonly #cancelRemovals: (() => void)[] = [];
+
+  private constructor(options: ProjectOptions, cli: ComposeCli, model: ComposeModel) {
+    this.#options = options;
+    this.#cli = cli;
+    this.#removalRounds = options.isPodman ? PODMAN_REMOVAL_ROUNDS : 1;
+    this.#name = projectName(options.runId);
+    this.#folder = dirname(resolve(options.files[0] ?? ''));
+    this.model = model;
+    this.declared = structuredClone(model.services);
+  }
+
+  /** Reads the files, builds or pulls the images, and isolates the services and their mounts. */
+  static async load(options: ProjectOptions): Promise<ComposeProject> {
+    const { files, nodes, runId, allowOutside } = options;
+    const cli = await ComposeCli.find();
+    const name = projectName(runId);
+    const model = await readModel(
+      { run: (args) => cli.run(['--project-name', name, ...args]) },
+      files,
+      nodes,
+    );
+    const unknown = allowOutside.find((service) => !Object.hasOwn(model.services, service));
+    if (unknown !== undefined)
+      throw new ChaosError(
+        'bad_arguments',
+        `allowOutside: ${describeUnknown('service', unknown, Object.keys(model.services))}`,
+      );
+    const project = new ComposeProject(options, cli, model);
+    const onWithheld = (service: string, what: string): void =>
+      void project.#withheld.set(service, [...(project.#withheld.get(service) ?? []), what]);
+    const isolation = { nodes, allowOutside, onWithheld, labels: labelsOf(runId) };
+    project.notes.push(...isolateServices(model, isolation));
+    if (allowOutside.length > 0) project.notes.push(`${allowOutside.join(', ')} may reach outside the run`);
+    try {
+      project.#helperImage = await helperImage();
+      await checkPublishedPorts(project.#helperImage);
+      project.#images = await prepareImages(model, (args, env) => project.#compose(name, model, args, env));
+      const notes = isolateMounts(model, {
+        ...isolation,
+        projectFolder: project.#folder,
+        scratch: await project.#scratchPath(),
+        imageVolumes: (service) => Object.keys(project.imageOf(service).Volumes ?? {}),
+      });
+      project.notes.push(...notes);
+    } catch (error) {
+      await project.#scratch?.remove();
+      throw error;
+    }
+    return project;
+  }
+
+  imageOf(service: string): ImageConfig {
+    return this.#images.get(service) ?? {};
+  }
+
+  async createNetworks(): Promise<void> {
+    const { nodes, runId } = this.#options;
+    await removeLeftovers();
+    for (let round = 0; round < this.#removalRounds; round++)
+      this.#cancelRemovals.push(removeAtExit({ kind: 'containers', runId }));
+    this.#subnets = await createNetworks(this.model, nodes, runId);
+  }
+
+  /** Starts the holders, confines them, and then starts all services, each when those that it depends on are ready. */
+  async up(signal: AbortSignal): Promise<void> {
+    const { runId, allowOutside } = this.#options;
+    const start = async (name: string, model: ComposeModel): Promise<void> => {
+      signal.throwIfAborted();
+      await this.#compose(name, model, ['up', '--detach', '--no-build']).catch((cause: unknown) => {
+        throw new ChaosError('environment_failed', `the services did not start: ${messageOf(cause)}`, {
+          cause,
+        });
+      });
+    };
+    await checkMounts(this.model, this.#helperImage);
+    await chownVolumes(this.model, runId, this.#helperImage);
+    const originals = splitReplicas(this.model);
+    await start(`${this.#name}-holder`, holdersOf(this.model, this.#helperImage, labelsOf(runId)));
+    const holders = await this.holders();
+    this.#confined = holders
+      .map(({ id, service }) => ({ id, service: originals.get(service) ?? service }))
+      .filter(({ service }) => !allowOutside.includes(service));
+    await confine(this.#confined, this.#subnets);
+    await start(this.#name, joinHolders(this.model, holders, this.#options.isPodman));
+  }
+
+  /** What the services were kept from so far, as sentences with the remedy. */
+  async denials(): Promise<string[]> {
+    const withheld = [...this.#withheld].map(
+      ([service, what]) =>
+        `the service ${service} runs without ${what.join(', ')}, which could lead outside the run; ${howToAllow(service)}`,
+    );
+    return [...withheld, ...(await describeBlocked(this.#confined, this.#subnets))];
+  }
+
+  async containers(): Promise<ServiceContainer[]> {
+    return await this.#list(this.#name);
+  }
+
+  /** The containers that hold the network namespaces of the services. */
+  async holders(): Promise<ServiceContainer[]> {
+    return await this.#list(`${this.#name}-holder`);
+  }
+
+  async #list(project: string): Promise<ServiceContainer[]> {
+    const listed = await docker([
+      ...['ps', '--all', '--no-trunc', '--format', '{{.ID}} {{.Label "com.docker.compose.service"}}'],
+      ...['--filter', `label=com.docker.compose.project=${project}`],
+      ...Object.entries(labelsOf(this.#options.runId)).flatMap((label) => [
+        '--filter',
+        `label=${label.join('=')}`,
+      ]),
+    ]);
+    return lines(listed).map((line) => {
+      const [id = '', service = ''] = line.split(' ');
+      return { id, service };
+    });
+  }
+
+  /** Ends a start that is still under way. */
+  abort(): void {
+    this.#cli.abort();
+  }
+
+  /** Removes by the run's label, and never by `down`, which goes by names. */
+  async remove(): Promise<void> {
+    for (let round = 1; round < this.#removalRounds; round++)
+      await removeRun(this.#options.runId).catch(() => undefined);
+    await removeRun(this.#options.runId);
+    await this.#scratch?.remove();
+    for (const cancel of this.#cancelRemovals) cancel();
+  }
+
+  async #compose(
+    name: string,
+    model: ComposeModel,
+    args: readonly string[],
+    env?: Readonly<Record<string, string>>,
+  ): Promise<string> {
+    const file = join(await this.#scratchPath(), 'compose.json');
+    await writeFile(file, JSON.stringify(model, null, 1));
+    return await this.#cli.run(
+      ['--project-name', name, '--file', file, '--project-directory', this.#folder, ...args],
+      env,
+    );
+  }
+
+  async #scratchPath(): Promise<string> {
+    this.#scratch ??= await temporaryFolder('seaworthy-compose-');
+    return this.#scratch.path;
+  }
+}
+
+function projectName(runId: string): string {
+  return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
+}

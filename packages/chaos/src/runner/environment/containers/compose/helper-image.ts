@@ -1,0 +1,18 @@
+import { fileURLToPath } from 'node:url';
+
+import { prepareImage } from '../docker/image.ts';
+
+/** `src` is published beside `dist`, and holds the only copy. */
+const FOLDER = fileURLToPath(new URL('./helper', import.meta.url));
+
+let built: string | undefined;
+
+/** An image with a shell, `iptables` and `ip`, which the user's images need not have. It is built on first use, and kept for this process. */
+export async function helperImage(): Promise<string> {
+  built ??= await prepareImage({
+    dockerfile: `${FOLDER}/Dockerfile`,
+    context: FOLDER,
+    target: 'network-helper',
+  });
+  return built;
+}

@@ -1,0 +1,62 @@
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import type { NodeDisks } from '../../controls/disk/node-disks.ts';
+import { volumeOptions } from '../docker/container-disks.ts';
+import { labelsOf } from '../docker/labels.ts';
+import type { Mount } from './compose-model.ts';
+import type { ComposeProject } from './compose-project.ts';
+
+/**
+ * The volumes in which a node can keep data: those that it can write to and no other node mounts, and those that only its
+ * image declares. All of them are new and belong to the run; see `isolate-mounts.ts`.
+ */
+export function ownVolumes(project: ComposeProject, node: string, nodes: readonly string[]): Mount[] {
+  const { services, volumes } = project.model;
+  const mountsOf = (id: string): Mount[] =>
+    (services[id]?.volumes ?? []).filter((mount) => typeof mount === 'object');
+  const others = nodes.filter((id) => id !== node).flatMap(mountsOf);
+  const isOwn = ({ type, source, read_only: isReadOnly }: Mount): boolean =>
+    type === 'volume' &&
+    isReadOnly !== true &&
+    (!source || (!volumes?.[source]?.driver_opts && !others.some((other) => other.source === source)));
+  const covered = [
+    ...mountsOf(node).map(({ target }) => target),
+    (services[node]?.['tmpfs'] as string | string[] | undefined) ?? [],
+  ].flat();
+  const implicit = Object.keys(project.imageOf(node).Volumes ?? {}).filter(
+    (target) => !covered.some((each) => join(each.replace(/:.*/, ''), '/') === join(target, '/')),
+  );
+  return [...mountsOf(node).filter(isOwn), ...implicit.map((target) => ({ type: 'volume', target }))];
+}
+
+/** The folder for one of a node's volumes is named after its path in the container. */
+export function folderName({ target }: Mount, index: number): string {
+  return `${index + 1}${target.replaceAll(/[^\w.]+/g, '-')}`;
+}
+
+/** Moves a node's volumes to its disk, if it gets one. */
+export async function moveToDisk(
+  project: ComposeProject,
+  disks: NodeDisks,
+  {
+    node,
+    mounts,
+    runId,
+  }: { readonly node: string; readonly mounts: readonly Mount[]; readonly runId: string },
+): Promise<void> {
+  await disks.create(node);
+  const dataDir = disks.dataDir(node);
+  const service = project.model.services[node];
+  if (dataDir === undefined || service === undefined) return;
+  for (const [index, mount] of mounts.entries()) {
+    const folder = join(dataDir, folderName(mount, index));
+    await mkdir(folder);
+    mount.source ||= `seaworthy-disk-${node}-${index}`;
+    (project.model.volumes ??= {})[mount.source] = {
+      labels: labelsOf(runId),
+      driver_opts: volumeOptions(folder),
+    };
+    if (!service.volumes?.includes(mount)) (service.volumes ??= []).push(mount);
+  }
+}

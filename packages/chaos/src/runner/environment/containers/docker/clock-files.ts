@@ -1,0 +1,90 @@
+import { chmod, copyFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+
+import { ChaosError } from '../../../../errors.ts';
+import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../../controls/clock/clock-control.ts';
+import { faketimeOffset, faketimeVariables } from '../../controls/clock/faketime.ts';
+import type { ClockSetting } from '../../environment.ts';
+import type { SystemUnderTest } from '../../system.ts';
+
+const FOLDER = '/opt/seaworthy-clock';
+const SHIM = `${FOLDER}/clock-shim.cjs`;
+const SETTING = `${FOLDER}/setting.json`;
+const FAKETIME = `${FOLDER}/faketime`;
+
+/** Where Debian keeps it; the loader replaces $LIB by the folder of its architecture. */
+const LIBFAKETIME = '/usr/$LIB/faketime/libfaketime.so.1';
+
+/**
+ * How the clocks of one kind of program are set in a running container, from outside.
+ *
+ * Node.js programs preload the shim, which sets both clocks exactly. Other programs get libfaketime, for the
+ * wall clock alone: a faked monotonic clock that is set back stops all timers until it has caught up, and a
+ * rate cannot be changed together with an offset while the program runs.
+ */
+export interface ClockFiles {
+  readonly folder: string;
+  /** For the environment of the program. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** At least one of these files must exist in the image; empty if none is needed. */
+  readonly needs: readonly string[];
+  readonly setsMonotonic: boolean;
+  /** A setting takes effect within this time. */
+  readonly settleMs: number;
+  /** The path and content of the file for a setting. Throws `fault_unsupported`. */
+  file(
+    setting: ClockSetting,
+    sequence: number,
+    sinceMs: number,
+  ): { readonly path: string; readonly text: string };
+}
+
+export function clockFiles(runtime: SystemUnderTest['runtime'], keepsClocks = false): ClockFiles {
+  if (keepsClocks) return noFiles;
+  return runtime === 'node' ? shimFiles : faketimeFiles;
+}
+
+/** A folder in `directory` with the files that a node finds when it starts: the host's time. */
+export async function stageClockFiles(directory: string): Promise<TemporaryFolder> {
+  const folder = await temporaryFolder('clocks-', directory);
+  const staged = (path: string): string => join(folder.path, basename(path));
+  await chmod(folder.path, 0o755);
+  await copyFile(CLOCK_SHIM, staged(SHIM));
+  await writeFile(staged(SETTING), shimSetting(HOST_CLOCK, 0, 0));
+  await writeFile(staged(FAKETIME), '+0\n');
+  return folder;
+}
+
+const noFiles: ClockFiles = {
+  folder: FOLDER,
+  variables: {},
+  needs: [],
+  setsMonotonic: false,
+  settleMs: 0,
+  file: () => {
+    throw new ChaosError('fault_unsupported', 'the clocks of this system are left alone');
+  },
+};
+
+const shimFiles: ClockFiles = {
+  folder: FOLDER,
+  variables: shimEnvironment(SETTING, SHIM),
+  needs: [],
+  setsMonotonic: true,
+  settleMs: 1000,
+  file: (setting, sequence, sinceMs) => ({ path: SETTING, text: shimSetting(setting, sequence, sinceMs) }),
+};
+
+const faketimeFiles: ClockFiles = {
+  folder: FOLDER,
+  variables: faketimeVariables(LIBFAKETIME, FAKETIME),
+  needs: ['x86_64', 'aarch64', 'arm'].map((cpu) => `/usr/lib/${cpu}-linux-gnu/faketime/libfaketime.so.1`),
+  setsMonotonic: false,
+  settleMs: 3000,
+  file: ({ offsetMs, rate }) => {
+    if (rate !== 1)
+      throw new ChaosError('fault_unsupported', 'libfaketime cannot change the rate of a clock that runs');
+    return { path: FAKETIME, text: faketimeOffset(offsetMs) };
+  },
+};

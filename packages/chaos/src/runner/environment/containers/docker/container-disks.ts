@@ -1,0 +1,39 @@
+import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import type { DiskHost } from '../../controls/disk/node-disks.ts';
+import type { Shell } from '../../shell.ts';
+import { mountObstacle } from './check-engine.ts';
+import { isEngineRemote } from './docker-cli.ts';
+import { labelFlags } from './labels.ts';
+
+/** Why containers cannot have disks of this computer; undefined if they can. */
+export async function diskObstacle(image: string): Promise<string | undefined> {
+  if (isEngineRemote()) return 'the Docker engine is on another machine';
+  // Disks are made there. Where that is impossible, the attempt to make one names the reason.
+  const folder = await temporaryFolder('seaworthy-probe-', '/var/tmp').catch(() => undefined);
+  if (folder === undefined) return undefined;
+  const obstacle = await mountObstacle(image, folder.path).finally(() => folder.remove());
+  return (
+    obstacle &&
+    "the engine does not share this computer's /var/tmp, where the disks are made; use --env local as root on Linux"
+  );
+}
+
+/**
+ * The options of a local volume that is kept in `directory`. Unlike a bind mount, a volume gets its owner and its first
+ * files from the image. The engine mounts it at each start of the container, which so sees a disk that was mounted anew.
+ */
+export function volumeOptions(directory: string): Readonly<Record<string, string>> {
+  return { type: 'none', o: 'bind', device: directory };
+}
+
+/** Runs programs as root in a container of their own, with the volumes of `container`, which may be down. */
+export function besideContainer(container: string, image: string, runId: string): Shell {
+  return ([program = '', ...args]) => [
+    ...['docker', 'run', '--rm', '-i', ...labelFlags(runId), '--network', 'none', '--user', '0:0'],
+    ...['--volumes-from', container, '--entrypoint', program, image, ...args],
+  ];
+}
+
+export function containerTail(container: string): DiskHost['tail'] {
+  return (lines) => ['docker', 'logs', '--tail', String(lines), container];
+}

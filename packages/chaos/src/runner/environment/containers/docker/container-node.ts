@@ -1,0 +1,317 @@
+import { appendFile } from 'node:fs/promises';
+
+import { ChaosError, messageOf } from '../../../../errors.ts';
+import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
+import { emptiedLine } from '../../emptied.ts';
+import type { WipeResult, ProcessStatus, ProcessCount } from '../../environment.ts';
+import { ContainerExits, readContainerLog } from '../../process/exits/container-exits.ts';
+import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
+import { ServerWatch } from '../../process/exits/server-watch.ts';
+import type { PacketNetwork } from '../../controls/network/packet-network.ts';
+import { nodeActions } from '../../node-actions.ts';
+import { LOCAL_SHELL, type NodeHost, type Shell } from '../../shell.ts';
+import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
+import { Agent } from './agent.ts';
+import type { ClockFiles } from './clock-files.ts';
+import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
+import { docker, dockerQuietly, lines, saveLogs } from './docker-cli.ts';
+import { emptyVolumes } from './empty-volumes.ts';
+import { labelFlags } from './labels.ts';
+
+/** The grace period between SIGTERM and SIGKILL. */
+const END_SECONDS = 10;
+const EXIT_MS = 10_000;
+/** Podman 5.4 refuses to update the limits of a container whose health check is disabled. */
+const IDLE_HEALTH_CHECK = ['--health-cmd', 'true', '--health-interval', '24h'];
+
+export interface ContainerPlan {
+  readonly id: string;
+  readonly runId: string;
+  readonly image: string;
+  readonly isPodman: boolean;
+  readonly spec: ContainerSpec;
+  readonly command: NodeCommand;
+  /** The port of this computer at which clients reach it. */
+  readonly hostPort: number;
+  readonly networks: { readonly clients: string; readonly peers: string };
+  /** The node's address in the peer network. */
+  readonly address: string;
+  /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
+  readonly hosts: ReadonlyMap<string, string>;
+  readonly packets: PacketNetwork;
+  readonly disks: NodeDisks;
+  readonly exits: ExitReporter;
+  readonly clock: ClockFiles;
+  /** A folder of this computer with the first version of the clock's files. */
+  readonly clockFolder: string;
+  readonly logFile: string;
+}
+
+/** One node in a container, with the agent that injects faults from inside. */
+export class ContainerNode {
+  readonly id: string;
+  readonly clientUrl: string;
+  readonly address: string;
+  readonly hostPort: number;
+  readonly logFile: string;
+  readonly name: string;
+  /** Its `machine` and `pids` mean something only where the engine runs on this computer's kernel. */
+  readonly host: NodeHost;
+  readonly #exits: ContainerExits;
+  readonly #servers: ServerWatch;
+  /** The report of an exit that is under way. */
+  #reporting: Promise<void> = Promise.resolve();
+  #plan: ContainerPlan;
+  #agent: Agent | undefined;
+  /** Output up to this time is already in the log file. */
+  #savedUntil: string | undefined;
+  readonly #unwritten = new Map<string, string>();
+  #paused = false;
+  /** From a start to a kill, though the container may have ended by itself meanwhile. */
+  #isStarted = false;
+
+  constructor(plan: ContainerPlan) {
+    this.#plan = plan;
+    this.id = plan.id;
+    this.clientUrl = `http://127.0.0.1:${plan.hostPort}`;
+    this.address = plan.address;
+    this.hostPort = plan.hostPort;
+    this.logFile = plan.logFile;
+    this.name = `seaworthy-${plan.runId}-${plan.id}`;
+    this.host = {
+      id: plan.id,
+      addresses: [plan.address],
+      network: this.#shell(['-u', '0:0']),
+      machine: LOCAL_SHELL,
+      pids: async () => {
+        // Podman's `pid` is the id inside the container, which is that of another process here.
+        const column = plan.isPodman ? ['hpid'] : ['-o', 'pid'];
+        return lines(await dockerQuietly(['top', this.name, ...column]))
+          .slice(1)
+          .map(Number)
+          .filter((pid) => pid > 0);
+      },
+    };
+    this.#exits = new ContainerExits(plan.id, this.name, plan.exits);
+    this.#servers = new ServerWatch(
+      {
+        id: plan.id,
+        listeners: () => plan.packets.listeners(plan.id, [plan.spec.clientPort, plan.spec.peerPort]),
+        pids: async () => (await this.#live?.pids()) ?? [],
+        isCommandWatched: () => true,
+        log: () => readContainerLog(this.name),
+      },
+      plan.exits,
+    );
+  }
+
+  get actions(): NodeActions {
+    return nodeActions(this.#shell([]), this.#plan.spec.dataDir);
+  }
+
+  get diskHost(): DiskHost {
+    const { image, runId, spec } = this.#plan;
+    const plain = { shell: besideContainer(this.name, image, runId), directory: spec.dataDir };
+    return { ...this.host, plain: () => plain, tail: containerTail(this.name) };
+  }
+
+  /** Whether a process runs in it, and is not paused. */
+  get isResponsive(): boolean {
+    return this.running && !this.#paused;
+  }
+
+  get running(): boolean {
+    return this.#live !== undefined;
+  }
+
+  get #live(): Agent | undefined {
+    return this.#agent?.ended === false ? this.#agent : undefined;
+  }
+
+  async create(): Promise<void> {
+    const { disks, spec } = this.#plan;
+    await disks.create(this.id);
+    const directory = disks.dataDir(this.id);
+    if (directory === undefined) return await this.#create(this.name, []);
+    const options = Object.entries(volumeOptions(directory)).map(
+      ([key, value]) => `volume-opt=${key}=${value}`,
+    );
+    const target = `"target=${spec.dataDir.replaceAll('"', '""')}"`;
+    await this.#create(this.name, ['--mount', ['type=volume', target, ...options].join(',')]);
+    await disks.sync(this.id);
+  }
+
+  /** `more`: further flags. */
+  async #create(name: string, more: readonly string[]): Promise<void> {
+    const { id, runId, image, spec, command, hostPort, networks, address, clock, clockFolder } = this.#plan;
+    const [program = 'node', ...args] = command.argv;
+    const variables = Object.entries({ ...clock.variables, ...command.env });
+    await docker([
+      'create',
+      ...['--name', name, '--hostname', id, ...labelFlags(runId)],
+      ...['--init', '--restart', 'no', ...(this.#plan.isPodman ? IDLE_HEALTH_CHECK : ['--no-healthcheck'])],
+      // The legacy iptables needs NET_RAW, which Podman does not grant by default.
+      ...['--cap-add', 'NET_ADMIN', '--cap-add', 'NET_RAW'],
+      ...['--network', networks.clients, '--publish', `127.0.0.1:${hostPort}:${spec.clientPort}`],
+      ...[...this.#plan.hosts].flatMap(([host, at]) => ['--add-host', `${host}:${at}`]),
+      ...variables.flatMap(([key, value]) => ['--env', `${key}=${value}`]),
+      ...(spec.folder === undefined ? [] : ['--volume', `${spec.folder.here}:${spec.folder.there}:ro`]),
+      ...more,
+      ...['--entrypoint', program, image, ...args],
+    ]);
+    await docker(['network', 'connect', '--ip', address, '--alias', id, networks.peers, name]);
+    await docker(['cp', clockFolder, `${name}:${clock.folder}`]);
+  }
+
+  /**
+   * Resolves when the process runs and the cuts are in force, or when it has exited at once; {@link
+   * ContainerNode.status} distinguishes the two. `attaches`: false if the caller attaches it to the packet network.
+   */
+  async start(attaches = true): Promise<void> {
+    if (this.running) return;
+    await this.#reporting;
+    await this.#exits.begin();
+    await docker(['start', this.name]);
+    this.#isStarted = true;
+    this.#paused = false;
+    try {
+      // A restarted container has a new network namespace, without the cuts.
+      const attached = attaches ? this.#plan.packets.attach([this.host]) : undefined;
+      const started = Agent.start(this.name).then((agent) => this.#follow(agent));
+      const [agent] = await Promise.all([started, attached]);
+      for (const [path, text] of this.#unwritten) await agent.write(path, text);
+      this.#unwritten.clear();
+      this.#servers.begin();
+    } catch (cause) {
+      // The helper ends with its container, a moment before the engine knows of it.
+      await docker(['wait', this.name], { timeoutMs: EXIT_MS }).catch(() => {
+        throw cause;
+      });
+      await this.#exits.update();
+    }
+  }
+
+  /** The helper ends with its container, so an exit is noticed without a poll. */
+  #follow(agent: Agent): Agent {
+    agent.onExit(() => {
+      if (this.#agent !== agent || !this.#plan.exits.isWatched) return;
+      this.#servers.cancel();
+      this.#reporting = docker(['wait', this.name], { timeoutMs: EXIT_MS })
+        .then(() => this.#exits.update())
+        // If only the helper has ended, a later exit is found by the next kill.
+        .catch(() => undefined);
+    });
+    return (this.#agent = agent);
+  }
+
+  async kill(): Promise<void> {
+    if (!this.#isStarted) return;
+    this.#isStarted = false;
+    await this.#plan.disks.thaw(this.id);
+    await this.#detach();
+    await docker(['kill', '--signal', 'KILL', this.name]).catch(async (cause: unknown) => {
+      // The container may have exited by itself.
+      if (!/is not running|can only kill running/.test(messageOf(cause))) throw cause;
+      await this.#exits.update();
+    });
+  }
+
+  /** Prepares for the end of the container. */
+  async #detach(): Promise<void> {
+    await this.#servers.finish();
+    this.#agent?.close();
+    this.#agent = undefined;
+    this.#paused = false;
+    await this.#reporting;
+    await this.#plan.packets.detach(this.id);
+  }
+
+  async status(): Promise<ProcessStatus> {
+    if (!this.#isStarted) return { runs: false };
+    const state = await docker(['inspect', '-f', '{{.State.Running}} {{.State.ExitCode}}', this.name]);
+    const [running, code] = state.split(' ');
+    return running === 'true' ? { runs: true } : { runs: false, exitCode: Number(code) };
+  }
+
+  /** The kernel ends all processes of a container with its init, so one that does not run has none. */
+  async processes(): Promise<ProcessCount> {
+    const count = await this.#live?.processes().catch(() => undefined);
+    if (count !== undefined) return count;
+    const isRunning = (await docker(['inspect', '-f', '{{.State.Running}}', this.name])) === 'true';
+    if (isRunning) throw new ChaosError('environment_failed', `the processes of ${this.id} cannot be listed`);
+    return { running: 0, stopped: 0 };
+  }
+
+  /** Kills it, and deletes what it stored. */
+  async empty(): Promise<WipeResult> {
+    await this.kill();
+    await this.saveLogs();
+    const { runId, image, spec } = this.#plan;
+    const emptied = await emptyVolumes({ runId, image, container: this.name, folder: spec.dataDir });
+    await this.#plan.disks.sync(this.id);
+    await appendFile(this.logFile, emptiedLine(this.id));
+    return emptied;
+  }
+
+  /** Replaces the container by a new one without data. */
+  async renew(command: NodeCommand): Promise<void> {
+    await this.empty();
+    await docker(['rm', '-f', '-v', this.name]);
+    this.#plan = { ...this.#plan, command };
+    await this.create();
+  }
+
+  /** Ends it by SIGTERM, and runs another container on its data. */
+  async replace(command: NodeCommand): Promise<void> {
+    const [former, next] = [`${this.name}-former`, `${this.name}-next`];
+    this.#plan = { ...this.#plan, command };
+    await this.#create(next, ['--volumes-from', this.name]);
+    const wasStarted = this.#isStarted;
+    this.#isStarted = false;
+    await this.#detach();
+    if (wasStarted) await this.#exits.update();
+    await docker(['stop', '--time', String(END_SECONDS), this.name]);
+    await docker(['rename', this.name, former]);
+    await docker(['rename', next, this.name]);
+    await this.start();
+    await saveLogs(former, this.logFile, this.#savedUntil);
+    this.#savedUntil = undefined;
+    // The data volumes are shared with the new container, and stay.
+    await docker(['rm', former]);
+  }
+
+  async pause(): Promise<void> {
+    await this.#live?.pause();
+    this.#paused = this.running;
+  }
+
+  async resume(): Promise<void> {
+    if (this.#paused) await this.#live?.resume();
+    this.#paused = false;
+  }
+
+  /** While the container does not run, this waits for it to be started. */
+  async write(path: string, text: string): Promise<void> {
+    const agent = this.#live;
+    if (agent === undefined) this.#unwritten.set(path, text);
+    else await agent.write(path, text);
+  }
+
+  /** Undefined if the container has ended. */
+  async hasAny(paths: readonly string[]): Promise<boolean | undefined> {
+    return await this.#live?.exists(paths).catch(() => undefined);
+  }
+
+  /** Adds to its log file what it has printed; nothing is lost or doubled if it does not run. */
+  async saveLogs(): Promise<void> {
+    const now = new Date().toISOString();
+    await saveLogs(this.name, this.logFile, this.#savedUntil);
+    this.#savedUntil = now;
+  }
+
+  /** Programs that run beside the node keep the real time. */
+  #shell(flags: readonly string[]): Shell {
+    const clean = ['-e', 'LD_PRELOAD=', '-e', 'NODE_OPTIONS='];
+    return (argv) => ['docker', 'exec', '-i', ...flags, ...clean, this.name, ...argv];
+  }
+}

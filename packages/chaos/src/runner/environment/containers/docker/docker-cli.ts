@@ -1,0 +1,95 @@
+import { execFile, spawn, spawnSync } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+
+import { ChaosError, messageOf } from '../../../../errors.ts';
+
+export interface DockerCallOptions {
+  /** Default 30,000. */
+  readonly timeoutMs?: number;
+  readonly env?: Readonly<Record<string, string>>;
+  /** Whether the result includes standard error. */
+  readonly both?: boolean;
+}
+
+/** Runs the docker command and returns its output. Throws `environment_failed` with its error message. */
+export async function docker(args: readonly string[], options: DockerCallOptions = {}): Promise<string> {
+  const { timeoutMs = 30_000, env = {}, both = false } = options;
+  return await new Promise((resolve, reject) => {
+    const settings = {
+      timeout: timeoutMs,
+      killSignal: 'SIGKILL',
+      maxBuffer: 64 * 1024 * 1024,
+      env: { ...process.env, ...env },
+    } as const;
+    execFile('docker', [...args], settings, (cause, stdout, stderr) => {
+      if (cause === null) return resolve(`${stdout}${both ? stderr : ''}`.trim());
+      const complaint =
+        cause.killed === true ? `no answer within ${timeoutMs} ms` : stderr.trim() || cause.message;
+      reject(new ChaosError('environment_failed', `docker ${args[0] ?? ''}: ${complaint}`, { cause }));
+    });
+  });
+}
+
+/**
+ * Like {@link docker}, but returns an empty string on failure, such as for an object that is already gone.
+ */
+export async function dockerQuietly(args: readonly string[]): Promise<string> {
+  return await docker(args).catch(() => '');
+}
+
+/** Runs the docker command for a process that is about to exit, and returns its output whatever its exit code. */
+export function dockerNow(args: readonly string[]): string {
+  const { stdout, error } = spawnSync('docker', args, {
+    encoding: 'utf8',
+    timeout: 20_000,
+    windowsHide: true,
+  });
+  if (error !== undefined) throw error;
+  return stdout;
+}
+
+export function isEngineRemote(): boolean {
+  return !/^(unix:|npipe:|$)/.test(process.env['DOCKER_HOST'] ?? '');
+}
+
+/** Whether the engine behind the docker command is Podman. */
+export async function isPodman(): Promise<boolean> {
+  return (await dockerQuietly(['version'])).includes('Podman Engine');
+}
+
+/** The engine's version. Throws `environment_unavailable` unless one answers in time; a busy Podman takes seconds. */
+export async function engineVersion(timeoutMs = 15_000): Promise<string> {
+  try {
+    return await docker(['info', '--format', '{{.ServerVersion}}'], { timeoutMs }).catch((error: unknown) => {
+      // Without an engine, Docker 20's `info` reports only that its template failed. `version` names the cause.
+      if (messageOf(error).includes('nil pointer'))
+        return docker(['version', '--format', '{{.Server.Version}}'], { timeoutMs });
+      // With the package podman-docker, the command is Podman's own.
+      if (!messageOf(error).includes("can't evaluate field ServerVersion")) throw error;
+      return docker(['info', '--format', '{{.Version.Version}}'], { timeoutMs });
+    });
+  } catch (cause) {
+    const output = cause instanceof Error ? (cause.message.split('\n').pop() ?? '') : '';
+    const reason = output.replace(/^docker (info|version): /, '');
+    throw new ChaosError('environment_unavailable', `no Docker engine answers (${reason})`, { cause });
+  }
+}
+
+/** Adds to a file what a container printed since a moment (ISO 8601), or all of it. */
+export async function saveLogs(container: string, path: string, since?: string): Promise<void> {
+  const file = openSync(path, 'a');
+  try {
+    const span = since === undefined ? [] : ['--since', since];
+    const child = spawn('docker', ['logs', ...span, container], { stdio: ['ignore', file, file] });
+    await new Promise((resolve, reject) => {
+      child.once('close', resolve);
+      child.once('error', reject);
+    });
+  } finally {
+    closeSync(file);
+  }
+}
+
+export function lines(text: string): string[] {
+  return text.split('\n').filter((line) => line !== '');
+}

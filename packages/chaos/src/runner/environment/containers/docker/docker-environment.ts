@@ -1,0 +1,433 @@
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { isAbsolute, join } from 'node:path';
+
+import { ChaosError } from '../../../../errors.ts';
+import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
+import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../../controls/clock/clock-control.ts';
+import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
+import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
+import { NodeDisks } from '../../controls/disk/node-disks.ts';
+import type {
+  Bypass,
+  Capability,
+  LinkTraffic,
+  ClockReading,
+  ClockSetting,
+  NodePool,
+  WipeResult,
+  Environment,
+  EnvironmentOptions,
+  ProcessStatus,
+  FaultClass,
+  Link,
+  NodeAddress,
+  NodeExit,
+  ProcessCount,
+} from '../../environment.ts';
+import { ExitReporter } from '../../process/exits/exit-reporter.ts';
+import { freePorts } from '../../free-ports.ts';
+import type { TrafficControl } from '../../controls/network/traffic.ts';
+import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../../system.ts';
+import { checkEngine, mountObstacle } from './check-engine.ts';
+import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
+import { diskObstacle } from './container-disks.ts';
+import { ContainerNetwork } from './container-network.ts';
+import { ContainerNode } from './container-node.ts';
+import { engineVersion, isPodman } from './docker-cli.ts';
+import { prepareImage, releaseImage } from './image.ts';
+import { removeLeftovers, removeRun } from './labels.ts';
+import { networkNames } from './networks.ts';
+
+/** A busy engine answers slowly. The choice `auto` has made a quicker check before. */
+const ENGINE_MS = 30_000;
+/** The first addresses of a network belong to the engine. */
+const FIRST_ADDRESS = 11;
+
+const AVAILABLE: Capability = { available: true };
+
+/**
+ * Containers on two networks: an internal one between the nodes, in which packet filters cut links, and one
+ * on which clients reach them from this computer. Throws `environment_unavailable` if there is no engine or
+ * no image, or if this process cannot reach the engine's containers.
+ */
+export async function createDockerEnvironment(
+  options: EnvironmentOptions,
+  why = 'as asked',
+): Promise<Environment> {
+  const { system } = options;
+  if (system.container === undefined) {
+    throw new ChaosError('environment_unavailable', `${system.name} has no \`container\` specification`);
+  }
+  const version = await engineVersion(ENGINE_MS);
+  const image = await prepareImage(system.container.image);
+  try {
+    // An engine in a virtual machine frees a port late, so the check has one of its own.
+    const ports = await freePorts(options.nodes.length + 1, [], options.firstPort);
+    await checkEngine(image, ports.pop() as number);
+    await checkFolder(image, system.container);
+    const noDisks = options.facilities?.includes('disk') ? await diskObstacle(image) : undefined;
+    const engine = (await isPodman()) ? 'Podman' : 'Docker';
+    const description = `docker: ${options.nodes.length} containers of ${engine} ${version}, ${why}`;
+    return new DockerEnvironment({
+      ...options,
+      spec: system.container,
+      image,
+      ports,
+      description,
+      noDisks,
+      engine,
+    });
+  } catch (error) {
+    if ('dockerfile' in system.container.image) await releaseImage(image);
+    throw error;
+  }
+}
+
+async function checkFolder(image: string, { folder }: ContainerSpec): Promise<void> {
+  // A test may name a volume, or make the folder later.
+  if (folder === undefined || !isAbsolute(folder.here) || !existsSync(folder.here)) return;
+  const obstacle = await mountObstacle(image, folder.here);
+  if (obstacle === undefined) return;
+  const message = `the folder ${folder.here} must be shared with the engine at the same path (${obstacle})`;
+  throw new ChaosError('environment_unavailable', message);
+}
+
+interface DockerOptions extends EnvironmentOptions {
+  readonly spec: ContainerSpec;
+  readonly image: string;
+  readonly engine: 'Docker' | 'Podman';
+  /** Host ports, one for each node. */
+  readonly ports: readonly number[];
+  readonly description: string;
+  /** Why the engine cannot use disks of this computer. */
+  readonly noDisks: string | undefined;
+}
+
+/** The addresses of a node name; they stay when the node is replaced by another of that name. */
+interface NodeSlot extends NodeAddress {
+  readonly hostPort: number;
+  /** The host part of the address in the peer network. */
+  readonly number: number;
+}
+
+/**
+ * How a node finds its cluster. `join`: the members through which it joins, unless it is a founding member.
+ */
+interface ClusterConfig {
+  readonly peers: readonly NodeSlot[];
+  readonly join: readonly NodeSlot[] | undefined;
+}
+
+class DockerEnvironment implements Environment, NodePool {
+  readonly name = 'docker';
+  readonly description: string;
+  readonly system: SystemUnderTest;
+  readonly pool: NodePool = this;
+  readonly traffic: TrafficControl;
+  readonly disks: NodeDisks;
+  readonly cpu = new NodeCpus(
+    (node) => this.#node(node).host,
+    containerLimiter((node) => this.#node(node).name),
+  );
+  readonly #options: DockerOptions;
+  readonly #clock: ClockFiles;
+  readonly #network: ContainerNetwork;
+  #cancelCleanup: () => void = () => undefined;
+  readonly #exits = new ExitReporter();
+  readonly #released = new Set<string>();
+  readonly #waiting = new Set<string>();
+  readonly #clusterConfigs = new Map<string, ClusterConfig>();
+  /** The last queued lifecycle operation of each container. */
+  readonly #queues = new Map<string, Promise<unknown>>();
+  #slots: readonly NodeSlot[];
+  #nodes: readonly ContainerNode[] = [];
+  #clocks: Capability = AVAILABLE;
+  #clockFolder: TemporaryFolder | undefined;
+  #clockSequence = 0;
+  #ended = false;
+
+  constructor(options: DockerOptions) {
+    this.description = options.description;
+    this.system = options.system;
+    this.#options = options;
+    this.#slots = options.nodes.map((id, index) => slotAt(id, index, options.ports[index] as number));
+    this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
+    this.traffic = this.#network.packets.traffic;
+    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost, options.noDisks);
+    this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
+  }
+
+  get nodes(): readonly NodeAddress[] {
+    return this.#slots
+      .filter(({ id }) => !this.#released.has(id))
+      .map(({ id, clientUrl }) => ({ id, clientUrl }));
+  }
+
+  get names(): readonly string[] {
+    return this.#slots.map(({ id }) => id);
+  }
+
+  async start(): Promise<void> {
+    await removeLeftovers();
+    this.#cancelCleanup = removeAtExit({ kind: 'containers', runId: this.#options.runId });
+    try {
+      await this.#create();
+      await Promise.all(this.#nodes.map((node) => node.start(false)));
+      await this.#detectCapabilities();
+    } catch (cause) {
+      await this.stop().catch(() => undefined);
+      throw cause;
+    }
+  }
+
+  capability(fault: FaultClass): Capability {
+    switch (fault) {
+      case 'partition':
+      case 'one-way-partition':
+        return this.#network.packets.capability;
+      case 'clock-wall':
+        return this.#clocks;
+      case 'clock-monotonic':
+        if (this.#clock.setsMonotonic) return this.#clocks;
+        return { available: false, reason: `the monotonic clock of ${this.system.name} cannot be set` };
+      case 'kill':
+      case 'pause':
+        return AVAILABLE;
+    }
+  }
+
+  async kill(node: string): Promise<void> {
+    await this.#serialized(node, (container) => container.kill());
+  }
+
+  async restart(node: string): Promise<void> {
+    await this.#serialized(node, (container) => container.start());
+  }
+
+  async replace(node: string): Promise<void> {
+    await this.#serialized(node, async (container) => {
+      const { peers, join } = this.#clusterConfigs.get(node) as ClusterConfig;
+      await container.replace(this.#command(this.#slot(node), peers, join));
+    });
+  }
+
+  async pause(node: string): Promise<void> {
+    await this.#serialized(node, (container) => container.pause());
+  }
+
+  async resume(node: string): Promise<void> {
+    await this.#serialized(node, (container) => container.resume());
+  }
+
+  async processes(node: string): Promise<ProcessCount> {
+    return await this.#serialized(node, (container) => container.processes());
+  }
+
+  watchExits(listener: (exit: NodeExit) => void): void {
+    this.#exits.watch(listener);
+  }
+
+  actions(node: string): NodeActions {
+    return this.#node(node).actions;
+  }
+
+  async listens(node: string): Promise<boolean> {
+    return await this.#network.packets.listens(node, {
+      port: this.#options.spec.clientPort,
+      protocol: 'tcp',
+    });
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.#network.packets.cut(links);
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.packets.witness();
+  }
+
+  /** The packet filters leave no bypass; see `container-network.ts`. */
+  bypasses(): Promise<readonly Bypass[]> {
+    return Promise.resolve([]);
+  }
+
+  async probe({ from, to }: Link): Promise<boolean | undefined> {
+    if (!this.#node(from).running || !this.#node(to).isResponsive) return undefined;
+    return await this.#network.packets.probe({ from, to });
+  }
+
+  async add(node: string, join: readonly string[]): Promise<void> {
+    const known = this.#slots.find(({ id }) => id === node);
+    const slot = known ?? (await this.#makeSlot(node));
+    const members = join.map((id) => this.#slot(id));
+    const command = this.#command(slot, [...members, slot], members);
+    if (known === undefined) {
+      const container = this.#container(slot, command);
+      this.#slots = [...this.#slots, slot];
+      this.#nodes = [...this.#nodes, container];
+      await container.create();
+    } else await this.#node(node).renew(command);
+    this.#released.delete(node);
+    if (join.length === 0) this.#waiting.add(node);
+    else this.#waiting.delete(node);
+    await this.#node(node).start();
+  }
+
+  async empty(node: string): Promise<WipeResult> {
+    return await this.#node(node).empty();
+  }
+
+  waits(node: string): boolean {
+    return this.#waiting.has(node);
+  }
+
+  release(node: string): void {
+    this.#released.add(this.#slot(node).id);
+  }
+
+  async fate(node: string): Promise<ProcessStatus> {
+    return await this.#node(node).status();
+  }
+
+  peerAddress(node: string): string {
+    return `${this.#addressOf(this.#slot(node))}:${this.#options.spec.peerPort}`;
+  }
+
+  async setClock(node: string, setting: ClockSetting): Promise<void> {
+    checkClockSetting(setting);
+    const container = this.#node(node);
+    const sinceMs = Date.now();
+    this.#clockSequence += 1;
+    const { path, text } = this.#clock.file(setting, this.#clockSequence, sinceMs);
+    await container.write(path, text);
+    if (!container.isResponsive) return;
+    await awaitSetting(() => this.readClock(node), setting, sinceMs, this.#clock.settleMs);
+  }
+
+  async resetClock(node: string): Promise<void> {
+    await this.setClock(node, HOST_CLOCK);
+  }
+
+  async readClock(node: string): Promise<ClockReading> {
+    return await readNodeClock(this.system, this.#node(node).clientUrl);
+  }
+
+  logFile(node: string): string {
+    return this.#node(node).logFile;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#ended) return;
+    this.#ended = true;
+    await this.cpu.stop();
+    // A paused container ends at once when it is killed; nothing has to be undone first.
+    await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
+    await this.#network.packets.clear();
+    await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
+    await removeRun(this.#options.runId).finally(() => this.disks.remove());
+    // An image that the test has named is not the run's to release.
+    if ('dockerfile' in this.#options.spec.image) await releaseImage(this.#options.image);
+    await this.#clockFolder?.remove();
+    this.#cancelCleanup();
+  }
+
+  async #create(): Promise<void> {
+    const { runId, directory } = this.#options;
+    await mkdir(join(directory, 'logs'), { recursive: true });
+    await this.#network.create(runId);
+    this.#clockFolder = await stageClockFiles(directory);
+    const slots = this.#slots;
+    this.#nodes = slots.map((slot) => this.#container(slot, this.#command(slot, slots)));
+    await Promise.all(this.#nodes.map((node) => node.create()));
+  }
+
+  async #makeSlot(id: string): Promise<NodeSlot> {
+    const taken = this.#slots.map(({ hostPort }) => hostPort);
+    const [port] = await freePorts(1, taken, this.#options.firstPort);
+    return slotAt(id, this.#slots.length, port as number);
+  }
+
+  /** A node's address in the peer network. */
+  #addressOf({ number }: NodeSlot): string {
+    return this.#network.address(number);
+  }
+
+  /** `join`: the members through which the node joins, unless it is a founding member. */
+  #command(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): NodeCommand {
+    const { runId, spec } = this.#options;
+    const { clientPort, peerPort, dataDir } = spec;
+    this.#clusterConfigs.set(slot.id, { peers, join });
+    const find = (peer: NodeSlot): string => `${this.#addressOf(peer)}:${peerPort}`;
+    return spec.command({
+      id: slot.id,
+      clusterId: runId,
+      listenClients: `0.0.0.0:${clientPort}`,
+      listenPeers: `0.0.0.0:${peerPort}`,
+      clientUrl: slot.clientUrl,
+      peers: new Map(peers.map((peer) => [peer.id, find(peer)])),
+      ...(join === undefined ? {} : { join: join.map(find) }),
+      dataDir,
+    });
+  }
+
+  #container(slot: NodeSlot, command: NodeCommand): ContainerNode {
+    if (this.#clockFolder === undefined) throw new Error('the environment has not been started');
+    const { runId, image, spec, directory } = this.#options;
+    const { id, hostPort } = slot;
+    const others = this.#slots.filter((other) => other.id !== id);
+    return new ContainerNode({
+      ...{ id, runId, hostPort, command, image, spec },
+      isPodman: this.#options.engine === 'Podman',
+      clockFolder: this.#clockFolder.path,
+      address: this.#addressOf(slot),
+      hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
+      networks: networkNames(runId),
+      packets: this.#network.packets,
+      disks: this.disks,
+      exits: this.#exits,
+      clock: this.#clock,
+      logFile: join(directory, 'logs', `${id}.log`),
+    });
+  }
+
+  /** Detects whether partitions and clock faults work here. */
+  async #detectCapabilities(): Promise<void> {
+    await this.#network.packets.attach(this.#nodes.map(({ host }) => host));
+    const { needs } = this.#clock;
+    if (this.#options.spec.keepsClocks === true)
+      this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
+    const found = needs.length === 0 ? [] : await Promise.all(this.#nodes.map((node) => node.hasAny(needs)));
+    if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
+  }
+
+  /**
+   * Serializes operations on a container, since the operators and the nemesis may act on it at the same time.
+   */
+  async #serialized<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
+    const container = this.#node(id);
+    const done = (this.#queues.get(id) ?? Promise.resolve()).then(() => act(container));
+    this.#queues.set(
+      id,
+      done.catch(() => undefined),
+    );
+    return await done;
+  }
+
+  #slot(id: string): NodeSlot {
+    const slot = this.#slots.find((each) => each.id === id);
+    if (slot === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return slot;
+  }
+
+  #node(id: string): ContainerNode {
+    const node = this.#nodes.find((each) => each.id === id);
+    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return node;
+  }
+}
+
+function slotAt(id: string, index: number, hostPort: number): NodeSlot {
+  return { id, clientUrl: `http://127.0.0.1:${hostPort}`, hostPort, number: FIRST_ADDRESS + index };
+}

@@ -1,0 +1,92 @@
+import { randomUUID } from 'node:crypto';
+
+import { holdChange } from '../../process/cleanup/hold-change.ts';
+import { runIn, type Shell } from '../../shell.ts';
+import { faketimeOffset } from './faketime.ts';
+
+/**
+ * libfaketime 0.9.10 fails a sleep until a time of the monotonic clock, which is how `time.sleep` waits since Python
+ * 3.11. This module makes it wait as earlier versions did, and then loads the module that it hides.
+ */
+const SITECUSTOMIZE = `import os, select, sys, time
+def sleep(seconds, select=select.select): select([], [], [], seconds)
+time.sleep = staticmethod(sleep) if sys.version_info >= (3, 11) else time.sleep
+sys.path.remove(os.path.dirname(__file__))
+this = sys.modules.pop(__name__)
+try: import sitecustomize
+except ImportError: sys.modules[__name__] = this
+`;
+
+const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"
+: >"$1/pids"; chmod 666 "$1/pids"`;
+
+/** libfaketime 0.9.10 names shared memory after the first process that loads it, and leaves it if that is killed. */
+const RECORD_PID = 'echo $$ >>"$0"; exec "$@"';
+const REMOVE = `for pid in $(grep -sx '[0-9]*' "$1/pids"); do rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"; done
+rm -rf "$1"`;
+
+/** Prints when the former file was read. The new one has an access time of 0 until a process reads it. */
+const REPLACE = `set -e; umask 022
+printf %s "$2" >"$1.new"; touch -a -d @0 "$1.new"
+stat -c %X "$1"; mv "$1.new" "$1"`;
+
+/**
+ * The file from which the processes of one node take the offset of their wall clock. libfaketime reads it when a process
+ * starts or asks for the time, so its access time shows whether the node has taken up an offset.
+ */
+export class FaketimeFile {
+  /** In memory, where access times are kept even if the disks are mounted with `noatime`. */
+  readonly folder: string = `/dev/shm/seaworthy-clock-${randomUUID()}`;
+  readonly path: string = `${this.folder}/offset`;
+  readonly #machine: Shell;
+  #remove: (() => Promise<void>) | undefined;
+  #writtenMs = 0;
+  #takenMs = 0;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(machine: Shell) {
+    this.#machine = machine;
+  }
+
+  async create(): Promise<void> {
+    const args = [this.folder, SITECUSTOMIZE];
+    this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: REMOVE, args });
+  }
+
+  /** A command that loads libfaketime, such that what the library leaves is removed with this file. */
+  track(argv: readonly string[]): readonly string[] {
+    return ['/bin/sh', '-c', RECORD_PID, `${this.folder}/pids`, ...argv];
+  }
+
+  async write(offsetMs: number): Promise<void> {
+    await this.#serialized(async () => {
+      await this.#noteAccess(['sh', '-c', REPLACE, 'sh', this.path, faketimeOffset(offsetMs)]);
+      this.#writtenMs = offsetMs;
+    });
+  }
+
+  /** The last offset that a process of the node has read; 0 as soon as that is written. */
+  async takenMs(): Promise<number> {
+    return await this.#serialized(async () => {
+      if (this.#writtenMs === 0) this.#takenMs = 0;
+      else await this.#noteAccess(['stat', '-c', '%X', this.path]);
+      return this.#takenMs;
+    });
+  }
+
+  async remove(): Promise<void> {
+    await this.#queue;
+    await this.#remove?.();
+  }
+
+  async #noteAccess(argv: readonly string[]): Promise<void> {
+    const wasRead = Number(await runIn(this.#machine, argv)) > 0;
+    if (wasRead || this.#writtenMs === 0) this.#takenMs = this.#writtenMs;
+  }
+
+  async #serialized<Result>(act: () => Promise<Result>): Promise<Result> {
+    const done = this.#queue.then(act);
+    this.#queue = done.catch(() => undefined);
+    return await done;
+  }
+}

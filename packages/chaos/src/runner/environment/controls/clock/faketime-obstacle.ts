@@ -1,0 +1,39 @@
+import { runIn, type NodeHost, type Shell } from '../../shell.ts';
+
+/** Prints why libfaketime does not reach the program in the file `$1`. A dynamic one names its loader in its first page. */
+const BYPASSES = `bypasses() {
+  head -c 4 "$1" 2>/dev/null | grep -qa ELF || return
+  name=$(basename "$(readlink -f "$1")")
+  if grep -qaF ' Go buildinf:' "$1"; then echo "$name is a Go program, which reads the clock without the C library"
+  elif ! head -c 4096 "$1" | grep -qa '/ld[-.6]'; then echo "$name is linked statically, so it does not load libfaketime"
+  else false; fi
+}`;
+
+/** jemalloc reads the clock while libfaketime starts, and some versions of the two then wait for each other. */
+const BEFORE_START = `${BYPASSES}
+file=$(command -v -- "$1") || exit 0
+bypasses "$file" && exit
+allocator=$(ldd "$file" 2>/dev/null | grep -o '/[^ ]*libjemalloc[^ ]*') || exit 0
+pid=$(timeout -s KILL 1 sh -c 'echo $$; exec env LD_PRELOAD="$0" FAKETIME=+0 true' "$2 $allocator" 2>/dev/null) && exit
+rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"
+echo "$(basename "$file") does not start with libfaketime, which clashes with its jemalloc"`;
+
+const WHILE_RUNNING = `${BYPASSES}
+for pid; do bypasses "/proc/$pid/exe" && exit; done
+for pid; do grep -qs libfaketime "/proc/$pid/maps" && exit; done
+echo 'no process has loaded libfaketime: the command may clear LD_PRELOAD'`;
+
+/** Why `program` must not be started with `library`; undefined if no reason is known. */
+export async function programObstacle(
+  machine: Shell,
+  program: string,
+  library: string,
+): Promise<string | undefined> {
+  return (await runIn(machine, ['sh', '-c', BEFORE_START, 'sh', program, library])).trim() || undefined;
+}
+
+/** Why libfaketime does not reach a running node, whose command may have been a script; undefined if it does. */
+export async function processObstacle(host: NodeHost): Promise<string | undefined> {
+  const pids = (await host.pids()).map(String);
+  return (await runIn(host.machine, ['sh', '-c', WHILE_RUNNING, 'sh', ...pids])).trim() || undefined;
+}

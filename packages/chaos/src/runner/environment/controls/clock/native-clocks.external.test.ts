@@ -1,0 +1,170 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+
+import { until } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+
+import { clockDrift } from '../../../nemesis/faults/clock-drift.ts';
+import { clockJump } from '../../../nemesis/faults/clock-jump.ts';
+import { clockShift } from '../../../nemesis/faults/clock-shift.ts';
+import { contextOf, LEADER } from '../../../nemesis/play.test.support.ts';
+import type { SystemDefinition } from '../../define-system.ts';
+import type { Environment } from '../../environment.ts';
+import { findProgram, pathWithSbin } from '../../find-program.ts';
+import { HAS_FAKETIME, HAS_TIME_NAMESPACES } from '../../testing/has-facilities.test.support.ts';
+import { hasNamespaces } from '../../testing/has-namespaces.test.support.ts';
+import { startTimeServers } from '../../testing/start-time-servers.test.support.ts';
+import { timeServerCommand } from '../../testing/time-server.test.support.ts';
+
+const HAS_NAMESPACES = hasNamespaces();
+const DAY_MS = 86_400_000;
+const JUMP = { target: LEADER, setting: { offsetMs: -DAY_MS, rate: 1, clocks: 'wall' } } as const;
+const has = (program: string): boolean => findProgram(program, pathWithSbin()) !== undefined;
+
+const etcd = (wrapper: readonly string[] = []): Partial<SystemDefinition> => ({
+  command: ({ host }) => [
+    ...[...wrapper, 'etcd', '--data-dir=.'],
+    ...[`--listen-client-urls=http://${host}:7000`, `--advertise-client-urls=http://${host}:7000`],
+  ],
+});
+
+/** Answers with its two clocks after a sleep, and otherwise never asks for the time of day. */
+const python: Partial<SystemDefinition> = {
+  command: ({ host }) => [
+    ...['python3', '-c'],
+    `import json, os, socket, time
+server = socket.create_server(('${host}', 7000))
+while True:
+  with server.accept()[0] as client:
+    time.sleep(0.001)
+    client.send(json.dumps({'time': time.time(), 'uptime': time.monotonic(), 'pid': os.getpid()}).encode())`,
+  ],
+};
+
+describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native program', () => {
+  it('jumps and drifts on one node, with evidence although the system has no status', async () => {
+    const { environment, ask } = await startTimeServers({}, ['clock'], 2);
+    const aheadMs = async (node = 0) => (await ask(node)).time * 1000 - Date.now();
+    const context = contextOf(environment, 'n1');
+    expect(await clockJump.unsupported?.(environment)).toBeUndefined();
+    const jump = await clockJump.prepare(JUMP, context);
+    await clockJump.start(jump, context);
+    await until('the jump', async () => (await aheadMs()) < -DAY_MS / 2);
+    expect(await aheadMs(1)).toBeGreaterThan(-DAY_MS / 2);
+    expect(await clockJump.evidence(jump, context)).toMatchObject({
+      status: 'installed',
+      evidence: 'a process of n1 took up an offset of -86400000 ms from libfaketime',
+    });
+    await clockJump.stop(jump, context);
+    expect(await aheadMs()).toBeGreaterThan(-DAY_MS / 2);
+    expect(await clockJump.leftOver?.(jump, context)).toBeUndefined();
+
+    const drift = await clockDrift.prepare(
+      { ...JUMP, setting: { offsetMs: 0, rate: 10, clocks: 'wall' } },
+      context,
+    );
+    await clockDrift.start(drift, context);
+    await until('the drift', async () => (await aheadMs()) > 10_000);
+    await until(
+      'its evidence',
+      async () => (await clockDrift.evidence(drift, context)).status === 'installed',
+    );
+    await clockDrift.stop(drift, context);
+    expect(await aheadMs()).toBeLessThanOrEqual(0);
+  });
+
+  it.runIf(has('python3'))(
+    'counts only once the program has asked for the time; Python can still sleep',
+    async () => {
+      const { environment, ask } = await startTimeServers(python, ['clock']);
+      await ask(0);
+      const context = contextOf(environment, 'n1');
+      const jump = await clockJump.prepare(JUMP, context);
+      await clockJump.start(jump, context);
+      expect(await clockJump.evidence(jump, context)).toMatchObject({
+        status: 'indeterminate',
+        reason: expect.stringContaining('no process of n1 asked') as string,
+      });
+      expect((await ask(0)).time * 1000).toBeLessThan(Date.now() - DAY_MS / 2);
+      expect(await clockJump.evidence(jump, context)).toMatchObject({ status: 'installed' });
+
+      const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
+      const file = /FAKETIME_TIMESTAMP_FILE=([\w/-]+)/.exec(variables)?.[1] ?? '';
+      expect(existsSync(file)).toBe(true);
+      await environment.stop();
+      expect(existsSync(file)).toBe(false);
+    },
+  );
+
+  const behind = (script: string): Partial<SystemDefinition> => ({
+    command: (node) => ['sh', '-c', script, 'sh', ...timeServerCommand(node)],
+  });
+  const redis: Partial<SystemDefinition> = {
+    command: ({ host }) => ['redis-server', '--bind', host, '--port', '7000'],
+  };
+
+  it.for([
+    ['a Go program', 'etcd', etcd(), /etcd is a Go program/],
+    ['a Go program behind a script', 'etcd', etcd(['sh', '-c', '"$@"; true', 'sh']), /etcd is a Go program/],
+    [
+      'a command that drops the library',
+      'sh',
+      behind('exec env -u LD_PRELOAD "$@"'),
+      /no process has loaded/,
+    ],
+    [
+      'a program that ends with it',
+      'sh',
+      behind('[ -z "$LD_PRELOAD" ] && exec "$@"'),
+      /started again without/,
+    ],
+  ] as const)(
+    'is left alone for %s, which runs all the same',
+    async ([, program, system, reason], { skip }) => {
+      skip(!has(program));
+      const { environment } = await startTimeServers(system, ['clock']);
+      expect(await clockJump.unsupported?.(environment)).toMatch(reason);
+    },
+  );
+
+  it.runIf(has('redis-server'))('never keeps Redis from starting', async () => {
+    const { environment } = await startTimeServers(redis, ['clock']);
+    // Later versions of libfaketime get along with it.
+    expect((await clockJump.unsupported?.(environment)) ?? 'jemalloc').toContain('jemalloc');
+  });
+
+  it('is not touched without the facility', async () => {
+    const { environment, ask } = await startTimeServers();
+    expect(await readFile(`/proc/${(await ask(0)).pid}/maps`, 'utf8')).not.toContain('faketime');
+    expect(await clockJump.unsupported?.(environment)).toContain('asked for by name');
+  });
+});
+
+describe.runIf(HAS_NAMESPACES && HAS_TIME_NAMESPACES)('clock-shift', () => {
+  const SECONDS = 50 * 86_400;
+
+  async function shift(environment: Environment) {
+    const context = contextOf(environment, 'n1');
+    const state = await clockShift.prepare({ target: LEADER, seconds: SECONDS }, context);
+    expect(await clockShift.evidence(state, context)).toMatchObject({ status: 'indeterminate' });
+    await clockShift.start(state, context);
+    await until('n1 to listen', () => environment.listens?.('n1'));
+    expect(await clockShift.evidence(state, context)).toMatchObject({ status: 'installed' });
+    return () => clockShift.stop(state, context);
+  }
+
+  it.runIf(has('python3'))('moves the monotonic clock that the program reads, until its end', async () => {
+    const { environment, ask } = await startTimeServers(python);
+    const before = (await ask(0)).uptime;
+    const stop = await shift(environment);
+    expect((await ask(0)).uptime).toBeGreaterThan(before + SECONDS);
+    const { pid } = await ask(0);
+    await stop();
+    expect(existsSync(`/proc/${pid}`)).toBe(false);
+    expect((await ask(0)).uptime).toBeLessThan(before + SECONDS);
+  });
+
+  it.runIf(has('etcd'))('reaches a Go program', async () => {
+    await shift((await startTimeServers(etcd())).environment);
+  });
+});

@@ -1,0 +1,176 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ChaosError, messageOf } from '../../../../errors.ts';
+import type { Capability, ClockReading, ClockSetting, EnvironmentOptions } from '../../environment.ts';
+import { runIn, type NodeHost } from '../../shell.ts';
+import type { NodeCommand } from '../../system.ts';
+import { checkClockSetting } from './clock-control.ts';
+import { FaketimeFile } from './faketime-file.ts';
+import { processObstacle, programObstacle } from './faketime-obstacle.ts';
+import { FAKETIME_CACHE_MS, faketimeVariables, LIBFAKETIME_PATTERNS } from './faketime.ts';
+
+/** What {@link NativeClocks} needs of its environment. */
+export interface ClockAccess {
+  host(node: string): NodeHost;
+  listens(node: string): Promise<boolean>;
+  /** Kills the node and starts it again. */
+  relaunch(node: string): Promise<void>;
+  /** The clocks as the node's `status` reports them. Throws `fault_unsupported` if it reports none. */
+  askClock(node: string): Promise<ClockReading>;
+}
+
+interface NodeClock {
+  readonly file: FaketimeFile;
+  /** As `NAME=value`. */
+  readonly variables: readonly string[];
+  rate: number;
+  /** Ends a drift. */
+  drift?: AbortController;
+  /** How the node's machine differs from this computer, by the first reading. */
+  skewMs?: number;
+}
+
+const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && printf %s "$file" && break; done; true`;
+/** A node that does not listen after this long is taken to hang in libfaketime. */
+const START_MS = 15_000;
+const POLL_MS = 100;
+/** libfaketime cannot change the rate of a running program without a jump, so a drift is a series of offsets. */
+const DRIFT_STEP_MS = 250;
+
+/**
+ * Sets the wall clock of programs that ask the C library for it, through libfaketime. An environment passes each command
+ * through `wrap`, and calls `verify` once all nodes were started.
+ */
+export class NativeClocks {
+  readonly #options: EnvironmentOptions;
+  readonly #access: ClockAccess;
+  readonly #clocks = new Map<string, NodeClock>();
+  #obstacle: string | undefined;
+
+  constructor(options: EnvironmentOptions, access: ClockAccess) {
+    this.#options = options;
+    this.#access = access;
+    if (options.facilities?.includes('clock') !== true)
+      this.#obstacle = 'libfaketime is loaded only if a clock fault is asked for by name';
+  }
+
+  capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {
+    const { name } = this.#options.system;
+    if (this.#obstacle !== undefined)
+      return { available: false, reason: `the clocks of ${name} cannot be set: ${this.#obstacle}` };
+    if (fault === 'clock-wall') return { available: true };
+    return { available: false, reason: `the monotonic clock of ${name} cannot be set while it runs` };
+  }
+
+  /** Call it before each start of a node. A failure becomes the reason why clock faults are skipped. */
+  async prepare(node: string, command: () => NodeCommand): Promise<void> {
+    if (this.#obstacle !== undefined || this.#clocks.has(node)) return;
+    const obstacle = await this.#prepare(node, command).catch(messageOf);
+    this.#obstacle ??= obstacle;
+  }
+
+  /** The command with libfaketime, unless there is a reason against it. Only the system's own program loads it. */
+  wrap(node: string, argv: readonly string[]): readonly string[] {
+    const clock = this.#clocks.get(node);
+    if (this.#obstacle !== undefined || clock === undefined) return argv;
+    return clock.file.track(['/usr/bin/env', ...clock.variables, ...argv]);
+  }
+
+  /** Finds out whether the library reaches the nodes, and starts those without it that do not come up with it. */
+  async verify(): Promise<void> {
+    const deadline = performance.now() + START_MS;
+    const verifyNode = async (node: string): Promise<void> => {
+      if (await this.#comesUp(node, deadline)) {
+        const obstacle = await processObstacle(this.#access.host(node));
+        this.#obstacle ??= obstacle;
+        return;
+      }
+      this.#obstacle ??= `${node} did not start with libfaketime, and was started again without it`;
+      await this.#access.relaunch(node);
+    };
+    await Promise.all([...this.#clocks.keys()].map(verifyNode));
+  }
+
+  /** Sets the wall clock alone, whatever `setting.clocks` says. */
+  async set(node: string, setting: ClockSetting): Promise<void> {
+    checkClockSetting(setting);
+    const { offsetMs, rate } = setting;
+    const since = performance.now();
+    // Nothing was set, so there is nothing to reset.
+    if (this.#obstacle !== undefined && offsetMs === 0 && rate === 1) return;
+    const clock = this.#clock(node);
+    clock.drift?.abort();
+    clock.rate = rate;
+    await clock.file.write(offsetMs);
+    if (rate !== 1) {
+      clock.drift = new AbortController();
+      void drift(clock.file, () => offsetMs + (rate - 1) * (performance.now() - since), clock.drift.signal);
+    } else if (offsetMs === 0) await delay(FAKETIME_CACHE_MS);
+    else {
+      const deadline = performance.now() + FAKETIME_CACHE_MS;
+      while ((await clock.file.takenMs()) !== offsetMs && performance.now() < deadline) await delay(POLL_MS);
+    }
+  }
+
+  /** What the node's `status` reports; if that has no clock, the offset that the node's processes have taken up. */
+  async read(node: string): Promise<ClockReading> {
+    const clock = this.#clocks.get(node);
+    if (clock === undefined) return await this.#access.askClock(node);
+    const lagMs = Math.round(Math.abs(clock.rate - 1) * (FAKETIME_CACHE_MS + DRIFT_STEP_MS));
+    try {
+      const reading = await this.#access.askClock(node);
+      clock.skewMs ??= reading.wallOffsetMs;
+      const wallOffsetMs = reading.wallOffsetMs - clock.skewMs;
+      return { ...reading, wallOffsetMs, uncertaintyMs: reading.uncertaintyMs + lagMs };
+    } catch (cause) {
+      if (!(cause instanceof ChaosError && cause.code === 'fault_unsupported')) throw cause;
+      const wallOffsetMs = Math.round(await clock.file.takenMs());
+      return { wallOffsetMs, monotonicOffsetMs: 0, uncertaintyMs: lagMs, source: 'libfaketime' };
+    }
+  }
+
+  async stop(): Promise<void> {
+    for (const clock of this.#clocks.values()) clock.drift?.abort();
+    await Promise.allSettled([...this.#clocks.values()].map(({ file }) => file.remove()));
+  }
+
+  /** Resolves with the obstacle, if there is one. */
+  async #prepare(node: string, command: () => NodeCommand): Promise<string | undefined> {
+    const { argv, env } = command();
+    const { machine } = this.#access.host(node);
+    const library = await runIn(machine, ['sh', '-c', FIND_LIBRARY]);
+    const obstacle = await programObstacle(machine, argv[0] ?? '', library);
+    if (obstacle !== undefined) return obstacle;
+    if (library === '') return `libfaketime is not installed where ${node} runs: apt-get install libfaketime`;
+    const file = new FaketimeFile(machine);
+    await file.create();
+    const variables = Object.entries({
+      // A shell on the way drops variables with names such as `node.name`.
+      ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
+      ...faketimeVariables([library, env?.['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
+      PYTHONPATH: [file.folder, env?.['PYTHONPATH']].filter(Boolean).join(':'),
+    });
+    this.#clocks.set(node, { file, variables: variables.map((pair) => pair.join('=')), rate: 1 });
+    return undefined;
+  }
+
+  async #comesUp(node: string, deadline: number): Promise<boolean> {
+    while (!(await this.#access.listens(node))) {
+      if (performance.now() > deadline || (await this.#access.host(node).pids()).length === 0) return false;
+      await delay(POLL_MS);
+    }
+    return true;
+  }
+
+  #clock(node: string): NodeClock {
+    const clock = this.#clocks.get(node);
+    if (clock !== undefined && this.#obstacle === undefined) return clock;
+    throw new ChaosError('fault_unsupported', `the clock of ${node} cannot be set: ${this.#obstacle}`);
+  }
+}
+
+/** A step that fails shows in the evidence, as a clock that lags. */
+async function drift(file: FaketimeFile, offsetMs: () => number, signal: AbortSignal): Promise<void> {
+  for (await delay(DRIFT_STEP_MS); !signal.aborted; await delay(DRIFT_STEP_MS))
+    await file.write(offsetMs()).catch(() => undefined);
+}

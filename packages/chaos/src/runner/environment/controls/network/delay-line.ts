@@ -1,0 +1,55 @@
+import { readFileSync } from 'node:fs';
+
+import type { NodeHost } from '../../shell.ts';
+import { END_OF_ANSWER, LineSession } from './line-session.ts';
+import type { CombinedShape } from './link-shape.ts';
+import { QUEUE_NUMBER } from './packet-filter.ts';
+
+const PROGRAM = new URL('./delay-line.pl', import.meta.url);
+
+/** The packets from one address, since the delay line started. */
+export interface DelayCount {
+  readonly source: string;
+  readonly delayed: number;
+  readonly delayedMs: number;
+  readonly throttled: number;
+  readonly overflowed: number;
+}
+
+/** Holds back what one node receives; see `delay-line.pl`. */
+export class DelayLine {
+  readonly #session: LineSession;
+
+  constructor({ id, network }: NodeHost) {
+    const argv = ['perl', '-e', readFileSync(PROGRAM, 'utf8'), String(QUEUE_NUMBER), END_OF_ANSWER];
+    this.#session = new LineSession(`the delay line of ${id}`, network, argv);
+  }
+
+  get ended(): boolean {
+    return this.#session.ended;
+  }
+
+  /** Packets from all other addresses pass at once. */
+  async set(
+    peers: readonly { readonly addresses: readonly string[]; readonly shape: CombinedShape }[],
+  ): Promise<void> {
+    const words = peers.flatMap(({ addresses, shape }) =>
+      addresses.flatMap((address) => [address, shape.delayMs, shape.jitterMs, shape.bitsPerSecond]),
+    );
+    await this.#session.request(['set', ...words].join(' '));
+  }
+
+  async count(): Promise<DelayCount[]> {
+    const lines = (await this.#session.request('count')).split('\n').filter((line) => line !== '');
+    return lines.map((line) => {
+      const [source = '', ...numbers] = line.split(' ');
+      const [delayed = 0, seconds = 0, throttled = 0, overflowed = 0] = numbers.map(Number);
+      return { source, delayed, delayedMs: seconds * 1000, throttled, overflowed };
+    });
+  }
+
+  /** Releases the packets that it holds. */
+  async close(): Promise<void> {
+    await this.#session.close();
+  }
+}

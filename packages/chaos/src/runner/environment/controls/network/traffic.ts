@@ -1,0 +1,41 @@
+import type { Link } from '../../environment.ts';
+
+/** What happens to the packets of a link. On one link delays add up, losses are independent, and the lowest rate holds. */
+export interface LinkShape {
+  readonly delayMs?: number;
+  /** Each packet's delay differs from `delayMs` by up to this much, evenly spread, so packets overtake each other. */
+  readonly jitterMs?: number;
+  /** The probability that a packet is dropped, from 0 to 1. */
+  readonly loss?: number;
+  readonly bitsPerSecond?: number;
+}
+
+/** The nodes' own packets on the links of a shape, since it was added. */
+export interface ShapedTraffic {
+  /** What delays and throttles packets here; undefined for a shape that only drops them. */
+  readonly method: 'netem' | 'delay line' | undefined;
+  /** The packets that reached the receiver's packet filter, and their bytes. */
+  readonly packets: number;
+  readonly bytes: number;
+  /** Packets that were dropped at random. */
+  readonly dropped: number;
+  /** Packets that were held back. */
+  readonly delayed: number;
+  /** How long they were held in all. The delay line measures it; for netem it is the delay that was set. */
+  readonly delayedMs: number;
+  /** How often a packet had to wait for the rate. */
+  readonly throttled: number;
+  /** Packets that were dropped because a queue was full. */
+  readonly overflowed: number;
+}
+
+/** Delays, drops and throttles the IPv4 packets between nodes. Shapes are independent of each other and of cuts. */
+export interface TrafficControl {
+  /** Why this shape cannot be applied here; undefined if it can. */
+  unsupported(shape: LinkShape): Promise<string | undefined>;
+  /** Applies a shape to links until it is removed. It replaces an earlier one of that `id`. */
+  shape(id: string, links: readonly Link[], shape: LinkShape): Promise<void>;
+  measure(id: string): Promise<ShapedTraffic>;
+  /** Does nothing for an unknown `id`. */
+  unshape(id: string): Promise<void>;
+}

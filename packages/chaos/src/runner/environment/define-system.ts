@@ -1,0 +1,173 @@
+import { writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { inspect } from 'node:util';
+
+import { z } from 'zod';
+
+import { ChaosError } from '../../errors.ts';
+import { functionSchema, parseDefinition } from '../../util/parse-definition.ts';
+import { endpointOf, type Endpoint } from './endpoint.ts';
+import type {
+  Leadership,
+  NodeActions,
+  NodeCommand,
+  NodeContext,
+  NodeLocation,
+  NodeStatus,
+  PortSpec,
+  Requirement,
+  SystemUnderTest,
+} from './system.ts';
+
+/** A node as its own command line sees it. It must listen at `host`, on the numbers in `ports`. */
+export interface SystemNode<Port extends string = string> extends NodeLocation<Port> {
+  /** Its position in `nodes`. */
+  readonly index: number;
+  /** Exists, belongs to the system's user, and survives kills and restarts. */
+  readonly dataDir: string;
+  /** All nodes, this one included, as this node reaches them. */
+  readonly nodes: readonly NodeLocation<Port>[];
+}
+
+export interface SetUpActions extends NodeActions {
+  run(argv: Words, options?: { readonly input?: string }): Promise<string>;
+  /** Writes a file; a relative path starts at the node's `dataDir`. */
+  write(path: string, text: string): Promise<void>;
+}
+
+/** What a node says about itself. */
+export interface SystemStatus {
+  readonly isLeader?: boolean;
+  /** If several nodes claim to lead, the one with the highest term does. */
+  readonly term?: number;
+  readonly clock?: NonNullable<NodeStatus['clock']>;
+}
+
+/** A program and its arguments. */
+export type Words = readonly (string | number)[];
+
+/** A system under test. */
+export interface SystemDefinition<Port extends string = string> {
+  readonly name: string;
+  /** The ports of a node by name, the clients' port first: a TCP port, or a UDP port as `'53/udp'`. */
+  readonly ports: Readonly<Record<Port, number | `${number}/${'tcp' | 'udp'}`>>;
+  /** The command that runs a node. Not needed with a compose file. */
+  command?(node: SystemNode<Port>): Words | (Omit<NodeCommand, 'argv'> & { readonly argv: Words });
+  /** Called before the first start of a node. Earlier nodes are already running. */
+  setUp?(node: SystemNode<Port> & SetUpActions): unknown;
+  /** Asks a node; rejects if it does not answer. Default: a node is up while it listens on its first port. */
+  status?(node: Endpoint<Port>, signal: AbortSignal): Promise<SystemStatus | void>;
+  /** Default: `elected` with `status`, else `none`. With `fixed` and no `status`, the first node is the primary. */
+  readonly leadership?: Leadership;
+  /** The user that runs a node if it would otherwise run as root. */
+  readonly user?: string;
+  /** The programs that must be installed, each with the command that installs it. */
+  readonly requires?: Readonly<Record<string, string>>;
+  /** Set this if nodes tell each other their addresses. A run behind proxies is then refused before a node starts. */
+  readonly needsOwnAddress?: boolean;
+  /** `node` for a Node.js program, whose clocks can be set more freely. Default `native`. */
+  readonly runtime?: 'node' | 'native';
+  /** How long the system takes to notice a failure; it sizes clock skews. Default 1000. */
+  readonly electionTimeoutMs?: number;
+}
+
+const PORT = "expected a port such as 6379 or '53/udp'";
+
+const portSchema = z
+  .union([z.number(), z.string()], PORT)
+  .transform((given) => /^(\d+)(?:\/(tcp|udp))?$/.exec(String(given)))
+  .transform((parts): PortSpec => ({
+    port: Number(parts?.[1]),
+    protocol: parts?.[2] === 'udp' ? 'udp' : 'tcp',
+  }))
+  .refine(({ port }) => port >= 1 && port <= 65_535, PORT);
+
+const schema = z.strictObject({
+  name: z.string().min(1),
+  ports: z
+    // JavaScript puts keys that are numbers first, which would change the clients' port.
+    .record(z.string().regex(/^[A-Za-z]/), portSchema, 'expected ports by name, such as { client: 6379 }')
+    .refine((ports) => Object.keys(ports).length > 0, 'expected at least one port'),
+  command: functionSchema.optional(),
+  setUp: functionSchema.optional(),
+  status: functionSchema.optional(),
+  leadership: z.enum(['elected', 'fixed', 'none']).optional(),
+  user: z.string().min(1).optional(),
+  requires: z.record(z.string(), z.string()).default({}),
+  needsOwnAddress: z.boolean().optional(),
+  runtime: z.enum(['node', 'native']).default('native'),
+  electionTimeoutMs: z.number().positive().default(1000),
+});
+
+/** Makes a system from its description. Throws `bad_arguments` if that is invalid. */
+export function defineSystem<Port extends string>(definition: SystemDefinition<Port>): SystemUnderTest {
+  const own = definition as SystemDefinition;
+  const { name, ports, user, requires, runtime, electionTimeoutMs } = parseDefinition('system', schema, own);
+  const hasStatus = own.status !== undefined;
+  const { leadership = hasStatus ? 'elected' : 'none' } = own;
+  if (leadership === 'elected' && !hasStatus)
+    throw new ChaosError(
+      'bad_arguments',
+      'system: the leadership `elected` needs `status`, to find the leader',
+    );
+  const setUp = async (context: NodeContext, actions: NodeActions): Promise<void> => {
+    await own.setUp?.({
+      ...systemNodeOf(own, context),
+      run: (argv, options) => actions.run(argv.map(String), options),
+      write: async (path, input) => {
+        // Only a process of this computer has a drive letter in its folder, and Windows has no `sh`.
+        if (/^[a-z]:/i.test(context.dataDir)) await writeFile(resolve(context.dataDir, path), input);
+        else await actions.run(['sh', '-c', 'cat > "$1"', 'sh', path], { input });
+      },
+    });
+  };
+  return {
+    ...{ name, ports, runtime, electionTimeoutMs, leadership, hasStatus },
+    ...(user === undefined ? {} : { user }),
+    ...(own.setUp === undefined ? {} : { setUp }),
+    requires: Object.entries(requires).map(([program, install]): Requirement => ({ program, install })),
+    command: (context) => {
+      if (own.command === undefined)
+        throw new ChaosError('bad_arguments', `the system ${name} has no command`);
+      return readCommand(own.command(systemNodeOf(own, context)));
+    },
+    status: async (clientUrl, signal, node = { id: clientUrl, clientUrl }) => {
+      const { isLeader, term = 0, clock } = (await own.status?.(endpointOf(node), signal)) ?? {};
+      return { node: node.id, role: isLeader ? 'leader' : 'member', term, ...(clock && { clock }) };
+    },
+  };
+}
+
+function systemNodeOf(
+  { name: system, needsOwnAddress }: SystemDefinition,
+  { id, dataDir, nodes = [] }: NodeContext,
+): SystemNode {
+  const index = nodes.findIndex((node) => node.id === id);
+  const self = nodes[index];
+  if (self === undefined)
+    throw new ChaosError(
+      'environment_unavailable',
+      `this environment does not provide the ports of ${system}`,
+    );
+  if (needsOwnAddress && nodes.some((node) => node !== self && node.host === self.host))
+    throw new ChaosError(
+      'environment_unavailable',
+      `each node of ${system} needs an address of its own, which it cannot have behind proxies; ${namespacesRemedy()}, or run it in Docker with --compose, or on machines with --ssh`,
+    );
+  return { ...self, index, dataDir, nodes };
+}
+
+function namespacesRemedy(): string {
+  return process.platform === 'linux'
+    ? 'use --env namespaces, with sudo or with user namespaces allowed (on Ubuntu: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0)'
+    : 'use Linux, as in WSL 2 or a virtual machine';
+}
+
+/** Commands also come from JavaScript. */
+function readCommand(given: unknown): NodeCommand {
+  const command = (Array.isArray(given) ? { argv: given } : given) as NodeCommand | undefined;
+  const words: unknown = command?.argv;
+  if (!Array.isArray(words) || !words.every((word) => ['string', 'number'].includes(typeof word)))
+    throw new TypeError(`it must return a list of strings, or { argv, env }; found ${inspect(given)}`);
+  return { ...command, argv: words.map(String) };
+}

@@ -1,0 +1,222 @@
+import type { MonotonicControl } from './controls/clock/time-namespaces.ts';
+import type { CpuControl } from './controls/cpu/node-cpus.ts';
+import type { Disks } from './controls/disk/disks.ts';
+import type { TrafficControl } from './controls/network/traffic.ts';
+import type { NodeActions, SystemUnderTest } from './system.ts';
+
+/** From → to; a link is cut when what `from` sends does not reach `to`. */
+export interface Link {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** What the nodes themselves sent over a link, in bytes. */
+export interface LinkTraffic {
+  readonly arrived: number;
+  readonly lost: number;
+}
+
+/** A path between two nodes that no cut blocks. */
+export interface Bypass extends Link {
+  readonly protocol: 'tcp' | 'udp';
+  /** Where one of the two listens. */
+  readonly port: number;
+}
+
+/** How a node's clocks differ from the host's. */
+export interface ClockSetting {
+  /** Added to the clock, in milliseconds. */
+  readonly offsetMs: number;
+  /** How fast the clock runs; 1 is as fast as the host's. */
+  readonly rate: number;
+  /** Which clocks are set: what `Date` shows, or also the clock that timers run on. */
+  readonly clocks: 'wall' | 'wall-and-monotonic';
+}
+
+/** A disk fault: each write is delayed, or fails for lack of space. */
+export type DiskFault = { readonly delayMs: number } | { readonly isFull: true };
+
+/** What a node's clocks show, against the host's at the same moment. */
+export interface ClockReading {
+  /** The node's wall clock less the host's, in milliseconds. */
+  readonly wallOffsetMs: number;
+  /** The node's monotonic clock less the host's, in milliseconds; only its changes mean something. */
+  readonly monotonicOffsetMs: number;
+  /** The reading is this uncertain, in milliseconds (half of the round trip). */
+  readonly uncertaintyMs: number;
+  /** Set if the node did not report its time: the offset is then the last one that libfaketime read in its processes. */
+  readonly source?: 'libfaketime';
+}
+
+/** Whether a kind of fault can be injected here. */
+export type Capability =
+  { readonly available: true } | { readonly available: false; readonly reason: string };
+
+export type FaultClass =
+  'partition' | 'one-way-partition' | 'kill' | 'pause' | 'clock-wall' | 'clock-monotonic';
+
+/** One node of the system under test, where clients reach it. */
+export interface NodeAddress {
+  readonly id: string;
+  /** Such as `http://127.0.0.1:17401`. */
+  readonly clientUrl: string;
+  /** For a system that declares `ports`: the port at the host of `clientUrl` that leads to each of them. */
+  readonly ports?: Readonly<Record<string, number>>;
+  /** The address by which the other nodes know this one, where clients use another. */
+  readonly peerHost?: string;
+}
+
+/** How many files a node had stored, and how many are left. */
+export interface WipeResult {
+  readonly before: number;
+  readonly after: number;
+}
+
+/** What became of the process of a node. */
+export interface ProcessStatus {
+  readonly runs: boolean;
+  /** Set if it ended by itself. */
+  readonly exitCode?: number;
+}
+
+/** An exit of a node, or of a server inside it, that no call of the environment asked for. */
+export interface NodeExit {
+  readonly node: string;
+  /** For people: "n2 exited with code 134, and was restarted by Docker". */
+  readonly description: string;
+  readonly exitCode?: number;
+  /** The signal that ended it, such as `SIGSEGV`. */
+  readonly signal?: string;
+  /** The last lines that it printed. */
+  readonly log?: readonly string[];
+  /** How long before the report it happened. Default 0. */
+  readonly agoMs?: number;
+}
+
+/** The processes of a node, as the kernel lists them. */
+export interface ProcessCount {
+  /** Processes that are not stopped, whether they compute or wait. */
+  readonly running: number;
+  readonly stopped: number;
+}
+
+/** Adds and removes the nodes of an environment. A node is identified by its name, which may be reused. */
+export interface NodePool {
+  /** The names of all nodes so far, in the order of their creation. */
+  readonly names: readonly string[];
+  /**
+   * Starts a node without data; an earlier node of that name is wiped and replaced. `join` names the members
+   * through which it joins; if empty, the node waits to be added.
+   */
+  add(node: string, join: readonly string[]): Promise<void>;
+  /** Whether its command lets it wait to be added whenever it has no data. */
+  waits(node: string): boolean;
+  /** Deletes all that a node stored. It is killed first if it runs; {@link Environment.restart} starts it by the same command. */
+  empty(node: string): Promise<WipeResult>;
+  /** Removes the node from {@link Environment.nodes}, though it may still run. */
+  release(node: string): void;
+  fate(node: string): Promise<ProcessStatus>;
+  /** Where its peers find it: `host:port`. */
+  peerAddress(node: string): string;
+}
+
+/** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
+export type Facility = 'disk' | 'cpu' | 'clock';
+
+export interface EnvironmentOptions {
+  readonly system: SystemUnderTest;
+  /** The ids of the nodes, such as `n1`. */
+  readonly nodes: readonly string[];
+  /** Unique among runs; everything that an environment makes carries it. */
+  readonly runId: string;
+  /** The folder of the run; logs go to `logs/` in it. It must exist. */
+  readonly directory: string;
+  /** The lowest host port to use. Default: any free ones from 17,000 to 29,999. */
+  readonly firstPort?: number;
+  /** Keeps what the nodes stored, where it is kept in the run's folder. */
+  readonly keepData?: boolean;
+  /** What the planned faults need. Default: nothing. */
+  readonly facilities?: readonly Facility[];
+  /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
+  readonly diskMegabytes?: number;
+}
+
+/**
+ * Runs a cluster and injects faults into it: in containers, as processes, or on other machines. Every method is idempotent;
+ * every fault can be undone; `stop` leaves nothing behind.
+ */
+export interface Environment {
+  readonly name: 'docker' | 'local' | 'compose' | 'ssh';
+  /** One line for people: what it is and why it was chosen. */
+  readonly description: string;
+  readonly system: SystemUnderTest;
+  /** The nodes that currently belong to the cluster, as the experiment sees it. */
+  readonly nodes: readonly NodeAddress[];
+  /** Missing where nodes cannot come and go. */
+  readonly pool?: NodePool;
+  /** Missing where the nodes' data directories cannot be reached. */
+  readonly disks?: Disks;
+  /** Missing where the processor time of a node cannot be limited. */
+  readonly cpu?: CpuControl;
+  /** Missing where a node cannot be started in a time namespace. */
+  readonly monotonic?: MonotonicControl;
+  /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
+  readonly traffic?: TrafficControl;
+  /** The deadline of `start`, if it needs longer than other calls. */
+  readonly startTimeoutMs?: number;
+  /** Starts all nodes and resolves when their processes run (not when they have a leader). */
+  start(): Promise<void>;
+  capability(fault: FaultClass): Capability;
+  /** SIGKILL for every process of the node; resolves when all are gone. */
+  kill(node: string): Promise<void>;
+  /** Starts a killed node again on its old data; resolves when its process runs. */
+  restart(node: string): Promise<void>;
+  /**
+   * Replaces a node as operators do in an upgrade: ends it by SIGTERM, and starts it on its data by the command that its system has for
+   * it now. Missing where that cannot be done.
+   */
+  replace?(node: string): Promise<void>;
+  pause(node: string): Promise<void>;
+  resume(node: string): Promise<void>;
+  /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
+  processes?(node: string): Promise<ProcessCount | undefined>;
+  /** Whether the node still runs, for an environment without a `pool`. */
+  fate?(node: string): Promise<ProcessStatus>;
+  /**
+   * Called before `start`. The environment passes each {@link NodeExit} to `listener`, at the latest before `stop`
+   * resolves. Without this method the runner polls `fate`, and misses a node that comes back between two polls.
+   */
+  watchExits?(listener: (exit: NodeExit) => void): void;
+  /** Whether the node listens on its first port. Needed for a system without `status`. */
+  listens?(node: string): Promise<boolean>;
+  /** For a test's own faults: runs programs where the node runs. */
+  actions?(node: string): NodeActions;
+  /** Cuts exactly these links between nodes; all others are whole. An empty list heals. */
+  cut(links: readonly Link[]): Promise<void>;
+  /**
+   * The nodes' own traffic since links were last cut or healed, by `from>to`. It shows whether they use the
+   * links that are cut. Without it, every partition is `indeterminate`.
+   */
+  witness?(): Promise<ReadonlyMap<string, LinkTraffic>>;
+  /**
+   * The paths around the cuts that the nodes use; asked several times a second during a partition. If one cannot be
+   * ruled out, it rejects with the reason or resolves with undefined, and the partition is `indeterminate`. Without
+   * this method the runner warns, and assumes that there is none.
+   */
+  bypasses?(): Promise<readonly Bypass[] | undefined>;
+  /**
+   * Whether the network would deliver from `from` to `to` now; undefined if unknown, as when `to` is down. It
+   * touches no port of the system, and is no evidence that the nodes use the link.
+   */
+  probe(link: Link): Promise<boolean | undefined>;
+  setClock(node: string, setting: ClockSetting): Promise<void>;
+  /** Both clocks as the host's again, as far as a monotonic clock can be. */
+  resetClock(node: string): Promise<void>;
+  readClock(node: string): Promise<ClockReading>;
+  /** Null clears the fault. Missing if the environment has no disk faults. */
+  setDisk?(node: string, fault: DiskFault | null): Promise<void>;
+  /** The log file of each node, complete once `stop` has resolved. */
+  logFile(node: string): string;
+  /** Ends every node and removes containers, networks and processes; the log files remain. */
+  stop(): Promise<void>;
+}

@@ -1,0 +1,56 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { isolate } from '../../nemesis/grudge.ts';
+import { findRoles } from '../../nemesis/roles.ts';
+import { seaworthyServer } from '../../../seaworthy/system/server.ts';
+import type { Environment } from '../environment.ts';
+import { createLocalEnvironment } from './local-environment.ts';
+
+const NODES = ['n1', 'n2', 'n3'];
+
+describe('nodes that tell each other where they are', () => {
+  let directory: string;
+  let environment: Environment;
+
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'seaworthy-learned-'));
+    const system = seaworthyServer();
+    environment = await createLocalEnvironment({ system, nodes: NODES, runId: 'test', directory });
+    await environment.start();
+  });
+  afterEach(async () => {
+    await environment.stop();
+    await rm(directory, { recursive: true });
+  });
+
+  const leader = async (): Promise<string | undefined> => (await findRoles(environment)).leader;
+  /** Whether a node has learned the addresses of all members from the log. */
+  const hasLearned = async (node: string): Promise<boolean> => {
+    const log = await readFile(environment.logFile(node), 'utf8');
+    return log
+      .split('\n')
+      .some((line) => line.includes('"configuration"') && NODES.every((id) => line.includes(`"${id}:`)));
+  };
+
+  it('are still cut off from each other, however they learned the addresses', async () => {
+    const first = await until('a leader', leader, { retryOnError: true });
+    await until('the addresses', async () => (await Promise.all(NODES.map(hasLearned))).every(Boolean), {
+      retryOnError: true,
+    });
+    await environment.cut(isolate(NODES, [first]));
+    const second = await until(
+      'another leader',
+      async () => {
+        const now = await leader();
+        return now !== first && now;
+      },
+      { retryOnError: true },
+    );
+    expect(second).not.toBe(first);
+  });
+});

@@ -1,0 +1,330 @@
+import { rm } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+
+import { ChaosError } from '../../../errors.ts';
+import { pauseFor } from '../../../util/pause-for.ts';
+import { checkRequirements } from '../check-requirements.ts';
+import {
+  askClock,
+  awaitSetting,
+  checkClockSetting,
+  CLOCK_SHIM,
+  HOST_CLOCK,
+  shimSetting,
+} from '../controls/clock/clock-control.ts';
+import { NativeClocks, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
+import { cgroupLimiter } from '../controls/cpu/cgroup-limiter.ts';
+import { NodeCpus } from '../controls/cpu/node-cpus.ts';
+import { NodeDisks } from '../controls/disk/node-disks.ts';
+import type {
+  Bypass,
+  Capability,
+  LinkTraffic,
+  ClockReading,
+  ClockSetting,
+  DiskFault,
+  NodePool,
+  WipeResult,
+  Environment,
+  EnvironmentOptions,
+  ProcessStatus,
+  FaultClass,
+  Link,
+  NodeAddress,
+  NodeExit,
+  ProcessCount,
+} from '../environment.ts';
+import { ExitReporter } from '../process/exits/exit-reporter.ts';
+import type { TrafficControl } from '../controls/network/traffic.ts';
+import { peerAddressOf } from '../node-context.ts';
+import { StrayProcesses } from '../process/stray-processes.ts';
+import { LOCAL_SHELL, WINDOWS_REMEDY } from '../shell.ts';
+import { lookUpUser } from '../system-user.ts';
+import type { NodeActions, SystemUnderTest } from '../system.ts';
+import { clockHook } from './clock-hook.ts';
+import { createNetwork, type NetworkChoice } from './create-network.ts';
+import type { LocalNetwork } from './local-network.ts';
+import { LocalNode, type LocalCluster } from './local-node.ts';
+import { NodeFolders } from './node-folders.ts';
+import type { NodeHook } from './node-hook.ts';
+import { replaceFile } from './replace-file.ts';
+
+const DISK_SHIM = fileURLToPath(new URL('./disk-faults.cjs', import.meta.url));
+const CLOCK_MS = 1000;
+/** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
+const LISTEN_MS = 10_000;
+const LISTEN_POLL_MS = 50;
+/** For each node, since they are set up one after the other. */
+const SET_UP_MS = 60_000 + LISTEN_MS;
+
+/** Processes of this computer, in network namespaces or behind proxies. Call {@link Environment.start} next. */
+export async function createLocalEnvironment(
+  options: EnvironmentOptions,
+  why = 'as asked',
+  choice: NetworkChoice = 'proxies',
+): Promise<Environment> {
+  const { system, firstPort } = options;
+  await checkRequirements(LOCAL_SHELL, system.requires);
+  const name = process.geteuid?.() === 0 ? system.user : undefined;
+  const user = name === undefined ? undefined : await lookUpUser(LOCAL_SHELL, name);
+  const folders = await NodeFolders.create(options, user);
+  const nodes = new Map<string, LocalNode>();
+  const pidsOf = (id: string): readonly number[] => nodes.get(id)?.process.pids() ?? [];
+  let network: LocalNetwork | undefined;
+  try {
+    const networkOptions = { system, firstPort, scratch: folders.scratch, pidsOf };
+    const { kind, obstacle, ...chosen } = await createNetwork(choice, networkOptions, options.nodes);
+    network = chosen.network;
+    const modules = [CLOCK_SHIM, ...network.preloads, DISK_SHIM];
+    const preloads =
+      user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
+    const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
+    const description = `local: ${options.nodes.length} processes of this computer ${kind}, ${reasons}`;
+    return new LocalEnvironment(options, { description, network, folders, user, preloads, nodes });
+  } catch (error) {
+    await network?.stop();
+    await folders.remove();
+    throw error;
+  }
+}
+
+interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' | 'preloads'> {
+  readonly description: string;
+  /** Empty; the environment fills it. */
+  readonly nodes: Map<string, LocalNode>;
+}
+
+class LocalEnvironment implements Environment, NodePool {
+  readonly name = 'local';
+  readonly description: string;
+  readonly system: SystemUnderTest;
+  readonly pool: NodePool = this;
+  readonly traffic?: TrafficControl;
+  readonly disks: NodeDisks;
+  readonly cpu = new NodeCpus((node) => this.#node(node).host, cgroupLimiter);
+  readonly monotonic = new TimeNamespaces((node) => this.#node(node).host, process.geteuid?.() === 0);
+  /** Undefined for a Node.js program, whose clocks a preloaded module sets. */
+  readonly #nativeClocks: NativeClocks | undefined;
+  readonly startTimeoutMs?: number;
+  readonly #cluster: LocalCluster;
+  readonly #network: LocalNetwork;
+  readonly #nodes: Map<string, LocalNode>;
+  readonly #released = new Set<string>();
+  readonly #exits = new ExitReporter();
+  readonly #strays = new StrayProcesses();
+  readonly #stopped = new AbortController();
+  #clockSequence = 0;
+
+  constructor(options: EnvironmentOptions, { description, nodes, ...parts }: LocalParts) {
+    const { system, runId, nodes: peers } = options;
+    this.description = description;
+    this.system = system;
+    this.#network = parts.network;
+    if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
+    if (system.setUp !== undefined) this.startTimeoutMs = peers.length * SET_UP_MS;
+    this.#nodes = nodes;
+    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost);
+    const access: ClockAccess = {
+      host: (node) => this.#node(node).host,
+      listens: (node) => this.listens(node),
+      relaunch: (node) => this.kill(node).then(() => this.restart(node)),
+      askClock: (node) => askClock(system, this.#network.address(node)),
+    };
+    this.#nativeClocks = system.runtime === 'node' ? undefined : new NativeClocks(options, access);
+    const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
+    this.#cluster = {
+      ...{ ...parts, system, runId, hooks },
+      disks: this.disks,
+      exits: this.#exits,
+      markAction: (argv) => {
+        this.#stopped.signal.throwIfAborted();
+        return this.#strays.mark(argv);
+      },
+      stopped: this.#stopped.signal,
+    };
+    for (const id of peers) nodes.set(id, new LocalNode(id, { peers }, this.#cluster));
+  }
+
+  get nodes(): readonly NodeAddress[] {
+    return this.names.filter((id) => !this.#released.has(id)).map((id) => this.#network.address(id));
+  }
+
+  get names(): readonly string[] {
+    return [...this.#nodes.keys()];
+  }
+
+  async start(): Promise<void> {
+    this.#cluster.folders.removeAtExit();
+    if (this.system.setUp === undefined) await Promise.all(this.names.map((node) => this.restart(node)));
+    else
+      for (const node of this.names) {
+        await this.restart(node);
+        if (node !== this.names.at(-1)) await this.#awaitListening(node);
+      }
+    await this.#nativeClocks?.verify();
+  }
+
+  capability(fault: FaultClass): Capability {
+    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    if (fault === 'pause' && process.platform === 'win32') {
+      return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
+    }
+    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.#nativeClocks !== undefined)
+      return this.#nativeClocks.capability(fault);
+    return { available: true };
+  }
+
+  async kill(node: string): Promise<void> {
+    await this.#node(node).kill('crash');
+  }
+
+  async restart(node: string): Promise<void> {
+    await this.#node(node).start();
+  }
+
+  async replace(node: string): Promise<void> {
+    await this.#node(node).end();
+    await this.restart(node);
+  }
+
+  async pause(node: string): Promise<void> {
+    await this.#node(node).process.pause();
+  }
+
+  async resume(node: string): Promise<void> {
+    this.#node(node).process.resume();
+  }
+
+  async processes(node: string): Promise<ProcessCount | undefined> {
+    return this.#node(node).process.count();
+  }
+
+  async listens(node: string): Promise<boolean> {
+    const { process } = this.#node(node);
+    // Where processes cannot be listed, a server may have outlived its command unseen.
+    const mayRun = process.running || process.count() === undefined;
+    return mayRun && (await this.#network.listens(node, 'first port'));
+  }
+
+  watchExits(listener: (exit: NodeExit) => void): void {
+    this.#exits.watch(listener);
+  }
+
+  actions(node: string): NodeActions {
+    return this.#node(node).actions;
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.#network.cut(links);
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.witness();
+  }
+
+  async bypasses(): Promise<readonly Bypass[]> {
+    return await this.#network.bypasses();
+  }
+
+  async probe(link: Link): Promise<boolean | undefined> {
+    const target = this.#node(link.to).process;
+    if (!target.running || target.paused) return undefined;
+    return await this.#network.probe(link);
+  }
+
+  async add(node: string, through: readonly string[]): Promise<void> {
+    const join = through.map((id) => this.#node(id).id);
+    const membership = { peers: [...join, node], join };
+    if (this.#nodes.has(node)) {
+      await this.empty(node);
+      this.#node(node).membership = membership;
+    } else {
+      await this.#network.add([node]);
+      this.#nodes.set(node, new LocalNode(node, membership, this.#cluster));
+    }
+    this.#released.delete(node);
+    await this.restart(node);
+  }
+
+  async empty(node: string): Promise<WipeResult> {
+    return await this.#node(node).empty();
+  }
+
+  waits(node: string): boolean {
+    return this.#node(node).membership.join?.length === 0;
+  }
+
+  release(node: string): void {
+    this.#released.add(this.#node(node).id);
+  }
+
+  fate(node: string): Promise<ProcessStatus> {
+    const { running: runs, exitCode } = this.#node(node).process;
+    return Promise.resolve({ runs, ...(exitCode === undefined ? {} : { exitCode }) });
+  }
+
+  peerAddress(node: string): string {
+    return peerAddressOf(this.#network.locate({ from: node, to: node }));
+  }
+
+  async setClock(node: string, setting: ClockSetting): Promise<void> {
+    if (this.#nativeClocks !== undefined) return await this.#nativeClocks.set(node, setting);
+    checkClockSetting(setting);
+    const { clockFile, process } = this.#node(node);
+    const sinceMs = Date.now();
+    this.#clockSequence += 1;
+    await replaceFile(clockFile, shimSetting(setting, this.#clockSequence, sinceMs));
+    if (!process.running || process.paused) return;
+    await awaitSetting(() => this.readClock(node), setting, sinceMs, CLOCK_MS);
+  }
+
+  async resetClock(node: string): Promise<void> {
+    await this.setClock(node, HOST_CLOCK);
+  }
+
+  async readClock(node: string): Promise<ClockReading> {
+    return await (this.#nativeClocks?.read(node) ?? askClock(this.system, this.#network.address(node)));
+  }
+
+  async setDisk(node: string, fault: DiskFault | null): Promise<void> {
+    const { diskFile } = this.#node(node);
+    if (fault === null) await rm(diskFile, { force: true });
+    else await replaceFile(diskFile, JSON.stringify(fault));
+  }
+
+  logFile(node: string): string {
+    return this.#node(node).logFile;
+  }
+
+  async stop(): Promise<void> {
+    if (this.#stopped.signal.aborted) return;
+    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
+    try {
+      await this.cpu.stop();
+      await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
+      for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
+    } finally {
+      await this.#network
+        .stop()
+        .finally(() => this.disks.remove().then(() => this.#cluster.folders.remove()));
+    }
+  }
+
+  async #awaitListening(node: string): Promise<void> {
+    const { signal } = this.#stopped;
+    const { process } = this.#node(node);
+    const deadline = performance.now() + LISTEN_MS;
+    while (process.running && performance.now() < deadline && !signal.aborted) {
+      // A node that listens at the wrong address is reported by the run.
+      if (await this.#network.listens(node, 'any port').catch(() => true)) return;
+      await pauseFor(LISTEN_POLL_MS, signal);
+    }
+  }
+
+  #node(id: string): LocalNode {
+    const node = this.#nodes.get(id);
+    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return node;
+  }
+}

@@ -1,0 +1,259 @@
+import { appendFile, chmod, chown, mkdir, readdir, rm } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+
+import { ChaosError } from '../../../errors.ts';
+import { shimEnvironment } from '../controls/clock/clock-control.ts';
+import type { DiskHost, NodeDisks } from '../controls/disk/node-disks.ts';
+import { countFiles, emptiedLine } from '../emptied.ts';
+import type { WipeResult } from '../environment.ts';
+import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.ts';
+import { readLastLines } from '../process/exits/log-tail.ts';
+import { ServerWatch } from '../process/exits/server-watch.ts';
+import { findProgram, pathWithSbin } from '../find-program.ts';
+import { nodeActions, setUpNode } from '../node-actions.ts';
+import { nodeContext } from '../node-context.ts';
+import { NodeProcess, type CommandExit, type NodeLaunch } from '../process/node-process.ts';
+import { HAS_PROC } from '../process/process-table.ts';
+import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
+import { asUser, type SystemUser } from '../system-user.ts';
+import type { NodeActions, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
+import type { LocalNetwork } from './local-network.ts';
+import type { NodeFolders } from './node-folders.ts';
+import type { HookedNode, NodeHook } from './node-hook.ts';
+
+/** What all nodes of a local cluster share. */
+export interface LocalCluster {
+  readonly system: SystemUnderTest;
+  readonly runId: string;
+  readonly network: LocalNetwork;
+  readonly folders: NodeFolders;
+  readonly user: SystemUser | undefined;
+  readonly disks: NodeDisks;
+  readonly exits: ExitReporter;
+  readonly hooks: readonly NodeHook[];
+  /** The modules that a Node.js program loads first. */
+  readonly preloads: readonly string[];
+  /** Marks the programs of `actions`, so that they end with the run. */
+  readonly markAction: Shell;
+  /** Aborted when the environment stops; no node starts afterwards. */
+  readonly stopped: AbortSignal;
+}
+
+/** The nodes that a node's command names. */
+export interface Membership {
+  readonly peers: readonly string[];
+  /** The members through which it joins, unless it is a founding member. */
+  readonly join?: readonly string[];
+}
+
+/** A node name with its files and its process; they stay when the node is replaced by another of that name. */
+export class LocalNode implements HookedNode {
+  readonly id: string;
+  readonly process: NodeProcess;
+  readonly host: NodeHost;
+  readonly user: SystemUser | undefined;
+  readonly scratch: string;
+  readonly logFile: string;
+  readonly clockFile: string;
+  readonly diskFile: string;
+  membership: Membership;
+  readonly #cluster: LocalCluster;
+  readonly #servers: ServerWatch;
+  #prepared: Promise<void> | undefined;
+  #isSetUp = false;
+  #starting: Promise<void> | undefined;
+
+  constructor(id: string, membership: Membership, cluster: LocalCluster) {
+    const { folders, network, user } = cluster;
+    this.id = id;
+    this.membership = membership;
+    this.#cluster = cluster;
+    this.host = network.host(id);
+    this.user = user;
+    this.scratch = folders.scratch;
+    this.logFile = join(folders.logs, `${id}.log`);
+    this.clockFile = join(folders.scratch, `${id}.clock.json`);
+    this.diskFile = join(folders.scratch, `${id}.disk.json`);
+    this.process = new NodeProcess(
+      id,
+      () => this.#launch(),
+      this.logFile,
+      (exit) => this.#report(exit),
+    );
+    this.#servers = new ServerWatch(
+      {
+        id,
+        listeners: () => Promise.resolve(network.listeners(id)),
+        pids: () => this.host.pids(),
+        // Without `/proc` a daemon may be out of sight, so only the command is watched.
+        isCommandWatched: () => this.process.commandRuns || !HAS_PROC,
+        log: () => Promise.resolve(readLastLines(this.logFile)),
+      },
+      cluster.exits,
+    );
+  }
+
+  get dataDir(): string {
+    const { disks, folders } = this.#cluster;
+    return disks.dataDir(this.id) ?? join(folders.data, this.id);
+  }
+
+  get diskHost(): DiskHost {
+    return {
+      machine: LOCAL_SHELL,
+      pids: () => Promise.resolve(this.process.pids()),
+      plain: () => ({ shell: LOCAL_SHELL, directory: this.dataDir }),
+      tail: (lines) => ['tail', '-n', String(lines), this.logFile],
+    };
+  }
+
+  get actions(): NodeActions {
+    return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
+  }
+
+  command(): NodeCommand {
+    return this.#cluster.system.command(this.#context());
+  }
+
+  /** Sets the node up first if it has no data. */
+  async start(): Promise<void> {
+    await (this.#starting ??= this.#start().finally(() => (this.#starting = undefined)));
+  }
+
+  /** SIGKILL. */
+  async kill(how: 'kill' | 'crash' = 'kill'): Promise<void> {
+    await this.#servers.finish();
+    await this.#cluster.disks.thaw(this.id);
+    await this.process[how]();
+    // An exit just before the kill may have begun another watch.
+    this.#servers.cancel();
+    await this.#cluster.network.setRunning(this.id, false);
+  }
+
+  /** SIGTERM. */
+  async end(): Promise<void> {
+    await this.#servers.finish();
+    await this.process.end();
+    this.#servers.cancel();
+    await this.#cluster.network.setRunning(this.id, false);
+  }
+
+  async empty(): Promise<WipeResult> {
+    await this.kill();
+    await this.#readyDataDir();
+    const before = await countFiles(this.dataDir);
+    // The folder itself may be a mount point.
+    for (const name of await readdir(this.dataDir))
+      await rm(join(this.dataDir, name), { recursive: true, force: true });
+    await this.#cluster.disks.sync(this.id);
+    this.#isSetUp = false;
+    await appendFile(this.logFile, emptiedLine(this.id));
+    return { before, after: await countFiles(this.dataDir) };
+  }
+
+  async #start(): Promise<void> {
+    const { system, network, stopped } = this.#cluster;
+    if (this.process.running) return;
+    await this.#servers.finish();
+    stopped.throwIfAborted();
+    await this.#readyDataDir();
+    if (!this.#isSetUp) {
+      await setUpNode(system, this.#context(), this.actions);
+      await this.#cluster.disks.sync(this.id);
+    }
+    this.#isSetUp = true;
+    stopped.throwIfAborted();
+    await this.process.start();
+    this.#servers.begin();
+    await network.setRunning(this.id, true);
+  }
+
+  #report({ hasSurvivors, ...end }: CommandExit): void {
+    // The watch would report this exit a second time.
+    if (hasSurvivors) this.#servers.begin();
+    else this.#servers.cancel();
+    const exit = { node: this.id, ...end };
+    this.#cluster.exits.report({
+      ...exit,
+      description: describeExit(exit),
+      log: readLastLines(this.logFile),
+    });
+  }
+
+  async #readyDataDir(): Promise<void> {
+    await this.#cluster.disks.create(this.id);
+    await mkdir(this.dataDir, { recursive: true });
+    await (this.#prepared ??= this.#prepare());
+    for (const hook of this.#cluster.hooks) await hook.beforeStart?.(this);
+  }
+
+  async #prepare(): Promise<void> {
+    const { hooks, system, user } = this.#cluster;
+    for (const hook of hooks) await hook.prepare?.(this);
+    // PostgreSQL refuses a data directory that others can read.
+    if (system.ports !== undefined) await chmod(this.dataDir, 0o700);
+    if (user === undefined) return;
+    // A program that logs to /dev/stderr opens its log file anew.
+    await appendFile(this.logFile, '');
+    for (const path of [this.dataDir, this.logFile]) await chown(path, user.uid, user.gid);
+  }
+
+  #context(): NodeContext {
+    const { system, runId, network } = this.#cluster;
+    const { id, dataDir, membership } = this;
+    return nodeContext({
+      ...{ system, clusterId: runId, dataDir },
+      clientUrl: network.address(id).clientUrl,
+      self: network.listenAt(id),
+      nodes: membership.peers.map((to) => network.locate({ from: id, to })),
+      join: membership.join?.map((to) => network.locate({ from: id, to })),
+    });
+  }
+
+  #launch(): NodeLaunch {
+    const { system } = this.#cluster;
+    const { argv, env } = this.command();
+    const isDescribed = system.ports !== undefined;
+    const variables = { ...this.#variables(), ...(isDescribed && { PATH: pathWithSbin() }), ...env };
+    return {
+      argv,
+      env: variables,
+      cwd: isDescribed ? this.dataDir : undefined,
+      wrap: ([program = '', ...args]) => {
+        const path = variables.PATH ?? process.env['PATH'] ?? '';
+        // Behind a wrapper, a missing program would only show as an exit code.
+        if (process.platform !== 'win32' && findProgram(program, path) === undefined)
+          throw new ChaosError(
+            'environment_failed',
+            `the program ${program} was not found, or is not executable`,
+          );
+        return this.#wrap([
+          isDescribed && basename(program) !== program ? resolve(program) : program,
+          ...args,
+        ]);
+      },
+    };
+  }
+
+  #wrap(argv: readonly string[]): readonly string[] {
+    const { hooks } = this.#cluster;
+    const inside = hooks.reduce((command, hook) => hook.wrapInside?.(this, command) ?? command, argv);
+    return hooks.reduce((command, hook) => hook.wrapOutside?.(this, command) ?? command, this.#enter(inside));
+  }
+
+  #enter(argv: readonly string[]): readonly string[] {
+    const identity = this.user === undefined ? LOCAL_SHELL : asUser(this.user);
+    return this.#cluster.network.enter(this.id)(identity(argv));
+  }
+
+  #variables(): Readonly<Record<string, string>> {
+    const { system, network, preloads } = this.#cluster;
+    const [shim, ...more] = preloads;
+    if (system.runtime !== 'node' || shim === undefined) return network.variables(this.id);
+    return {
+      ...shimEnvironment(this.clockFile, shim, more),
+      ...network.variables(this.id),
+      CHAOS_DISK_FILE: this.diskFile,
+    };
+  }
+}

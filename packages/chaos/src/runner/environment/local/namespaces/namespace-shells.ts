@@ -1,0 +1,29 @@
+import { pathWithSbin } from '../../find-program.ts';
+import type { Shell } from '../../shell.ts';
+import type { NamespaceHolder } from './namespace-holder.ts';
+
+/** Other users get the right to make networks from a user namespace, in which they are root. */
+export function isRoot(): boolean {
+  return process.geteuid?.() === 0;
+}
+
+export const inNewNetwork: Shell = (argv) => [
+  ...['unshare', ...(isRoot() ? [] : ['--user', '--map-root-user']), '--net', '--ipc', '--'],
+  ...argv,
+];
+
+/** Runs in the holder's namespaces, with the right to change them. */
+export function asAdministrator(holder: NamespaceHolder): Shell {
+  return (argv) => ['env', `PATH=${pathWithSbin()}`, ...enter(holder), ...argv];
+}
+
+/** Runs in the holder's namespaces with the runner's user id, since servers such as PostgreSQL refuse to run as root. */
+export function asRunner(holder: NamespaceHolder): Shell {
+  const ids = [`--map-user=${process.geteuid?.()}`, `--map-group=${process.getegid?.()}`];
+  return (argv) => [...enter(holder), ...(isRoot() ? [] : ['unshare', ...ids, '--']), ...argv];
+}
+
+function enter({ pid }: NamespaceHolder): readonly string[] {
+  const user = isRoot() ? [] : ['--user', '--preserve-credentials'];
+  return ['nsenter', `--target=${pid}`, ...user, '--net', '--ipc', '--'];
+}

@@ -1,0 +1,179 @@
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
+import { freePorts } from '../free-ports.ts';
+import { peerAddressOf, portsOf, tcpPortsOf } from '../node-context.ts';
+import { ProxyNetwork } from './proxy/proxy-network.ts';
+import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
+import type { NodeLocation } from '../system.ts';
+import { BypassSearch } from './bypass-search.ts';
+import type { LocalNetwork, LocalNetworkOptions } from './local-network.ts';
+import { replaceFile } from './replace-file.ts';
+import { findListeners, type SocketRow } from './socket-table.ts';
+
+const HOST = '127.0.0.1';
+const PEER_ROUTES = fileURLToPath(new URL('./peer-routes.cjs', import.meta.url));
+const CONNECTION_LOG = fileURLToPath(
+  new URL('./connection-log.cjs', import.meta.url),
+);
+
+/** Nodes on ports of the loopback, with a proxy in every TCP link between them. */
+export class ProxiedNetwork implements LocalNetwork {
+  readonly capability: Capability;
+  readonly preloads: readonly string[];
+  readonly #options: LocalNetworkOptions;
+  readonly #proxies = new ProxyNetwork();
+  readonly #search: BypassSearch;
+  readonly #nodes = new Map<string, NodeLocation>();
+  /** The names of the ports that have proxies. */
+  readonly #proxied: readonly string[];
+  /**
+   * Whether peers have names that resolve only inside the nodes, so that no connection bypasses the proxies by
+   * mistake. Only Node.js programs can be redirected so; others are given the proxy's address.
+   */
+  readonly #usesNames: boolean;
+
+  constructor(options: LocalNetworkOptions) {
+    const { system } = options;
+    const tcp = tcpPortsOf(system);
+    this.#options = options;
+    this.#proxied = system.ports === undefined ? ['peer'] : tcp.map(({ name }) => name);
+    this.#usesNames = system.runtime === 'node' && system.ports === undefined;
+    this.preloads = [CONNECTION_LOG, ...(this.#usesNames ? [PEER_ROUTES] : [])];
+    this.#search = new BypassSearch(options, (id) => this.listens(id, 'first port'));
+    this.capability =
+      tcp.length === portsOf(system).length
+        ? { available: true }
+        : { available: false, reason: `${system.name} uses UDP, which only network namespaces can cut` };
+  }
+
+  async add(ids: readonly string[]): Promise<void> {
+    const specs = portsOf(this.#options.system);
+    const taken = [...this.#nodes.values()].flatMap(({ ports }) => Object.values(ports));
+    const free = await freePorts(ids.length * specs.length, taken, this.#options.firstPort);
+    for (const id of ids) {
+      const ports = Object.fromEntries(specs.map(({ name }) => [name, free.shift() as number]));
+      this.#nodes.set(id, { id, host: HOST, ports });
+      this.#search.add(
+        id,
+        tcpPortsOf(this.#options.system).map(({ name }) => ports[name] as number),
+      );
+      await this.#proxies.add(
+        id,
+        ...this.#proxied.map((name) => ({ host: HOST, port: ports[name] as number })),
+      );
+    }
+    if (this.#usesNames) await Promise.all([...this.#nodes.keys()].map((id) => this.#writeRoutes(id)));
+  }
+
+  address(id: string): NodeAddress {
+    const { ports } = this.listenAt(id);
+    const clientUrl = `http://${HOST}:${Object.values(ports)[0]}`;
+    return this.#options.system.ports === undefined ? { id, clientUrl } : { id, clientUrl, ports };
+  }
+
+  listenAt(id: string): NodeLocation {
+    const node = this.#nodes.get(id);
+    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return node;
+  }
+
+  locate(link: Link): NodeLocation {
+    return this.#usesNames ? { ...this.listenAt(link.to), host: link.to } : this.#throughProxies(link);
+  }
+
+  host(id: string): NodeHost {
+    return {
+      ...{ id, addresses: [HOST], machine: LOCAL_SHELL },
+      // The node's network is this computer's own, which no fault may change.
+      network: () => {
+        throw new RangeError(`${id} has no network namespace`);
+      },
+      pids: () => Promise.resolve(this.#options.pidsOf(id)),
+    };
+  }
+
+  enter(): Shell {
+    return LOCAL_SHELL;
+  }
+
+  variables(id: string): Readonly<Record<string, string>> {
+    return {
+      ...this.#search.variables(id),
+      ...(this.#usesNames && { CHAOS_PEER_ROUTES: this.#routesFile(id) }),
+    };
+  }
+
+  setRunning(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async listens(id: string, which: 'first port' | 'any port'): Promise<boolean> {
+    const { ports } = this.listenAt(id);
+    const specs = portsOf(this.#options.system)
+      .slice(0, which === 'first port' ? 1 : undefined)
+      .map(({ name, protocol }) => ({ protocol, port: ports[name] as number }));
+    const listeners = findListeners(specs);
+    if (listeners !== undefined) return listeners.length > 0;
+    // Without `/proc`, a UDP port cannot be examined.
+    const answers = specs.map(async ({ protocol, port }) => protocol === 'udp' || (await accepts(port)));
+    return (await Promise.all(answers)).includes(true);
+  }
+
+  listeners(id: string): readonly SocketRow[] | undefined {
+    const { ports } = this.listenAt(id);
+    const specs = tcpPortsOf(this.#options.system);
+    return findListeners(specs.map(({ name, protocol }) => ({ protocol, port: ports[name] as number })));
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    this.#proxies.cut(links);
+    this.#search.setCut(links.length > 0);
+  }
+
+  witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return Promise.resolve(this.#proxies.traffic());
+  }
+
+  async bypasses(): Promise<readonly Bypass[]> {
+    return await this.#search.find();
+  }
+
+  async probe(link: Link): Promise<boolean> {
+    return this.#proxies.passes(link);
+  }
+
+  async stop(): Promise<void> {
+    this.#search.stop();
+    await this.#proxies.stop();
+  }
+
+  #throughProxies(link: Link): NodeLocation {
+    const node = this.listenAt(link.to);
+    if (link.from === link.to) return node;
+    const proxies = this.#proxied.map((name, index) => [name, this.#proxies.port(link, index)] as const);
+    return { ...node, ports: { ...node.ports, ...Object.fromEntries(proxies) } };
+  }
+
+  /** The port that `from` is redirected to for each peer address; see `peer-routes.cjs`. */
+  async #writeRoutes(from: string): Promise<void> {
+    const routes = [...this.#nodes.keys()].map((to) => [
+      peerAddressOf(this.locate({ from, to })),
+      this.#throughProxies({ from, to }).ports['peer'],
+    ]);
+    await replaceFile(this.#routesFile(from), JSON.stringify(Object.fromEntries(routes)));
+  }
+
+  #routesFile(id: string): string {
+    return join(this.#options.scratch, `${id}.routes.json`);
+  }
+}
+
+function accepts(port: number): Promise<boolean> {
+  const socket = connect(port, HOST);
+  return new Promise<boolean>((resolve) => {
+    socket.once('connect', () => resolve(true)).once('error', () => resolve(false));
+  }).finally(() => socket.destroy());
+}

@@ -1,0 +1,72 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { thisOwner } from '../../containers/docker/owner.ts';
+import { atProcessEnd } from './process-end.ts';
+import { removeNow, type Resource } from './resource.ts';
+
+const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
+const WATCHDOG = fileURLToPath(new URL(`./watchdog.${RUNS_FROM_SOURCE ? 'ts' : 'js'}`, import.meta.url));
+const PACKAGE = fileURLToPath(new URL('../../../../..', import.meta.url));
+
+const resources = new Set<Resource>();
+let watchdog: ChildProcess | undefined;
+let cancelAtEnd: (() => void) | undefined;
+
+/**
+ * Removes a resource if this process ends first: by itself where it can, and by a watchdog process after SIGKILL or a crash. Returns
+ * how to cancel that, once the resource has been removed in the ordinary way.
+ */
+export function removeAtExit(resource: Resource): () => void {
+  resources.add(resource);
+  publish();
+  return () => {
+    if (resources.delete(resource)) publish();
+  };
+}
+
+export function removeFolderAtExit(path: string): () => void {
+  return removeAtExit({ kind: 'folder', path: resolve(path) });
+}
+
+function publish(): void {
+  if (resources.size === 0) {
+    cancelAtEnd?.();
+    watchdog?.kill('SIGKILL');
+    cancelAtEnd = watchdog = undefined;
+    return;
+  }
+  cancelAtEnd ??= atProcessEnd(() => void removeNow([...resources], thisOwner()));
+  watchdog ??= startWatchdog();
+  watchdog.stdin?.write(`${JSON.stringify([...resources])}\n`);
+}
+
+function startWatchdog(): ChildProcess {
+  const child = spawn(
+    process.execPath,
+    [...(RUNS_FROM_SOURCE ? ['--import', 'tsx'] : []), WATCHDOG, thisOwner()],
+    {
+      // `--import tsx` is looked up from here.
+      cwd: PACKAGE,
+      // In a session of its own, so that a signal to the runner's process group spares it.
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+      env: { ...process.env, NODE_OPTIONS: '' },
+      windowsHide: true,
+    },
+  );
+  // The next change of the resources starts another one.
+  const onLost = (reason: unknown): void => {
+    if (watchdog !== child) return;
+    watchdog = undefined;
+    process.emitWarning(`the watchdog that cleans up after SIGKILL has ended: ${String(reason)}`);
+  };
+  child.once('error', onLost);
+  child.once('exit', (code, signal) => onLost(signal ?? `exit code ${code}`));
+  child.stdin?.on('error', () => undefined);
+  (child.stdin as Socket | null)?.unref();
+  child.unref();
+  return child;
+}

@@ -1,0 +1,112 @@
+import { containerState, isStopped, type ContainerState } from '../../containers/compose/container-state.ts';
+import { docker, dockerQuietly, isPodman, lines } from '../../containers/docker/docker-cli.ts';
+import { describeExit, type ExitReporter } from './exit-reporter.ts';
+import { lastLines } from './log-tail.ts';
+
+/** The engine takes the tail before it applies `--until`, so this must reach back past later starts. */
+const TAIL_LINES = 2000;
+/** Podman stops reading its past events when the time of `--until` has come. */
+const PODMAN_EVENTS_MS = 2000;
+
+type Seen = Pick<ContainerState, 'runs' | 'isRestarting' | 'restarts'> & { readonly startedAt?: string };
+
+/** An exit among the engine's events. */
+interface Death {
+  readonly epochMs: number;
+  readonly exitCode?: number;
+}
+
+const JUST_STARTED: Seen = { runs: true, isRestarting: false, restarts: 0 };
+
+/**
+ * Reports the exits of one container, also several between two calls. The engine's count of restarts says how many there
+ * were. Its events give their codes and times, but it keeps only the latest events.
+ */
+export class ContainerExits {
+  readonly #node: string;
+  readonly #container: string;
+  readonly #exits: ExitReporter;
+  #seen = JUST_STARTED;
+  /** Every exit before this moment is accounted for. */
+  #sinceMs = 0;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(node: string, container: string, exits: ExitReporter) {
+    this.#node = node;
+    this.#container = container;
+    this.#exits = exits;
+  }
+
+  /** To be called before the runner starts the stopped container, which resets the engine's count. */
+  async begin(): Promise<void> {
+    await this.#queue;
+    this.#seen = JUST_STARTED;
+    this.#sinceMs = Date.now();
+  }
+
+  /** Reports the exits since the last call. `wasKilled`: the runner has just ended the container. */
+  async update(known?: ContainerState, wasKilled = false): Promise<void> {
+    if (!this.#exits.isWatched) return;
+    const done = this.#queue.then(async () => {
+      const state = known ?? (await containerState(this.#container));
+      const before = this.#seen;
+      this.#seen = state;
+      const count = wasKilled ? state.restarts - before.restarts : countExits(before, state);
+      await this.#report(count, state, wasKilled);
+    });
+    this.#queue = done.catch(() => undefined);
+    await done;
+  }
+
+  async #report(count: number, state: ContainerState, wasKilled: boolean): Promise<void> {
+    if (count <= 0) return;
+    const deaths = await this.#readDeaths();
+    for (let index = 0; index < count; index++) {
+      // After a kill, the state describes that kill and not the last exit.
+      const isDown = index === count - 1 && !state.runs && !wasKilled;
+      const { epochMs, ...end } = deaths[index] ?? {
+        epochMs: Date.parse(state.finishedAt) || Date.now(),
+        ...(isDown && { exitCode: state.exitCode }),
+      };
+      this.#sinceMs = epochMs + 1;
+      const exit = { node: this.#node, ...end };
+      const isRestarted = !isDown || state.isRestarting;
+      const description = `${describeExit(exit)}${isRestarted ? ', and was restarted by Docker' : ''}`;
+      const log = await readContainerLog(this.#container, epochMs);
+      this.#exits.report({ ...exit, description, log, agoMs: Date.now() - epochMs });
+    }
+  }
+
+  async #readDeaths(): Promise<Death[]> {
+    const untilMs = ((await isPodman()) ? PODMAN_EVENTS_MS : 0) + Date.now();
+    const events = await dockerQuietly([
+      ...['events', '--since', seconds(this.#sinceMs), '--until', seconds(untilMs)],
+      ...['--filter', `container=${this.#container}`, '--filter', 'event=die'],
+      ...['--format', '{{.TimeNano}} {{.Actor.Attributes.exitCode}}'],
+    ]);
+    return lines(events).map((line) => {
+      const [nanoseconds, code] = line.split(' ');
+      return { epochMs: Math.ceil(Number(nanoseconds) / 1e6), exitCode: Number(code) };
+    });
+  }
+}
+
+/** The last lines that a container printed up to a moment. */
+export async function readContainerLog(container: string, epochMs = Date.now()): Promise<readonly string[]> {
+  const flags = ['--timestamps', '--tail', String(TAIL_LINES), '--until', seconds(epochMs)];
+  const output = await docker(['logs', ...flags, container], { both: true }).catch(() => '');
+  // The timestamps restore the order of standard output and standard error.
+  const sorted = lines(output).sort();
+  return lastLines(sorted.map((line) => line.replace(/^\S+ ?/, '')).join('\n'));
+}
+
+function countExits(before: Seen, now: ContainerState): number {
+  const total = (state: Seen): number => state.restarts + (isStopped(state) ? 1 : 0);
+  // A `docker restart` by someone else resets the count.
+  const hasEnded = before.runs && (!now.runs || now.startedAt !== (before.startedAt ?? now.startedAt));
+  return Math.max(total(now) - total(before), hasEnded ? 1 : 0);
+}
+
+function seconds(epochMs: number): string {
+  return (epochMs / 1000).toFixed(3);
+}

@@ -1,0 +1,25 @@
+import type { NodeExit } from '../../environment.ts';
+
+/** Passes the exits that an environment notices to the listeners of its `watchExits`. */
+export class ExitReporter {
+  readonly #listeners: ((exit: NodeExit) => void)[] = [];
+
+  /** Without a listener, an environment saves itself the polls. */
+  get isWatched(): boolean {
+    return this.#listeners.length > 0;
+  }
+
+  watch(listener: (exit: NodeExit) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  report(exit: NodeExit): void {
+    for (const listener of this.#listeners) listener(exit);
+  }
+}
+
+/** Such as "n2 exited with code 134". */
+export function describeExit({ node, exitCode, signal }: Omit<NodeExit, 'description'>): string {
+  if (signal !== undefined) return `${node} was ended by ${signal}`;
+  return exitCode === undefined ? `${node} exited` : `${node} exited with code ${exitCode}`;
+}

@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+
+import type { SocketRow } from '../../local/socket-table.ts';
+import { ExitReporter } from './exit-reporter.ts';
+import { ServerWatch } from './server-watch.ts';
+
+/** What one poll finds: the inodes that listen on the port, and the processes. */
+type Poll = readonly [inodes: readonly number[], pids: readonly number[]];
+
+async function exitsIn(polls: readonly Poll[]): Promise<number> {
+  let [inodes, pids]: Poll = [[], []];
+  let count = 0;
+  const exits = new ExitReporter();
+  exits.watch(() => count++);
+  const node = {
+    id: 'n1',
+    listeners: async () => inodes.map((inode) => ({ inode: String(inode), localPort: 80 }) as SocketRow),
+    pids: async () => pids,
+    isCommandWatched: () => true,
+    log: async () => [],
+  };
+  const left = [...polls];
+  let isDone = (): void => undefined;
+  const done = new Promise<void>((resolve) => (isDone = resolve));
+  // Each pause brings the next poll, and the one after the last never ends.
+  const watch = new ServerWatch(node, exits, async () => {
+    const next = left.shift();
+    if (next === undefined) return await new Promise(isDone);
+    [inodes, pids] = next;
+  });
+  watch.begin();
+  await done;
+  await watch.finish();
+  return count;
+}
+
+// prettier-ignore
+it.each<[string, number, Poll[]]>([
+  ['a supervisor restarts the server twice', 2, [[[7], [1, 2]], [[8], [1, 3]], [[9], [1, 4]]]],
+  ['the server closes its port, and exits later', 1, [[[7], [1, 2]], [[], [1, 2]], [[], [1]], [[], [1]]]],
+  ['workers come and go', 0, [[[7], [1, 2]], [[7], [1, 3]], [[7], [1, 4]]]],
+  ['workers with a socket each replace each other', 0, [[[7, 8], [1, 2, 3]], [[8, 9], [1, 3, 4]], [[9, 10], [1, 4, 5]]]],
+  ['the server opens its port anew, after a helper has ended', 0, [[[7], [1, 2, 3]], [[7], [1, 2]], [[8], [1, 2]]]],
+  ['the whole node ends, which its environment reports', 0, [[[7], [1, 2]], [[], []]]],
+])('when %s, the watch reports %i exits', async (_, expected, polls) => {
+  expect(await exitsIn(polls)).toBe(expected);
+});

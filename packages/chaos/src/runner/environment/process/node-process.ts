@@ -1,0 +1,275 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ChaosError, messageOf } from '../../../errors.ts';
+import { removeAtExit } from './cleanup/remove-at-exit.ts';
+import type { NodeExit, ProcessCount } from '../environment.ts';
+import { LOCAL_SHELL, type Shell } from '../shell.ts';
+import type { NodeCommand } from '../system.ts';
+import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
+import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
+import { ProcessTree, type TreeRecord } from './process-tree.ts';
+import { killWindowsTree } from './windows-tree.ts';
+
+/** The grace period between SIGTERM and SIGKILL. */
+const END_MS = 10_000;
+/** A process that waits for a disk takes a signal only afterwards. */
+const KILL_MS = 60_000;
+const PAUSE_MS = 5000;
+/** The time that clients get to resume their writes before a crash. */
+const WORK_MS = 100;
+/** A launcher has started its daemon within this time. */
+const LAUNCH_MS = 5000;
+
+/** A command, with how to run it. */
+export interface NodeLaunch extends NodeCommand {
+  readonly cwd?: string | undefined;
+  /** Turns `argv` into what is spawned. */
+  readonly wrap?: Shell;
+}
+
+/** One start of a node. */
+interface Started {
+  /** What the command started; it may end and leave a daemon. */
+  readonly child: ChildProcess;
+  readonly exited: Promise<void>;
+  readonly tree: ProcessTree;
+  /** Set once the runner has signalled a command that still ran. */
+  isEnding: boolean;
+}
+
+/** How a command ended, and whether it left processes behind. */
+export interface CommandExit extends Pick<NodeExit, 'exitCode' | 'signal'> {
+  readonly hasSurvivors: boolean;
+}
+
+/**
+ * One node with all of its processes, which can be started again; what they print is added to one log file. None of them outlives
+ * this process.
+ */
+export class NodeProcess {
+  readonly #id: string;
+  readonly #command: () => NodeLaunch;
+  readonly #logFile: string;
+  readonly #onExit: (exit: CommandExit) => void;
+  /** Undefined once all of its processes are known to be gone. */
+  #started: Started | undefined;
+  #cancelRemoval: (() => void) | undefined;
+  #exitCode: number | undefined;
+  #paused = false;
+
+  /**
+   * If `command` is a function, it is called at each start. `onExit` is called when the command ends by itself,
+   * unless it has only launched a daemon.
+   */
+  constructor(
+    id: string,
+    command: NodeLaunch | (() => NodeLaunch),
+    logFile: string,
+    onExit: (exit: CommandExit) => void = () => undefined,
+  ) {
+    this.#onExit = onExit;
+    this.#id = id;
+    this.#command = typeof command === 'function' ? command : () => command;
+    this.#logFile = logFile;
+  }
+
+  /** Whether any of its processes exists. */
+  get running(): boolean {
+    return this.commandRuns || this.pids().length > 0;
+  }
+
+  /** Whether the process that the command started exists. */
+  get commandRuns(): boolean {
+    const child = this.#started?.child;
+    return child?.exitCode === null && child.signalCode === null;
+  }
+
+  get paused(): boolean {
+    return this.#paused;
+  }
+
+  /** With which code its command ended by itself; undefined while the node runs, and after a signal. */
+  get exitCode(): number | undefined {
+    return this.running ? undefined : this.#exitCode;
+  }
+
+  /** The id of its oldest process. */
+  get pid(): number | undefined {
+    return this.pids()[0];
+  }
+
+  /** The ids of all of its processes. */
+  pids(): readonly number[] {
+    return this.#started?.tree.members().map(({ pid }) => pid) ?? [];
+  }
+
+  /** Undefined where processes cannot be listed. */
+  count(): ProcessCount | undefined {
+    if (!HAS_PROC && readProcessTable() === undefined) return undefined;
+    const members = this.#started?.tree.members() ?? [];
+    const stopped = members.filter(isStopped).length;
+    return { running: members.length - stopped, stopped };
+  }
+
+  /** Resolves when the process exists. */
+  async start(): Promise<void> {
+    if (this.running) return;
+    const { argv, env, cwd, wrap = LOCAL_SHELL } = this.#readCommand();
+    const marker = newMarker();
+    this.#exitCode = undefined;
+    this.#paused = false;
+    // Before the spawn, since the runner may be killed right after it.
+    this.#removeAtExit({ marker, since: 0, members: [] });
+    try {
+      const [program = '', ...args] = wrap(argv);
+      const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker, cwd);
+      if (child.pid !== undefined) this.#follow(child, child.pid, marker);
+      await once(child, 'spawn');
+    } catch (cause) {
+      this.#forget();
+      throw new ChaosError('environment_failed', `${this.#id} did not start: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  /** SIGKILL, which ends stopped processes too; resolves when all are gone. */
+  async kill(): Promise<void> {
+    if (this.#started !== undefined) await this.#kill(this.#started);
+  }
+
+  /**
+   * Kills the node in the middle of its work. Listing processes blocks the runner and so its clients, and a server that
+   * syncs a few times a second would have nothing to lose by the end of that.
+   */
+  async crash(): Promise<void> {
+    const started = this.#started;
+    if (started === undefined) return;
+    await delay(WORK_MS);
+    started.tree.stopKnown();
+    // Nodes that are killed together all stop before the next listing.
+    await delay(WORK_MS);
+    await this.#kill(started);
+  }
+
+  /** SIGTERM, and a while later SIGKILL; resolves when all are gone. */
+  async end(): Promise<void> {
+    const started = this.#started;
+    if (started === undefined) return;
+    // Windows has no SIGTERM, and finds descendants only while the command runs.
+    if (process.platform === 'win32') return await this.#kill(started);
+    markEnding(started);
+    started.tree.terminate();
+    await started.tree.ended(END_MS);
+    await this.#kill(started);
+  }
+
+  /** Resolves when all are stopped, or after a while: {@link NodeProcess.count} tells which. */
+  async pause(): Promise<void> {
+    this.#paused = this.running;
+    await this.#started?.tree.pause(PAUSE_MS);
+  }
+
+  resume(): void {
+    this.#started?.tree.resume();
+    this.#paused = false;
+  }
+
+  /** The command comes from a test, which may be JavaScript. */
+  #readCommand(): NodeLaunch {
+    try {
+      const command = this.#command();
+      if (!Array.isArray(command.argv)) throw new TypeError('it must return { argv }, and not as a promise');
+      if (command.argv.length === 0) throw new RangeError('it returned an empty command');
+      return command;
+    } catch (cause) {
+      if (cause instanceof ChaosError && cause.code === 'environment_unavailable') throw cause;
+      const text = `system.command() failed for ${this.#id}: ${messageOf(cause)}`;
+      throw new ChaosError('bad_arguments', text, { cause });
+    }
+  }
+
+  #spawn(launch: Launch, marker: number, cwd: string | undefined): ChildProcess {
+    const { program, args, env } = withMarker(launch, marker);
+    const log = openSync(this.#logFile, 'a');
+    let markerFile: number | undefined;
+    try {
+      markerFile = openMarkerFile(dirname(this.#logFile), marker);
+      return spawn(program, args, {
+        stdio: ['ignore', log, log, markerFile],
+        env,
+        cwd,
+        // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
+        detached: process.platform !== 'win32',
+        windowsHide: true,
+      });
+    } finally {
+      closeSync(log);
+      if (markerFile !== undefined) closeSync(markerFile);
+    }
+  }
+
+  #follow(child: ChildProcess, pid: number, marker: number): void {
+    const tree = ProcessTree.of(pid, marker);
+    const startMs = performance.now();
+    const exited = new Promise<void>((resolve) => {
+      child.once('exit', (code, signal) => {
+        tree.rootEnded(pid);
+        // The code of a launcher says nothing about the daemon that it left.
+        if (tree.record.members.length === 0 || code !== 0) this.#exitCode = code ?? undefined;
+        this.#removeAtExit(tree.record);
+        resolve();
+        if (started.isEnding) return;
+        // A second listing, since the first may miss a daemon while it forks.
+        const hasSurvivors = tree.members().length > 0;
+        // Without `/proc`, a daemon in a session of its own is not found.
+        const mayHaveLaunched = hasSurvivors || (!HAS_PROC && performance.now() - startMs < LAUNCH_MS);
+        if (code === 0 && mayHaveLaunched) return;
+        this.#onExit({ hasSurvivors, ...(signal === null ? { exitCode: code ?? 0 } : { signal }) });
+      });
+    });
+    const started: Started = { child, exited, tree, isEnding: false };
+    this.#started = started;
+    this.#removeAtExit(tree.record);
+  }
+
+  async #kill(started: Started): Promise<void> {
+    const { child, tree, exited } = started;
+    markEnding(started);
+    if (process.platform === 'win32' && child.pid !== undefined && this.commandRuns)
+      await killWindowsTree(child.pid);
+    if (!(await tree.kill(KILL_MS))) {
+      const pids = tree.record.members.map(({ pid }) => pid).join(', ');
+      throw new ChaosError('environment_failed', `processes of ${this.#id} survived SIGKILL: ${pids}`);
+    }
+    await exited;
+    if (this.#started === started) this.#forget();
+  }
+
+  #removeAtExit(tree: TreeRecord): void {
+    const cancelFormer = this.#cancelRemoval;
+    this.#cancelRemoval = removeAtExit({ kind: 'processes', tree });
+    cancelFormer?.();
+  }
+
+  #forget(): void {
+    this.#cancelRemoval?.();
+    this.#started = this.#cancelRemoval = undefined;
+    this.#paused = false;
+  }
+}
+
+/** The kernel is asked, since the command may have ended before this process has been told so. */
+function markEnding(started: Started): void {
+  started.isEnding ||= started.tree.members().some(({ pid }) => pid === started.child.pid);
+}
+
+/**
+ * The environment of this process without the `SEAWORTHY_*` variables, which would silently reconfigure a
+ * node.
+ */
+function inherited(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SEAWORTHY_')));
+}

@@ -1,0 +1,152 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+
+import { ChaosError } from '../../../errors.ts';
+import type { Shell } from '../shell.ts';
+import { explainSshFailure } from './explain-ssh-failure.ts';
+import { LOGIN, SESSION } from './remote-scripts.ts';
+import { sshFlags, timeoutOf, type SshOptions } from './ssh-options.ts';
+
+/** What a machine tells about itself at the login. */
+export interface Login {
+  readonly isRoot: boolean;
+  /** Where its sshd was reached, as the machine sees it. */
+  readonly address: string;
+  readonly port: number;
+  readonly path: string;
+  /** The run's folder there. */
+  readonly folder: string;
+}
+
+export interface ConnectionPlan {
+  readonly host: string;
+  readonly ssh: SshOptions;
+  /** A path on this computer for the control socket. */
+  readonly socket: string;
+  /** The machine kills the processes with these markers when the connection ends. */
+  readonly markers: readonly number[];
+}
+
+const GREETING = /^seaworthy (\d+) \S+ \d+ (\S+) (\d+)\n(.*)\n(\/.*)\n$/;
+const HEARTBEATS_PER_TIMEOUT = 6;
+const ABANDON_MS = 2000;
+
+/**
+ * The one connection to a machine, which all commands share. Its own session makes the run's folder there, and removes
+ * the folder and the node's processes when the connection ends, in whatever way.
+ */
+export class SshConnection {
+  readonly #plan: ConnectionPlan;
+  #master: ChildProcessWithoutNullStreams | undefined;
+  #closed: Promise<number | null> = Promise.resolve(0);
+  #login: Login | undefined;
+  #complaint = '';
+  #hasEnded = false;
+  #isClosed = false;
+
+  constructor(plan: ConnectionPlan) {
+    this.#plan = plan;
+  }
+
+  get isOpen(): boolean {
+    return this.#login !== undefined && !this.#hasEnded;
+  }
+
+  get login(): Login {
+    this.checkOpen();
+    return this.#login as Login;
+  }
+
+  /** Throws `environment_failed` unless the connection is open. */
+  checkOpen(): void {
+    if (this.isOpen) return;
+    const why = this.#hasEnded ? `was lost: ${explainSshFailure(this.#complaint)}` : 'is not open';
+    throw new ChaosError('environment_failed', `the connection to ${this.#plan.host} ${why}`);
+  }
+
+  /** Runs commands as root. */
+  readonly shell: Shell = (argv) => {
+    const { isRoot, path } = this.login;
+    const asRoot = isRoot ? [] : ['sudo', '-n', '--'];
+    const words = [...asRoot, 'env', `PATH=${path}:/usr/local/sbin:/usr/sbin:/sbin`, ...argv];
+    return ['ssh', ...this.#arguments('no', quote(words))];
+  };
+
+  /** Throws `environment_unavailable` with the host and the cause. */
+  async open(): Promise<void> {
+    const { host, ssh, markers } = this.#plan;
+    if (this.#isClosed) throw new ChaosError('environment_failed', 'the environment was stopped');
+    const timeoutMs = timeoutOf(ssh);
+    const session = ['sh', '-c', SESSION, 'sh', String(timeoutMs / 1000), markers.join(' ')];
+    const command = `${quote(['sh', '-c', LOGIN, 'sh', ...session])} "$PPID"`;
+    // In a session of its own, so that Ctrl-C in a terminal does not end it before the faults are undone.
+    const master = spawn('ssh', this.#arguments('yes', command), { detached: true });
+    this.#master = master;
+    master.stdin.on('error', () => undefined);
+    master.stderr.setEncoding('utf8').on('data', (text: string) => this.#complain(text));
+    master.once('error', (error) => this.#complain(error.message));
+    const heartbeat = setInterval(() => master.stdin.write('\n'), timeoutMs / HEARTBEATS_PER_TIMEOUT).unref();
+    this.#closed = new Promise((resolve) => master.once('close', resolve));
+    void this.#closed.then(() => {
+      this.#hasEnded = true;
+      clearInterval(heartbeat);
+    });
+    const login = await this.#readLogin(master);
+    if (typeof login === 'string')
+      throw new ChaosError('environment_unavailable', `the host ${host} cannot be used: ${login}`);
+    this.#login = login;
+  }
+
+  /** Resolves when the machine has cleaned up. Throws `environment_failed` if it could not, or was not heard to. */
+  async close(): Promise<void> {
+    const master = this.#master;
+    this.#isClosed = true;
+    if (master === undefined) return;
+    const { host, ssh } = this.#plan;
+    master.stdin.end();
+    // A login that hangs has made nothing yet; if it goes on, it finds its input ended.
+    if (this.#login === undefined) setTimeout(() => master.kill('SIGKILL'), ABANDON_MS).unref();
+    const timer = setTimeout(() => master.kill('SIGKILL'), timeoutOf(ssh));
+    const code = await this.#closed;
+    clearTimeout(timer);
+    if (code === 0 || this.#login === undefined) return;
+    const what =
+      code === 255 || code === null ? `the connection to ${host} was lost` : `${host} was not cleaned up`;
+    throw new ChaosError('environment_failed', `${what}: ${explainSshFailure(this.#complaint)}`);
+  }
+
+  /** Resolves with the reason if the login fails. */
+  async #readLogin(master: ChildProcessWithoutNullStreams): Promise<Login | string> {
+    const timeoutMs = timeoutOf(this.#plan.ssh);
+    let timer: NodeJS.Timeout | undefined;
+    let printed = '';
+    const login = await new Promise<Login | string>((resolve) => {
+      timer = setTimeout(() => resolve(`the login did not end within ${timeoutMs} ms`), timeoutMs);
+      void this.#closed.then(() => resolve(explainSshFailure(this.#complaint)));
+      master.stdout.setEncoding('utf8').on('data', (text: string) => {
+        printed += text;
+        const [, uid, address = '', port, path = '', folder] = GREETING.exec(printed) ?? [];
+        if (folder !== undefined) resolve({ isRoot: uid === '0', address, port: Number(port), path, folder });
+        // The output of every command would be mixed with it.
+        else if (!'seaworthy '.startsWith(printed.slice(0, 10)))
+          resolve(`its login shell prints text of its own (${printed.trim().split('\n')[0]})`);
+      });
+    });
+    clearTimeout(timer);
+    return login;
+  }
+
+  #arguments(isMaster: 'yes' | 'no', command: string): string[] {
+    const { host, ssh, socket } = this.#plan;
+    const shared = ['-o', `ControlMaster=${isMaster}`, '-S', socket.replaceAll('%', '%%')];
+    return [...shared, ...sshFlags(ssh), '--', host, `exec ${command}`];
+  }
+
+  #complain(text: string): void {
+    this.#complaint = (this.#complaint + text).slice(-4000);
+  }
+}
+
+/** `ssh` hands its command to the login shell as one text. */
+function quote(words: readonly string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
+}

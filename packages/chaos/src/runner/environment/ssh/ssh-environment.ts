@@ -1,0 +1,354 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
+
+import { ChaosError, messageOf } from '../../../errors.ts';
+import { pauseFor } from '../../../util/pause-for.ts';
+import { temporaryFolder, type TemporaryFolder } from '../process/cleanup/temporary-folder.ts';
+import { askClock, HOST_CLOCK } from '../controls/clock/clock-control.ts';
+import { NativeClocks } from '../controls/clock/native-clocks.ts';
+import { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
+import { cgroupLimiter } from '../controls/cpu/cgroup-limiter.ts';
+import { NodeCpus } from '../controls/cpu/node-cpus.ts';
+import { NodeDisks, type DiskHost } from '../controls/disk/node-disks.ts';
+import type {
+  Bypass,
+  Capability,
+  ClockReading,
+  ClockSetting,
+  Environment,
+  EnvironmentOptions,
+  FaultClass,
+  Link,
+  LinkTraffic,
+  NodeAddress,
+  NodeExit,
+  ProcessCount,
+  ProcessStatus,
+} from '../environment.ts';
+import { ExitReporter } from '../process/exits/exit-reporter.ts';
+import { readLastLines } from '../process/exits/log-tail.ts';
+import { ServerWatch } from '../process/exits/server-watch.ts';
+import { PacketNetwork } from '../controls/network/packet-network.ts';
+import { settleAll } from '../controls/network/settle-all.ts';
+import type { TrafficControl } from '../controls/network/traffic.ts';
+import { setUpNode } from '../node-actions.ts';
+import { locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
+import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest } from '../system.ts';
+import { findSecondNetwork, type Machine } from './second-network.ts';
+import { SshNode } from './ssh-node.ts';
+import { checkSshOptions, type SshOptions } from './ssh-options.ts';
+
+export interface SshEnvironmentOptions extends EnvironmentOptions {
+  readonly ssh: SshOptions;
+}
+
+/** Logs are also fetched during the run, since a machine that loses its connection removes them. */
+const LOG_INTERVAL_MS = 5000;
+/** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
+const LISTEN_MS = 10_000;
+const LISTEN_POLL_MS = 100;
+
+/**
+ * One node on each of some Linux machines, reached with the system's `ssh`. Throws `bad_arguments`. It connects in
+ * {@link Environment.start}, which throws `environment_unavailable` for a machine that cannot be used.
+ */
+export async function createSshEnvironment(options: SshEnvironmentOptions): Promise<Environment> {
+  checkSshOptions(options.ssh, options.nodes);
+  await mkdir(join(options.directory, 'logs'), { recursive: true });
+  // Not in the run's folder: the path of a socket has at most 104 bytes.
+  return new SshEnvironment(options, await temporaryFolder('seaworthy-ssh-'));
+}
+
+class SshEnvironment implements Environment {
+  readonly name = 'ssh';
+  readonly description: string;
+  readonly system: SystemUnderTest;
+  readonly traffic: TrafficControl;
+  readonly cpu = new NodeCpus((id) => this.#node(id).host, cgroupLimiter);
+  readonly monotonic = new TimeNamespaces((id) => this.#node(id).host, true);
+  readonly disks: NodeDisks;
+  readonly #runId: string;
+  readonly #sockets: TemporaryFolder;
+  readonly #nodes: readonly SshNode[];
+  readonly #sshPorts: number[] = [];
+  readonly #network = new PacketNetwork({ sparedPorts: this.#sshPorts });
+  readonly #exits = new ExitReporter();
+  readonly #servers: ReadonlyMap<string, ServerWatch>;
+  readonly #clocks: NativeClocks;
+  /** The nodes that are killed or paused. */
+  readonly #silent = new Set<string>();
+  readonly #stopped = new AbortController();
+  #started: Promise<void> | undefined;
+  #ended: Promise<void> | undefined;
+
+  constructor(options: SshEnvironmentOptions, sockets: TemporaryFolder) {
+    const { system, ssh, nodes, runId, directory } = options;
+    this.description = `ssh: ${nodes.length} machines (${ssh.hosts.join(', ')})`;
+    this.system = system;
+    this.traffic = this.#network.traffic;
+    this.disks = new NodeDisks(options, (id) => diskHostOf(this.#node(id)));
+    this.#runId = runId;
+    this.#sockets = sockets;
+    this.#nodes = nodes.map((id, index) => {
+      const files = {
+        socket: join(sockets.path, String(index)),
+        logFile: join(directory, 'logs', `${id}.log`),
+      };
+      return new SshNode({ id, host: ssh.hosts[index] as string, ssh, system, ...files });
+    });
+    this.#servers = new Map(this.#nodes.map((node) => [node.id, this.#watchOf(node)]));
+    this.#clocks = new NativeClocks(options, {
+      host: (id) => this.#node(id).host,
+      listens: (id) => this.listens(id),
+      relaunch: (id) => this.kill(id).then(() => this.restart(id)),
+      askClock: (id) => askClock(system, this.#addressOf(this.#node(id))),
+    });
+  }
+
+  get nodes(): readonly NodeAddress[] {
+    return this.#nodes.map((node) => this.#addressOf(node));
+  }
+
+  async start(): Promise<void> {
+    try {
+      await (this.#started ??= this.#start());
+    } catch (error) {
+      await this.stop().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  capability(fault: FaultClass): Capability {
+    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    return fault === 'kill' || fault === 'pause' ? { available: true } : this.#clocks.capability(fault);
+  }
+
+  async kill(node: string): Promise<void> {
+    this.#silent.add(node);
+    await this.#servers.get(node)?.finish();
+    await this.disks.thaw(node);
+    await this.#node(node).signal('destroy');
+  }
+
+  async restart(id: string): Promise<void> {
+    const node = this.#node(id);
+    if ((await this.fate(id)).runs) return;
+    await this.#servers.get(id)?.finish();
+    const command = this.#commandOf(node);
+    await this.#clocks.prepare(id, () => command);
+    await this.monotonic.beforeStart(id);
+    this.#stopped.signal.throwIfAborted();
+    await node.start(
+      command,
+      (argv) => this.#clocks.wrap(id, argv),
+      (argv) => this.monotonic.wrap(id, argv),
+    );
+    this.#silent.delete(id);
+    if (!this.#stopped.signal.aborted) this.#servers.get(id)?.begin();
+  }
+
+  async pause(node: string): Promise<void> {
+    this.#silent.add(node);
+    await this.#node(node).signal('pause');
+  }
+
+  async resume(node: string): Promise<void> {
+    await this.#node(node).signal('resume');
+    this.#silent.delete(node);
+  }
+
+  async processes(node: string): Promise<ProcessCount> {
+    return await this.#node(node).count();
+  }
+
+  async fate(node: string): Promise<ProcessStatus> {
+    const { running, stopped } = await this.processes(node);
+    return { runs: running + stopped > 0 };
+  }
+
+  async listens(node: string): Promise<boolean> {
+    const [first] = portsOf(this.system);
+    return first !== undefined && (await this.#network.listens(this.#node(node).id, first));
+  }
+
+  watchExits(listener: (exit: NodeExit) => void): void {
+    this.#exits.watch(listener);
+  }
+
+  actions(node: string): NodeActions {
+    return this.#node(node).actions;
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.#network.cut(links);
+    // The packet network passes over a machine whose session has ended.
+    for (const { connection } of this.#nodes) connection.checkOpen();
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.witness();
+  }
+
+  async bypasses(): Promise<readonly Bypass[]> {
+    const machines = this.#nodes.map(async ({ id, address, addresses }): Promise<Machine> => {
+      const sockets = await this.#network.tcpSockets(id);
+      if (sockets === undefined || addresses.length === 0)
+        throw new ChaosError('environment_failed', `the connections of ${id} cannot be listed`);
+      return { node: id, address, addresses, sockets };
+    });
+    const runner = Object.values(networkInterfaces()).flatMap((all = []) =>
+      all.map(({ address }) => address),
+    );
+    const ports = tcpPortsOf(this.system).map(({ port }) => port);
+    return findSecondNetwork(await Promise.all(machines), ports, runner);
+  }
+
+  async probe(link: Link): Promise<boolean | undefined> {
+    return this.#silent.has(link.to) ? undefined : await this.#network.probe(link);
+  }
+
+  async setClock(node: string, setting: ClockSetting): Promise<void> {
+    await this.#clocks.set(node, setting);
+  }
+
+  async resetClock(node: string): Promise<void> {
+    await this.setClock(node, HOST_CLOCK);
+  }
+
+  async readClock(node: string): Promise<ClockReading> {
+    return await this.#clocks.read(node);
+  }
+
+  logFile(node: string): string {
+    return this.#node(node).logFile;
+  }
+
+  /** Throws `environment_failed` if a connection was lost during the run. */
+  async stop(): Promise<void> {
+    await (this.#ended ??= this.#stop());
+  }
+
+  async #start(): Promise<void> {
+    const { signal } = this.#stopped;
+    signal.throwIfAborted();
+    await settleAll(this.#nodes.map((node) => writeFile(node.logFile, '').then(() => node.connect())));
+    this.#checkAddresses();
+    this.#sshPorts.push(...new Set(this.#nodes.map(({ connection }) => connection.login.port)));
+    await this.#network.attach(this.#nodes.map(({ host }) => host));
+    await settleAll(this.#nodes.map((node) => this.#checkPorts(node)));
+    await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
+    await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
+    void this.#fetchLogsUntilStopped();
+    if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
+    else for (const node of this.#nodes) await this.#setUpAndStart(node);
+    await this.#clocks.verify();
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
+    await Promise.all([...this.#servers.values()].map((watch) => watch.finish()));
+    await this.cpu.stop();
+    await this.disks.thaw();
+    const connected = this.#nodes.filter(({ connection }) => connection.isOpen);
+    await Promise.allSettled(connected.map((node) => node.signal('destroy').finally(() => node.fetchLog())));
+    await Promise.allSettled([this.#clocks.stop(), this.#network.clear(), this.disks.remove()]);
+    try {
+      await settleAll(this.#nodes.map(({ connection }) => connection.close()));
+    } finally {
+      await this.#sockets.remove();
+    }
+  }
+
+  /** A node is detached from the connection that started it, so its exit is found by polls, and has no code. */
+  #watchOf(node: SshNode): ServerWatch {
+    const ports = tcpPortsOf(this.system).map(({ port }) => port);
+    const watched = {
+      id: node.id,
+      listeners: () => this.#network.listeners(node.id, ports),
+      pids: () => node.host.pids(),
+      isCommandWatched: () => false,
+      log: () => node.fetchLog().then(() => readLastLines(node.logFile)),
+    };
+    return new ServerWatch(watched, this.#exits);
+  }
+
+  #checkAddresses(): void {
+    for (const node of this.#nodes) {
+      const first = this.#nodes.find(({ address }) => address === node.address) ?? node;
+      if (first === node) continue;
+      const both = `the hosts ${first.hostName} and ${node.hostName} both have the address ${node.address}`;
+      throw new ChaosError('environment_unavailable', `${both}; name the right ones in ssh.addresses`);
+    }
+  }
+
+  /** Another server on the port would be tested, and written to, in the place of the node. */
+  async #checkPorts({ id, hostName }: SshNode): Promise<void> {
+    for (const spec of portsOf(this.system)) {
+      if (!(await this.#network.listens(id, spec))) continue;
+      const text = `the host ${hostName} cannot be used: its port ${spec.port}/${spec.protocol} is taken`;
+      throw new ChaosError('environment_unavailable', text);
+    }
+  }
+
+  async #setUpAndStart(node: SshNode): Promise<void> {
+    const { signal } = this.#stopped;
+    await setUpNode(this.system, this.#contextOf(node), node.actions);
+    await this.restart(node.id);
+    if (node === this.#nodes.at(-1)) return;
+    const deadline = performance.now() + LISTEN_MS;
+    while (performance.now() < deadline && !signal.aborted && (await this.fate(node.id)).runs) {
+      for (const spec of portsOf(this.system)) if (await this.#network.listens(node.id, spec)) return;
+      await pauseFor(LISTEN_POLL_MS, signal);
+    }
+  }
+
+  async #fetchLogsUntilStopped(): Promise<void> {
+    const { signal } = this.#stopped;
+    for (await pauseFor(LOG_INTERVAL_MS, signal); !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal))
+      await Promise.all(this.#nodes.map((node) => node.fetchLog()));
+  }
+
+  #commandOf(node: SshNode): NodeCommand {
+    try {
+      const command = this.system.command(this.#contextOf(node));
+      if (!Array.isArray(command.argv)) throw new TypeError('it must return { argv }, and not as a promise');
+      return command;
+    } catch (cause) {
+      throw new ChaosError('bad_arguments', `system.command() failed for ${node.id}: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+  }
+
+  #contextOf(node: SshNode): NodeContext {
+    const { system } = this;
+    const locate = ({ id, address }: SshNode): NodeLocation => locationAt(system, id, address);
+    return nodeContext({
+      ...{ system, clusterId: this.#runId, dataDir: node.dataDir },
+      clientUrl: this.#addressOf(node).clientUrl,
+      self: locate(node),
+      nodes: this.#nodes.map(locate),
+    });
+  }
+
+  #addressOf({ id, clientHost, address }: SshNode): NodeAddress {
+    const { ports } = locationAt(this.system, id, clientHost);
+    return { id, clientUrl: `http://${clientHost}:${Object.values(ports)[0]}`, ports, peerHost: address };
+  }
+
+  #node(id: string): SshNode {
+    const node = this.#nodes.find((each) => each.id === id);
+    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return node;
+  }
+}
+
+function diskHostOf(node: SshNode): DiskHost {
+  const { shell } = node.connection;
+  return {
+    ...node.host,
+    plain: () => ({ shell, directory: node.dataDir }),
+    tail: (lines) => shell(['tail', '-n', String(lines), node.remoteLog]),
+  };
+}

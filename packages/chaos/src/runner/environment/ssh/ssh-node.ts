@@ -1,0 +1,198 @@
+import { execFile, spawn } from 'node:child_process';
+import { lookup } from 'node:dns/promises';
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
+import { promisify } from 'node:util';
+
+import { ChaosError } from '../../../errors.ts';
+import { checkRequirements } from '../check-requirements.ts';
+import type { ProcessCount } from '../environment.ts';
+import { nodeActions } from '../node-actions.ts';
+import { markerAssignment, newMarker } from '../process/marker.ts';
+import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
+import { asUser, lookUpUser, type SystemUser } from '../system-user.ts';
+import type { NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
+import { DETACH, processCommand } from './remote-scripts.ts';
+import { LIST_ADDRESSES } from './second-network.ts';
+import { SshConnection } from './ssh-connection.ts';
+import { sshFlags, type SshOptions } from './ssh-options.ts';
+
+export interface SshNodePlan {
+  readonly id: string;
+  readonly host: string;
+  readonly ssh: SshOptions;
+  readonly system: SystemUnderTest;
+  /** Paths on this computer. */
+  readonly socket: string;
+  readonly logFile: string;
+}
+
+/** PostgreSQL refuses a data directory that others can read. A program that logs to /dev/stderr opens its log anew. */
+const MAKE_FILES = 'set -e; mkdir -p "$1"; chmod 700 "$1"; : >>"$2"; chown "$3" "$1" "$2"';
+const FIND_PROGRAM = 'cd "$1" && { command -v -- "$2" || true; }';
+
+/** A node on a machine of its own: its files, its processes and its log. */
+export class SshNode {
+  readonly id: string;
+  readonly hostName: string;
+  readonly logFile: string;
+  readonly connection: SshConnection;
+  /** Where clients reach it; known after {@link SshNode.connect}. */
+  clientHost: string;
+  readonly #plan: SshNodePlan;
+  readonly #marker = newMarker();
+  /** The programs of `actions` end with the run, but no fault acts on them. */
+  readonly #actionMarker = newMarker();
+  #address = '';
+  #addresses: readonly string[] = [];
+  #dataDir = '';
+  #user: SystemUser | undefined;
+  #fetching: Promise<void> = Promise.resolve();
+
+  constructor(plan: SshNodePlan) {
+    const { id, host, ssh, socket, logFile } = plan;
+    this.#plan = plan;
+    this.id = id;
+    this.hostName = host;
+    this.logFile = logFile;
+    this.clientHost = host.replace(/.*@/, '');
+    this.connection = new SshConnection({ host, ssh, socket, markers: [this.#marker, this.#actionMarker] });
+  }
+
+  /** Where it listens, and where the other nodes reach it. */
+  get address(): string {
+    return this.#address;
+  }
+
+  /** All IPv4 addresses of its machine. */
+  get addresses(): readonly string[] {
+    return this.#addresses;
+  }
+
+  get dataDir(): string {
+    return this.#dataDir;
+  }
+
+  /** The log file on its machine. */
+  get remoteLog(): string {
+    return `${this.connection.login.folder}/node.log`;
+  }
+
+  get host(): NodeHost {
+    const { shell } = this.connection;
+    const pids = async (): Promise<number[]> => (await this.#members()).map(({ pid }) => pid);
+    return { id: this.id, addresses: [this.#address], network: shell, machine: shell, pids };
+  }
+
+  get actions(): NodeActions {
+    const shell: Shell = (argv) => this.connection.shell(marked(this.#actionMarker, this.#asUser(argv)));
+    return nodeActions(shell, this.#dataDir);
+  }
+
+  /** Throws `environment_unavailable` if the machine cannot run the system. */
+  async connect(): Promise<void> {
+    const { host, ssh, system } = this.#plan;
+    await this.connection.open();
+    const { shell, login } = this.connection;
+    const given = ssh.addresses?.[host];
+    this.#address = given ?? login.address.replace(/^::ffff:/, '');
+    if (!isIPv4(this.#address)) {
+      const text = `the host ${host} was reached at ${login.address}; name its IPv4 address in ssh.addresses`;
+      throw new ChaosError('environment_unavailable', text);
+    }
+    this.clientHost = given ?? (await resolveHost(host, ssh)) ?? this.#address;
+    this.#addresses = [...new Set((await runIn(shell, LIST_ADDRESSES)).match(/\S+/g))];
+    await checkRequirements(shell, system.requires, `on ${host}`);
+    if (system.user !== undefined) this.#user = await lookUpUser(shell, system.user, `on ${host}`);
+  }
+
+  async makeFiles(dataDir = `${this.connection.login.folder}/data`): Promise<void> {
+    const owner = `${this.#user?.uid ?? 0}:${this.#user?.gid ?? 0}`;
+    await runIn(this.connection.shell, ['sh', '-c', MAKE_FILES, 'sh', dataDir, this.remoteLog, owner]);
+    this.#dataDir = dataDir;
+  }
+
+  /** Resolves when the process exists. `inside` wraps the command as the system's user, `outside` as root. */
+  async start({ argv, env = {} }: NodeCommand, inside: Shell, outside: Shell): Promise<void> {
+    const { shell } = this.connection;
+    const variables = ['env', '--', ...Object.entries(env).map((pair) => pair.join('='))];
+    const [program = ''] = argv;
+    // Behind the wrappers, a missing program would only show in the log.
+    const found = await runIn(shell, [
+      ...variables,
+      '/bin/sh',
+      '-c',
+      FIND_PROGRAM,
+      'sh',
+      this.#dataDir,
+      program,
+    ]);
+    if (found === '')
+      throw new ChaosError(
+        'environment_unavailable',
+        `the program ${program} was not found on ${this.hostName}`,
+      );
+    const command = outside(this.#asUser([...variables, ...inside(argv)]));
+    await runIn(
+      shell,
+      marked(this.#marker, ['sh', '-c', DETACH, 'sh', this.#dataDir, this.remoteLog, ...command]),
+    );
+  }
+
+  async signal(action: 'pause' | 'resume' | 'destroy'): Promise<void> {
+    await runIn(this.connection.shell, processCommand(action, this.#marker));
+  }
+
+  async count(): Promise<ProcessCount> {
+    const members = await this.#members();
+    const stopped = members.filter(({ state }) => 'Tt'.includes(state)).length;
+    return { running: members.length - stopped, stopped };
+  }
+
+  /** Adds to the log file what the node has printed since the last call. Does nothing without a connection. */
+  async fetchLog(): Promise<void> {
+    this.#fetching = this.#fetching.then(() => this.#fetchLog()).catch(() => undefined);
+    await this.#fetching;
+  }
+
+  async #fetchLog(): Promise<void> {
+    const file = openSync(this.logFile, 'a');
+    try {
+      const tail = ['tail', '-c', `+${fstatSync(file).size + 1}`, this.remoteLog];
+      const [program = '', ...args] = this.connection.shell(tail);
+      const child = spawn(program, args, { stdio: ['ignore', file, 'ignore'], detached: true });
+      await new Promise((resolve, reject) => child.once('close', resolve).once('error', reject));
+    } finally {
+      closeSync(file);
+    }
+  }
+
+  async #members(): Promise<{ readonly pid: number; readonly state: string }[]> {
+    const text = await runIn(this.connection.shell, processCommand('members', this.#marker));
+    return [...text.matchAll(/^(\d+) (\S)$/gm)].map(([, pid, state = '']) => ({ pid: Number(pid), state }));
+  }
+
+  #asUser(argv: readonly string[]): readonly string[] {
+    return (this.#user === undefined ? LOCAL_SHELL : asUser(this.#user))(argv);
+  }
+}
+
+/** See `processes/marker.ts`. */
+function marked(marker: number, argv: readonly string[]): readonly string[] {
+  return ['prlimit', `--locks=${marker}:`, '--', 'env', markerAssignment(marker), ...argv];
+}
+
+/**
+ * The address to which `ssh` connects, which behind NAT is not the machine's own. Undefined if that is only the near end
+ * of a tunnel, or if a jump host resolves the name.
+ */
+async function resolveHost(host: string, ssh: SshOptions): Promise<string | undefined> {
+  try {
+    const { stdout } = await promisify(execFile)('ssh', ['-G', ...sshFlags(ssh), '--', host]);
+    if (/^proxy(jump|command) /m.test(stdout)) return undefined;
+    const { address } = await lookup(/^hostname (.+)$/m.exec(stdout)?.[1] ?? host, { family: 4 });
+    return address.startsWith('127.') ? undefined : address;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,52 @@
+import { z } from 'zod';
+
+import { parseDefinition } from '../../util/parse-definition.ts';
+
+/** A fault of any kind that is going to be injected; times are milliseconds since the start. */
+export interface ScheduledFault {
+  readonly id: string;
+  readonly startMs: number;
+  readonly stopMs: number;
+  /** The name of the fault, and what its `plan` returned. */
+  readonly action: { readonly kind: string };
+}
+
+/** A kind of fault that a plan does not have. */
+export interface LeftOutFault {
+  readonly kind: string;
+  readonly reason: string;
+}
+
+/** The contents of `plan.json`: the faults of a run, and what is needed to inject them again. */
+export interface FaultPlan {
+  readonly seed: number;
+  readonly nodes: readonly string[];
+  readonly timeLimitSeconds: number;
+  readonly faults: readonly ScheduledFault[];
+  /** The default faults that did not fit the system, the environment or the time. */
+  readonly leftOut: readonly LeftOutFault[];
+}
+
+const faultSchema = z
+  .object({
+    id: z.string().min(1),
+    startMs: z.number().nonnegative(),
+    stopMs: z.number(),
+    action: z.looseObject({ kind: z.string() }),
+  })
+  .refine(({ startMs, stopMs }) => stopMs > startMs, 'expected stopMs after startMs');
+
+const schema = z.strictObject({
+  seed: z.number(),
+  nodes: z.array(z.string()).min(1),
+  timeLimitSeconds: z.number().positive(),
+  faults: z
+    .array(faultSchema)
+    .refine((faults) => new Set(faults.map(({ id }) => id)).size === faults.length, 'expected each id once'),
+  leftOut: z.array(z.object({ kind: z.string(), reason: z.string() })).default([]),
+});
+
+/** Validates a stored or edited plan. Throws `bad_arguments`, with `source` in the message. */
+export function parseFaultPlan(source: string, given: unknown): FaultPlan {
+  return parseDefinition(source, schema, given);
+}

@@ -1,0 +1,108 @@
+import { askStatus } from '../environment/ask-status.ts';
+import type { Environment } from '../environment/environment.ts';
+import { ChaosError } from '../../errors.ts';
+import type { FaultContext, Target } from './fault.ts';
+
+const RESPONSE_TIMEOUT_MS = 400;
+const LEADER_POLLS = 20;
+const RESTART_POLLS = 60;
+const POLL_MS = 250;
+
+/**
+ * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
+ * responded.
+ */
+export async function findRoles(environment: Pick<Environment, 'nodes' | 'system' | 'listens'>): Promise<{
+  leader: string | undefined;
+  /** All nodes that claim to be leader. */
+  leaders: readonly string[];
+  /** The leaders that other nodes name, in a system with terms. */
+  followed: readonly string[];
+  answering: readonly string[];
+}> {
+  const statuses = await Promise.all(
+    environment.nodes.map(async (node) => {
+      const status = askStatus(environment, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+      return { id: node.id, status: await status.catch(() => undefined) };
+    }),
+  );
+  let leader: { id: string; term: number } | undefined;
+  for (const { id, status } of statuses) {
+    if (status?.role === 'leader' && status.term > (leader?.term ?? -1)) leader = { id, term: status.term };
+  }
+  return {
+    leader: leader?.id,
+    leaders: statuses.filter(({ status }) => status?.role === 'leader').map(({ id }) => id),
+    followed: statuses.flatMap(({ id, status }) =>
+      status?.leader !== undefined && status.leader !== id && status.term > 0 ? [status.leader] : [],
+    ),
+    answering: statuses.filter(({ status }) => status !== undefined).map(({ id }) => id),
+  };
+}
+
+/** What descriptions call the node that leads. */
+export function leaderTitle({ system }: Environment): string {
+  return system.leadership === 'fixed' ? 'the primary' : 'the leader';
+}
+
+/** The node that a target means now. It is one of `busy` only if there is no other. */
+export async function chooseNode(
+  environment: Environment,
+  target: Target,
+  busy: readonly string[] = [],
+): Promise<{ node: string; note: string }> {
+  const roles = await findRoles(environment);
+  const leader = environment.system.leadership === 'none' ? undefined : roles.leader;
+  const nodes = idsOf(environment);
+  const alive = nodes.filter((node) => roles.answering.includes(node));
+  const free = alive.filter((node) => !busy.includes(node));
+  const preferred = free.filter(
+    (node) => target.prefer === 'anybody' || (node === leader) === (target.prefer === 'leader'),
+  );
+  const candidates = [preferred, free, alive].find((some) => some.length > 0) ?? nodes;
+  const node =
+    candidates.find((one) => one === target.node) ?? candidates[Math.floor(target.draw * candidates.length)];
+  if (node === undefined) throw new RangeError('expected a cluster of at least one node, found none');
+  if (!alive.includes(node)) await refuseIfEnded(environment, node);
+  return { node, note: node === leader ? ` (${leaderTitle(environment)})` : '' };
+}
+
+/** The end of a fault would start the node again, and so hide that it had crashed. */
+export async function refuseIfEnded(environment: Environment, node: string): Promise<void> {
+  if ((await (environment.pool ?? environment).fate?.(node))?.runs === false)
+    throw new ChaosError('fault_refused', `${node} is not running`);
+}
+
+/** An election may be under way. Isolating a follower instead would be a different kind of fault. */
+export async function awaitLeader(context: FaultContext): Promise<string> {
+  for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
+    const { leader } = await findRoles(context.environment);
+    if (leader !== undefined) return leader;
+    await context.wait(POLL_MS);
+  }
+  throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
+}
+
+/** Waits until all nodes answer, so that the next fault finds a cluster. Otherwise says which ones do not. */
+export async function awaitAnswers(context: FaultContext): Promise<string | undefined> {
+  const { environment, signal } = context;
+  for (let attempt = 1; !signal.aborted; attempt++) {
+    const { answering } = await findRoles(environment);
+    const silent = idsOf(environment).filter((node) => !answering.includes(node));
+    if (silent.length === 0) break;
+    if (attempt === RESTART_POLLS) return `no answer yet from ${silent.join(', ')}`;
+    await context.wait(POLL_MS);
+  }
+  return undefined;
+}
+
+export function idsOf({ nodes }: Environment): string[] {
+  return nodes.map(({ id }) => id);
+}
+
+/** The nodes in the planned order, followed by those added since. */
+export function orderNodes(planned: readonly string[], environment: Environment): string[] {
+  const ids = idsOf(environment);
+  const known = planned.filter((id) => ids.includes(id));
+  return [...known, ...ids.filter((id) => !known.includes(id))];
+}

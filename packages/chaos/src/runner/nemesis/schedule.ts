@@ -1,0 +1,109 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import type { ClockSetting } from '../environment/environment.ts';
+import { ChaosError } from '../../errors.ts';
+import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import type { Target } from './fault.ts';
+import { faultsNamed } from './faults/index.ts';
+import type { OneWay } from './grudge.ts';
+import { findUnplanned, schedule, type PlannerOptions } from './planner.ts';
+
+export type { Target };
+
+/** The kinds that {@link planFaults} plans by default. `nemesis()` knows more. */
+export const FAULT_KINDS = [
+  'partition-halves',
+  'partition-one',
+  'partition-leader',
+  'partition-majorities-ring',
+  'partition-one-way',
+  'kill',
+  'pause',
+  'clock-jump',
+  'clock-drift',
+  'member-add',
+  'member-remove',
+  'member-replace',
+  'member-empty',
+] as const;
+
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** Names for many kinds at once. */
+export const FAULT_GROUPS: Readonly<Record<'membership', readonly FaultKind[]>> = {
+  membership: FAULT_KINDS.filter((kind) => kind.startsWith('member-')),
+};
+
+export type FaultAction =
+  | { readonly kind: 'partition-halves' | 'partition-majorities-ring'; readonly order: readonly string[] }
+  | { readonly kind: 'partition-one' | 'partition-leader' | 'kill' | 'pause'; readonly target: Target }
+  | { readonly kind: 'member-remove' | 'member-replace' | 'member-empty'; readonly target: Target }
+  /** `draw`, in [0, 1), picks the members through which the node joins. */
+  | { readonly kind: 'member-add'; readonly draw: number; readonly stays: boolean }
+  | { readonly kind: 'partition-one-way'; readonly target: Target; readonly way: OneWay }
+  | { readonly kind: 'clock-jump' | 'clock-drift'; readonly target: Target; readonly setting: ClockSetting };
+
+/** A fault that is going to be injected; times are milliseconds since the start. */
+export interface PlannedFault {
+  readonly id: string;
+  readonly startMs: number;
+  readonly stopMs: number;
+  readonly action: FaultAction;
+}
+
+export interface PlanOptions {
+  readonly seed: number;
+  readonly nodes: readonly string[];
+  /** All faults end a little before this time. */
+  readonly durationMs: number;
+  /**
+   * The required kinds: a run in which one of them never takes effect is inconclusive. Default: every kind
+   * that fits the time, the cluster, the environment and the system.
+   */
+  readonly kinds?: readonly FaultKind[];
+  /** The election timeout of the system under test; clock skews exceed it. Default 500. */
+  readonly electionTimeoutMs?: number;
+}
+
+/** What `planFaults` was asked for, beyond the faults that it planned. */
+export interface PlanRequest {
+  /** The kinds that were asked for and did not fit, each with the reason. */
+  readonly unplanned: ReadonlyMap<string, string>;
+  /** Set if no kinds were requested and the plan was not edited: a run plans again with these for its environment. */
+  readonly defaults?: () => PlannerOptions | undefined;
+}
+
+/** By plan, and by each of its actions, so that a plan that was copied or joined with another one still demands what did not fit. */
+const requests = new WeakMap<object, PlanRequest>();
+
+/**
+ * Which faults to inject when; the same options give the same plan. Faults do not overlap. Throws `bad_arguments` for an unknown kind,
+ * and warns of one that does not fit.
+ */
+export function planFaults(options: PlanOptions): PlannedFault[] {
+  warnOfUnknownOptions('planFaults', options, {
+    ...{ seed: true, nodes: true, durationMs: true },
+    ...{ kinds: true, electionTimeoutMs: true },
+  });
+  if (!Number.isFinite(options.durationMs))
+    throw new ChaosError('bad_arguments', `durationMs: expected a number, found ${options.durationMs}`);
+  const { seed, nodes, durationMs, electionTimeoutMs = 500, kinds } = options;
+  const known = { seed, nodes, durationMs, electionTimeoutMs };
+  const faults = faultsNamed([kinds === undefined ? FAULT_KINDS : kinds].flat());
+  const plan = schedule(faults, known) as PlannedFault[];
+  if (kinds === undefined) {
+    const defaults = (): PlannerOptions | undefined =>
+      isDeepStrictEqual(plan, schedule(faults, known)) ? known : undefined;
+    requests.set(plan, { unplanned: new Map(), defaults });
+    return plan;
+  }
+  const unplanned = findUnplanned(faults, known);
+  for (const [kind, reason] of unplanned) warn(`${kind} cannot be planned: ${reason}`);
+  for (const key of [plan, ...plan.map(({ action }) => action)]) requests.set(key, { unplanned });
+  return plan;
+}
+
+export function requestOf(plan: readonly PlannedFault[]): PlanRequest {
+  const unplanned = plan.flatMap(({ action }) => [...(requests.get(action)?.unplanned ?? [])]);
+  return requests.get(plan) ?? { unplanned: new Map(unplanned) };
+}

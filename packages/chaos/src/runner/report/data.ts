@@ -1,0 +1,81 @@
+import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
+import type { FaultRecord, NoteRecord, OperationEvent, Value } from '../history/event.ts';
+
+/** What the page is given: plain JSON, embedded in it. Times are nanoseconds since the start of the run. */
+export interface ReportData {
+  readonly experiment: ExperimentRecord;
+  readonly results: Results;
+  /** All checks of the run. */
+  readonly checks: readonly CheckReport[];
+  readonly operations: OperationColumns;
+  /** Set if `operations` is only an excerpt. */
+  readonly overview?: Overview;
+  readonly notes: readonly (NoteRecord & { readonly time: number })[];
+  /** From 0 to the last thing that was seen. */
+  readonly duration: number;
+  /** The shell command that runs this experiment again; null if it is not known. */
+  readonly command: string | null;
+  readonly logs: readonly NodeLog[];
+  /** Events of the history that the report could not place. */
+  readonly unplaced: number;
+}
+
+/** The rate and latency of a whole run, in bins of equal width. Latencies are nanoseconds, within 5 %. */
+export interface Overview {
+  readonly widthSeconds: number;
+  /** By outcome and bin. */
+  readonly completions: readonly (readonly number[])[];
+  /** Of the `ok` operations of each function, by bin; null for an empty bin. */
+  readonly latencies: readonly {
+    readonly f: string;
+    readonly p50: readonly (number | null)[];
+    readonly p99: readonly (number | null)[];
+    readonly whole: readonly [p50: number | null, p99: number | null, max: number];
+  }[];
+}
+
+/** Where a node's log file lies, relative to the report. */
+export interface NodeLog {
+  readonly node: string;
+  readonly path: string;
+}
+
+export type FunctionName = OperationEvent['f'];
+export type Outcome = 'ok' | 'fail' | 'info';
+
+/** The order of outcomes in {@link OperationColumns.outcome}, by increasing severity. */
+export const outcomes: readonly Outcome[] = ['ok', 'fail', 'info'];
+
+/**
+ * All operations, one column per field, in the order of their invocations: a tenth of the size of one object each, and
+ * drawn from without touching objects. Names are numbers that point into the lists beside them; -1 is "none".
+ */
+export interface OperationColumns {
+  readonly count: number;
+  readonly functions: readonly FunctionName[];
+  readonly keys: readonly string[];
+  readonly nodes: readonly string[];
+  readonly errors: readonly string[];
+  readonly process: readonly number[];
+  readonly f: readonly number[];
+  readonly key: readonly number[];
+  readonly outcome: readonly number[];
+  /** Nanoseconds since the previous operation's invocation. */
+  readonly startDelta: readonly number[];
+  /** Nanoseconds from invocation to completion; -1 where nothing ever completed it. */
+  readonly duration: readonly number[];
+  readonly node: readonly number[];
+  readonly error: readonly number[];
+  readonly revision: readonly number[];
+  /** History index of the invocation, less that of the previous operation's. */
+  readonly indexDelta: readonly number[];
+  readonly value: readonly OperationEvent['value'][];
+  /** The results of `ok` operations; null for all others. */
+  readonly result: readonly OperationEvent['value'][];
+  /** With a refused `cas`: what was there instead, by operation number. */
+  readonly current: Readonly<Record<number, Value>>;
+  /** The workload's own words for each operation, if it has any. */
+  readonly text?: readonly string[];
+}
+
+export type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };

@@ -1,0 +1,68 @@
+import { allChecks, describeCounts } from '../verdict/all-checks.ts';
+import { describeIsolation, explainReasons, type Finding } from '../verdict/describe-findings.ts';
+import { describeCrash } from '../verdict/rules/crashes.ts';
+import { firstFew, type FinishedRun } from './finished-run.ts';
+
+/** GitHub takes a summary of at most 1 MiB. */
+const MAX_CHARACTERS = 600;
+const MAX_DETAILED = 20;
+
+/** A table of the runs, and the details of the last one and of those that are not valid. `error`: why further runs have no verdict. */
+export function renderMarkdown(runs: readonly FinishedRun[], error?: string): string {
+  const rows = runs.map(({ experiment, results: { verdict, operations, faults } }) => [
+    code(experiment.name),
+    code(String(experiment.seed)),
+    `**${verdict.toUpperCase()}**`,
+    `${operations.ok} / ${operations.fail} / ${operations.info}`,
+    String(faults.installed),
+  ]);
+  const detailed = runs.filter((run) => run.results.verdict !== 'valid' || run === runs.at(-1));
+  const blocks = [
+    '## Chaos runs',
+    ...(error === undefined ? [] : [`**No verdict:** ${code(error)}`]),
+    ...(runs.length === 0 ? [] : [table(['test', 'seed', 'verdict', 'ok / fail / info', 'faults'], rows)]),
+    ...detailed.slice(-MAX_DETAILED).flatMap(details),
+  ];
+  return `${blocks.join('\n\n')}\n`;
+}
+
+function details({ folder, experiment, results }: FinishedRun): string[] {
+  const all = allChecks(experiment, results);
+  const checks = all.map((check) => [code(check.name), check.verdict, code(describeCounts(check))]);
+  const { firstViolationSeconds: first, waived = [], crashes = [] } = results;
+  const untested = results.exposure?.notExercised ?? [];
+  const facts = [
+    ...explainReasons(firstFew(results.reasons), all).map(item),
+    ...all.flatMap(describeIsolation).map((finding) => `${finding.label}: ${item(finding)}`),
+    ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),
+    ...(untested.length === 0 ? [] : [`Untested: ${code(untested.join('; '))}`]),
+    ...firstFew(crashes.map(describeCrash)).map((crash) => `Crash: ${code(crash)}`),
+    ...(first === undefined ? [] : [`First violation: ${first.toFixed(1)} s into the run`]),
+    `Folder: ${code(folder.path)}`,
+    ...(experiment.command === undefined ? [] : [`Run again: ${code(experiment.command, Infinity)}`]),
+  ];
+  return [
+    `### ${results.verdict.toUpperCase()}: ${code(experiment.name)}, seed ${code(String(experiment.seed))}`,
+    table(['check', 'verdict', 'counts'], checks),
+    facts.map((fact) => `- ${fact}`).join('\n'),
+  ];
+}
+
+function item({ line, details: lines }: Finding): string {
+  return [code(line), ...lines.map((detail) => `  - ${code(detail)}`)].join('\n');
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replace(/\\?\|/g, '\\|')).join(' | ')} |`;
+  return [head, head.map(() => '---'), ...rows].map(line).join('\n');
+}
+
+/** Text of the test or the system as a code span, in which no link, mention or tag takes effect. */
+function code(text: string, most = MAX_CHARACTERS): string {
+  if (text === '') return '';
+  const line = (text.length > most ? `${text.slice(0, most)}…` : text).replace(/\p{Cc}/gu, ' ');
+  const longest = (line.match(/`+/g) ?? []).reduce((length, run) => Math.max(length, run.length), 0);
+  const [fence, space] = ['`'.repeat(longest + 1), longest > 0 ? ' ' : ''];
+  return `${fence}${space}${line}${space}${fence}`;
+}

@@ -1,0 +1,40 @@
+import type { ClockSample } from '../../verdict/results.ts';
+import type { FaultWindow } from '../data.ts';
+
+/** A node's clock readings, one list per incarnation of its process. */
+export interface ClockLine {
+  readonly node: string;
+  readonly incarnations: readonly (readonly ClockSample[])[];
+}
+
+/**
+ * Only changes of a monotonic clock are meaningful, and it restarts with its process. So offsets are relative
+ * to the first reading of each incarnation, and a line never joins two incarnations.
+ */
+export function clockLines(
+  nodes: readonly string[],
+  samples: readonly ClockSample[],
+  faults: readonly FaultWindow[],
+): readonly ClockLine[] {
+  return nodes.map((node) => {
+    // During a membership fault, the process may be restarted at any time.
+    const deaths = faults
+      .filter(({ kind, nodes: hit }) => /kill|crash|member/.test(kind) && hit.includes(node))
+      .flatMap(({ kind, from, to }) => (kind.startsWith('member') ? [from, to ?? from] : [from]));
+    const incarnations: ClockSample[][] = [];
+    let incarnation = -1;
+    for (const sample of samples) {
+      if (sample.node !== node) continue;
+      const number = deaths.filter((time) => time <= sample.time).length;
+      if (number !== incarnation) incarnations.push([]);
+      incarnation = number;
+      incarnations.at(-1)!.push(sample);
+    }
+    return { node, incarnations: incarnations.map(fromFirst) };
+  });
+}
+
+function fromFirst(incarnation: readonly ClockSample[]): ClockSample[] {
+  const base = incarnation[0]?.monotonicOffsetMs ?? 0;
+  return incarnation.map((sample) => ({ ...sample, monotonicOffsetMs: sample.monotonicOffsetMs - base }));
+}

@@ -1,0 +1,221 @@
+import { describeCounts } from '../../verdict/all-checks.ts';
+import type { CheckReport, FinalState, ExperimentRecord } from '../../verdict/results.ts';
+import { h, masthead, verdictBadge } from '@seaworthy/porcupine/page';
+import { byReason } from '../by-reason.ts';
+import * as format from './format.ts';
+import type { Model } from './model.ts';
+
+export function makeMasthead({ data: { experiment } }: Model): HTMLElement {
+  return masthead('Chaos report', `Version ${experiment.version}`, startedAt(experiment.startedAt));
+}
+
+/** The verdict and why, the key numbers, and what was run. */
+export function makeHeader(model: Model): HTMLElement {
+  const { experiment, results } = model.data;
+  const [reason, ...rest] = results.reasons;
+  const others = rest.filter((line) => !isShownBelow(line, model));
+  return h(
+    'header',
+    { class: `verdict-${results.verdict}` },
+    h('h1', {}, format.visible(experiment.name)),
+    h(
+      'div',
+      { class: 'verdict', attributes: { role: 'status' } },
+      verdictBadge(results.verdict),
+      h('p', { class: 'reason' }, format.visible(reason ?? plainReason(model))),
+    ),
+    others.length > 0 &&
+      h('ul', { class: 'reasons' }, ...others.map((line) => h('li', {}, format.visible(line)))),
+    model.data.unplaced > 0 &&
+      h(
+        'p',
+        { class: 'notice' },
+        `${format.plural(model.data.unplaced, 'event')} of the history fit no operation.`,
+      ),
+    model.data.overview !== undefined && h('p', { class: 'notice' }, excerptNotice(model)),
+    tiles(model),
+    facts(model),
+  );
+}
+
+/** Anomalies and violations have a section of their own. */
+function isShownBelow(line: string, model: Model): boolean {
+  const findings = [
+    ...model.data.checks.flatMap(({ violations }) => violations),
+    ...model.data.results.invariants.violations,
+  ];
+  return findings.some(({ sentence }) => sentence !== '' && line.includes(sentence));
+}
+
+function plainReason({ data: { results, checks } }: Model): string {
+  const { verdict, linearizability, invariants, faults, waived = [] } = results;
+  const isLinearizable = checks.some(({ model }) => model !== undefined);
+  const { ok, fail, info } = results.operations;
+  const operations = format.plural(
+    isLinearizable ? linearizability.operations : ok + fail + info,
+    'operation',
+  );
+  if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
+  if (verdict === 'unknown') return linearizability.reason ?? 'The run is inconclusive.';
+  const kept = invariants.verdict === 'valid' ? ', and no invariant was violated' : '';
+  const passed = isLinearizable ? 'are linearizable' : 'passed every check';
+  const waives = waived.length === 0 ? '' : ` The test waives ${waived.join(', ')}.`;
+  return `All ${operations} ${passed}${kept} under ${format.plural(faults.installed, 'fault')}.${waives}`;
+}
+
+function excerptNotice({ data: { results }, count }: Model): string {
+  const { ok, fail, info } = results.operations;
+  const around =
+    results.verdict === 'invalid' ? ', at the end and around the first violations' : ' and at the end';
+  return `This run is too long to show whole. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the lines of latency and rate cover all of it.`;
+}
+
+/** The environment's name, and what it says of itself if that does not begin with its name anyway. */
+function environment({ environment: name, environmentDescription: text }: ExperimentRecord): string {
+  return text.startsWith(name) ? text : `${name}: ${text}`;
+}
+
+/** The initial nodes, and those added during the run. */
+function nodes({ nodes: first, laterNodes: later = [] }: ExperimentRecord): string {
+  const names = `${first.length} (${format.clip(first.join(', '), 60)})`;
+  return later.length === 0 ? names : `${names}, later also ${format.clip(later.join(', '), 60)}`;
+}
+
+function ending({ states, missing }: FinalState): string {
+  if (missing.length > 0) return missing.join('; ');
+  const isSame = new Set(states.map(({ hash }) => hash)).size === 1;
+  const applied = Math.max(...states.map((state) => state.applied));
+  const what = isSame ? 'have the same data' : 'have different data';
+  return `${format.plural(states.length, 'member')} of one cluster ${what} at index ${format.count(applied)}`;
+}
+
+/** An ISO instant as people write it, in the zone in which it was recorded. */
+function startedAt(iso: string): string {
+  const parts = /^(\d{4}-\d\d-\d\d)T(\d\d:\d\d)(?::\d\d)?(?:\.\d+)?(Z|[+-]\d\d:\d\d)?/.exec(iso);
+  if (parts === null) return format.visible(iso);
+  const [, day, time, zone] = parts;
+  return `${day} ${time} ${zone === 'Z' ? 'UTC' : (zone ?? '')}`.trim();
+}
+
+function tiles(model: Model): HTMLElement {
+  const { results } = model.data;
+  const { ok, fail, info } = results.operations;
+  const { installed, skipped, indeterminate } = results.faults;
+  const healed = results.recoveries.filter((recovery) => recovery.milliseconds !== null);
+  const slowest = healed.toSorted((a, b) => b.milliseconds! - a.milliseconds!)[0];
+  const never = results.recoveries.length - healed.length;
+  return h(
+    'div',
+    { class: 'tiles' },
+    tile('Operations', format.count(ok + fail + info), shares({ ok, fail, info })),
+    tile(
+      'Faults installed',
+      format.count(installed),
+      `${format.count(skipped)} skipped, ${format.count(indeterminate)} indeterminate`,
+    ),
+    model.hasTerms &&
+      tile('Elections', format.count(results.elections), format.plural(results.terms, 'term')),
+    tile(
+      'Slowest recovery',
+      slowest === undefined ? '–' : format.milliseconds(slowest.milliseconds!),
+      never > 0
+        ? `${format.count(never)} never recovered`
+        : slowest === undefined
+          ? 'no fault was repaired'
+          : `after ${slowest.kind}`,
+    ),
+    tile(
+      'Checked in',
+      format.milliseconds(model.data.checks.reduce((sum, { milliseconds = 0 }) => sum + milliseconds, 0)),
+      results.linearizability.operations === 0
+        ? format.plural(model.data.checks.length, 'check')
+        : `${format.plural(results.linearizability.operations, 'operation')}, model ${results.linearizability.model}`,
+    ),
+  );
+}
+
+function tile(label: string, number: string, under: string | Node): HTMLElement {
+  return h(
+    'div',
+    { class: 'tile' },
+    h('span', { class: 'tile-label' }, label),
+    h('span', { class: 'tile-number' }, number),
+    h('span', { class: 'tile-under' }, under),
+  );
+}
+
+function shares(counts: Readonly<Record<'ok' | 'fail' | 'info', number>>): HTMLElement {
+  return h(
+    'span',
+    { class: 'shares' },
+    ...Object.entries(counts).map(([name, number]) =>
+      h(
+        'span',
+        { class: 'share' },
+        h('span', { class: `mark mark-${name}` }),
+        `${format.count(number)} ${name}`,
+      ),
+    ),
+  );
+}
+
+function describeCheck(check: CheckReport): string {
+  if (check.model !== undefined) return `linearizability ${check.verdict}`;
+  const counts = describeCounts(check);
+  return `${check.name} ${check.verdict}${counts === '' ? '' : ` (${counts})`}`;
+}
+
+function exposure({ data: { experiment, results } }: Model): (readonly [string, string, boolean])[] {
+  const { exercised = [], notExercised = [] } = results.exposure ?? {};
+  const { leftOut = [] } = experiment;
+  const left = byReason(leftOut).map(({ kinds, reason }) => `${kinds} (${reason})`);
+  const lists = {
+    Waived: results.waived ?? [],
+    Exercised: exercised,
+    Untested: notExercised,
+    'Left out': left,
+  };
+  return Object.entries(lists).flatMap(([name, list]) =>
+    list.length === 0 ? [] : [[name, list.join('; '), true] as const],
+  );
+}
+
+function facts(model: Model): HTMLElement {
+  const { experiment, results } = model.data;
+  const { firstViolationSeconds: first, memory } = results;
+  const stopped = experiment.stoppedAtSeconds === undefined ? '' : '; the run was stopped';
+  const pairs: readonly (readonly [name: string, text: string, wide?: boolean])[] = [
+    ['System', experiment.system],
+    ['Environment', environment(experiment), true],
+    ['Seed', String(experiment.seed)],
+    ['Nodes', nodes(experiment)],
+    ['Workload', experiment.workload],
+    ['Duration', `${format.duration(model.duration)} (limit ${experiment.timeLimitSeconds} s)`],
+    [
+      'Load',
+      `${format.plural(experiment.concurrency, 'process', 'processes')}, ${format.count(experiment.ratePerSecond)}/s`,
+    ],
+    ['Checks', model.data.checks.map(describeCheck).join('; '), true],
+    ...(first === undefined
+      ? []
+      : [['Violation', `first at ${format.moment(first * 1e9)}${stopped}`] as const]),
+    ...(memory === undefined
+      ? []
+      : [
+          [
+            'Memory',
+            `at most ${format.count(Math.round(memory.peakRssBytes / 1e6))} MB in the runner`,
+          ] as const,
+        ]),
+    ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
+    ...exposure(model),
+    ['Nemeses', experiment.nemeses.length === 0 ? 'none' : experiment.nemeses.join(', '), true],
+  ];
+  return h(
+    'dl',
+    { class: 'facts' },
+    ...pairs.map(([name, text, wide]) =>
+      h('div', wide === true ? { class: 'wide' } : {}, h('dt', {}, name), h('dd', {}, format.visible(text))),
+    ),
+  );
+}

@@ -1,0 +1,49 @@
+import { setMaxListeners } from 'node:events';
+
+import type { Environment } from '../environment/environment.ts';
+import { readLastLines } from '../environment/process/exits/log-tail.ts';
+import { ChaosError } from '../../errors.ts';
+import { pauseFor } from '../../util/pause-for.ts';
+import { awaitNodes, findEnded, type AbsentNode } from './await-nodes.ts';
+
+const POLL_MS = 100;
+
+/**
+ * Waits until all nodes of a system that declares `ports` are up. A node that exits or stays silent before any fault
+ * shows a mistake in the description, so this throws `environment_failed` with the end of its log. Any of `signals` ends the wait.
+ */
+export async function awaitStart(
+  environment: Environment,
+  withinMs: number,
+  signals: readonly AbortSignal[],
+): Promise<void> {
+  const isAborted = (): boolean => signals.some(({ aborted }) => aborted);
+  if (environment.system.ports === undefined || isAborted()) return;
+  const done = new AbortController();
+  // Each node's wait listens to it.
+  setMaxListeners(0, done.signal);
+  for (const signal of signals) signal.addEventListener('abort', () => done.abort(), { signal: done.signal });
+  const [absent] = await Promise.race([
+    awaitNodes(environment, withinMs, done.signal),
+    awaitEnded(environment, done.signal),
+  ]).finally(() => done.abort());
+  if (absent === undefined || isAborted()) return;
+  const log = environment.logFile(absent.node);
+  const lines = readLastLines(log);
+  // Some environments fetch the logs only when they stop.
+  const output = lines.length === 0 ? `see ${log}` : [`${log} ends with:`, ...lines].join('\n  ');
+  throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}; ${output}`);
+}
+
+async function awaitEnded(environment: Environment, signal: AbortSignal): Promise<readonly AbsentNode[]> {
+  let before: readonly string[] = [];
+  while (!signal.aborted) {
+    const ended = await findEnded(environment);
+    // One listing of the processes may miss a daemon while it forks.
+    const confirmed = ended.filter(({ node }) => before.includes(node));
+    if (confirmed.length > 0) return confirmed;
+    before = ended.map(({ node }) => node);
+    await pauseFor(POLL_MS, signal);
+  }
+  return [];
+}

@@ -1,0 +1,95 @@
+import { allChecks } from '../verdict/all-checks.ts';
+import { concludeRun } from '../verdict/check-run.ts';
+import { findFirstViolation } from '../verdict/first-violation.ts';
+import type { HistoryCheck } from '../verdict/history-check.ts';
+import { readNodeLog } from '../verdict/node-log.ts';
+import type { ClockSample, ExperimentRecord, Results } from '../verdict/results.ts';
+import { findFaults } from '../verdict/timeline.ts';
+import { messageOf } from '../../errors.ts';
+import { completedOperation } from '../history/completed-operation.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { excerptOf } from '../report/excerpt.ts';
+import { renderReport, type ReportInput } from '../report/render-report.ts';
+import { warn } from '../../util/unknown-names.ts';
+import type { Workload } from '../workloads/workload.ts';
+import type { RunFolder } from './run-folder.ts';
+
+export interface RunRecords {
+  readonly experiment: ExperimentRecord;
+  readonly workload: Workload | undefined;
+  /** It has observed the whole history. */
+  readonly check: HistoryCheck;
+  /** It is iterated several times. */
+  readonly history: Iterable<HistoryEvent>;
+  readonly clocks: readonly ClockSample[];
+}
+
+/** Finishes the check of a run. */
+export async function finishCheck(folder: RunFolder, records: RunRecords): Promise<Results> {
+  const { experiment, check, history, clocks } = records;
+  const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true, troubles = [] } = experiment;
+  const { ending, stoppedAtSeconds, memory } = experiment;
+  const { tally } = check;
+  const checks = await check.finish();
+  const allNodes = [...nodes, ...laterNodes];
+  const logs = await Promise.all(allNodes.map((node) => readNodeLog(node, folder.logFile(node))));
+  const concluded = concludeRun({
+    ...{ tally, checks, logs, clocks, hasRaftLogs, troubles, ending },
+    rules: check.finishRules(),
+    demands: { nemeses: demandedKinds(experiment, tally.nemesisEvents), minOperations },
+    keysHistory: check.hasOrderedKeys ? history : [],
+    wasStopped: stoppedAtSeconds !== undefined,
+  });
+  const violations = allChecks(experiment, concluded).flatMap((one) => one.violations);
+  const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
+  const first = findFirstViolation(history, violations) ?? (isStopped ? stoppedAtSeconds : undefined);
+  return {
+    ...concluded,
+    ...(first === undefined ? {} : { firstViolationSeconds: first }),
+    ...(memory === undefined ? {} : { memory }),
+  };
+}
+
+/** Writes `results.json` and the report. */
+export async function storeResults(folder: RunFolder, records: RunRecords, results: Results): Promise<void> {
+  const { experiment, workload, check, history } = records;
+  await folder.writeJson('results', results);
+  const drawn = allChecks(experiment, results).flatMap(({ violations, allowed = [] }) => [
+    ...violations,
+    ...allowed,
+  ]);
+  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.tally.last }, drawn);
+  const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
+  const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
+  const describe = describerOf(workload);
+  await folder.writeReport(renderReport({ experiment, results, ...excerpt, logs: logPaths, describe }));
+}
+
+/**
+ * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
+ * injected kinds count, or all of them if none was injected.
+ */
+function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
+  const { nemeses, demandsEveryKind = false } = experiment;
+  if (demandsEveryKind) return nemeses;
+  const { windows } = findFaults(history);
+  const injected = windows.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
+  return injected.length === 0 ? nemeses : injected;
+}
+
+/** A label has no say in the verdict, so a `describe` that fails costs a warning and not the report. */
+function describerOf(workload: Workload | undefined): ReportInput['describe'] {
+  if (workload?.describe === undefined) return undefined;
+  let hasWarned = false;
+  return ({ invoke, completion = invoke }) => {
+    try {
+      const text: unknown = workload.describe?.(completedOperation(invoke, completion));
+      if (typeof text === 'string') return text;
+      throw new TypeError('it returned no string');
+    } catch (error) {
+      if (!hasWarned) warn(`describe() of the workload ${workload.name} failed: ${messageOf(error)}`);
+      hasWarned = true;
+      return '';
+    }
+  };
+}

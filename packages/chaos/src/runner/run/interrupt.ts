@@ -1,0 +1,30 @@
+import { ChaosError } from '../../errors.ts';
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** What ends a run ahead of time. */
+export interface Interrupt {
+  /** Aborted by the first signal: the run then stops, undoes every fault and keeps its history. */
+  readonly signal: AbortSignal;
+  dispose(): void;
+}
+
+/** Listens to the signals that ask a process to end. The second one ends it at once, with exit code 255. */
+export function listenForInterrupts(log: (text: string) => void): Interrupt {
+  const controller = new AbortController();
+  const onSignal = (name: NodeJS.Signals): void => {
+    if (controller.signal.aborted) {
+      log('Exiting immediately.');
+      process.exit(255);
+    }
+    log(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
+    controller.abort(new ChaosError('interrupted', 'the run was interrupted'));
+  };
+  for (const name of SIGNALS) process.on(name, onSignal);
+  return {
+    signal: controller.signal,
+    dispose: () => {
+      for (const name of SIGNALS) process.off(name, onSignal);
+    },
+  };
+}

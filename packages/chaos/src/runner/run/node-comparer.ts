@@ -1,0 +1,103 @@
+import { performance } from 'node:perf_hooks';
+
+import { canonical } from '../verdict/rules/comparison.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Operation } from '../history/operation.ts';
+import { pauseFor } from '../../util/pause-for.ts';
+
+export interface NodeComparerOptions {
+  /** By node: the client process that reads from it alone. */
+  readonly processes: ReadonlyMap<string, number>;
+  /** The nodes that must answer; the others may serve no reads, as a standby does. */
+  readonly required: readonly string[];
+  /** How long the nodes may differ, from the first comparison on. */
+  readonly convergenceMs: number;
+  readonly read: (
+    process: number,
+    operation: Operation,
+    comparison: 'early' | 'last',
+  ) => Promise<CompletedOperation>;
+  readonly signal: AbortSignal;
+}
+
+interface Reader {
+  readonly process: number;
+  readonly isRequired: boolean;
+  /** A process has one open operation at a time. */
+  turn: Promise<unknown>;
+  /** Of its latest reads, how many failed in a row, and since when. */
+  failures: number;
+  failsSince: number;
+  isGivenUp: boolean;
+}
+
+const PAUSE_MS = 250;
+/** A node that need not answer is tried so often for a read, and is given up if it has answered none for so long. */
+const PATIENCE = { attempts: 3, milliseconds: 400 };
+
+/**
+ * Performs a read on every node until all give the same answer, or the time for convergence is over. A final read that
+ * follows then holds for every node. The history has these reads, and the rule `convergence` judges them.
+ */
+export class NodeComparer {
+  readonly #options: NodeComparerOptions;
+  readonly #readers: readonly Reader[];
+  readonly #pending = new Map<string, Promise<void>>();
+  #deadline: number | undefined;
+
+  constructor(options: NodeComparerOptions) {
+    this.#options = options;
+    this.#readers = [...options.processes].map(([node, process]) => ({
+      process,
+      isRequired: options.required.includes(node),
+      turn: Promise.resolve(),
+      failures: 0,
+      failsSince: 0,
+      isGivenUp: false,
+    }));
+  }
+
+  /** Processes that ask for the same read at once share its comparison. */
+  compare(operation: Operation): Promise<void> {
+    const id = JSON.stringify(operation);
+    const pending = this.#pending.get(id) ?? this.#repeat(operation).finally(() => this.#pending.delete(id));
+    this.#pending.set(id, pending);
+    return pending;
+  }
+
+  async #repeat(operation: Operation): Promise<void> {
+    const { convergenceMs, signal } = this.#options;
+    const deadline = (this.#deadline ??= performance.now() + convergenceMs);
+    for (let round = 1; !signal.aborted; round++) {
+      // A write of unknown outcome may arrive between two reads, so one round never decides.
+      const isLast = round > 1 && performance.now() >= deadline;
+      const answers = await Promise.all(this.#readers.map((reader) => this.#ask(reader, operation, isLast)));
+      const lacksOne = this.#readers.some(
+        ({ isRequired, isGivenUp }, at) =>
+          answers[at] === undefined && !isGivenUp && (isRequired || round < PATIENCE.attempts),
+      );
+      if (isLast || (!lacksOne && new Set(answers.filter((one) => one !== undefined)).size <= 1)) return;
+      await pauseFor(PAUSE_MS, signal);
+    }
+  }
+
+  /** Undefined if the node gave no answer. */
+  #ask(reader: Reader, operation: Operation, isLast: boolean): Promise<string | undefined> {
+    const asked = reader.turn.then(async () => {
+      if (reader.isGivenUp || this.#options.signal.aborted) return undefined;
+      const { type, result } = await this.#options.read(reader.process, operation, isLast ? 'last' : 'early');
+      if (type === 'ok') {
+        reader.failures = 0;
+        return canonical(result);
+      }
+      if (reader.failures++ === 0) reader.failsSince = performance.now();
+      const isSilent =
+        reader.failures >= PATIENCE.attempts &&
+        performance.now() - reader.failsSince >= PATIENCE.milliseconds;
+      reader.isGivenUp = reader.isRequired ? isLast : isSilent;
+      return undefined;
+    });
+    reader.turn = asked;
+    return asked;
+  }
+}

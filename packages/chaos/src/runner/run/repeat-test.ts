@@ -1,0 +1,78 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+import type { Verdict } from '../verdict/results.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { FinishedRun } from '../report/finished-run.ts';
+import { renderJunit } from '../report/junit.ts';
+import { renderMarkdown } from '../report/markdown.ts';
+import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
+
+export interface RepeatOptions {
+  /** How many runs, at most. Default 1. */
+  readonly count?: number | undefined;
+  /** The seed of the first run; each further run has the next one. */
+  readonly seed: number;
+  /** When aborted, no further run begins. */
+  readonly signal?: AbortSignal | undefined;
+  /** A file for the results as JUnit XML. */
+  readonly junit?: string | undefined;
+  /** A file for a summary in Markdown. The file that `GITHUB_STEP_SUMMARY` names is appended to. */
+  readonly markdown?: string | undefined;
+}
+
+export interface RepeatOutcome {
+  /** `valid` only if all requested runs took place and were valid. */
+  readonly verdict: Verdict;
+  readonly runs: readonly FinishedRun[];
+}
+
+/**
+ * Runs a test with consecutive seeds until a run is invalid. `number` counts from 1. If a run rejects, so does this,
+ * after the files have been written with the error.
+ */
+export async function repeatTest(
+  options: RepeatOptions,
+  run: (seed: number, number: number) => Promise<FinishedRun>,
+): Promise<RepeatOutcome> {
+  const known = { count: true, seed: true, signal: true, junit: true, markdown: true } as const;
+  warnOfUnknownOptions('repeatTest', options, known);
+  const { count = 1, seed, signal, junit, markdown } = options;
+  if (!Number.isSafeInteger(count) || count < 1)
+    throw new ChaosError('bad_arguments', `count: expected a whole number above 0, found ${count}`);
+  if (!Number.isSafeInteger(seed))
+    throw new ChaosError('bad_arguments', `seed: expected a whole number, found ${seed}`);
+  const runs: FinishedRun[] = [];
+  const isInvalid = (): boolean => runs.at(-1)?.results.verdict === 'invalid';
+  const unfinished = (): string | undefined =>
+    runs.length === count || isInvalid() ? undefined : `only ${runs.length} of ${count} runs have finished`;
+  // The files are written early: a wrong path is found at once, and a killed job leaves no result that passes.
+  await write(markdown, '');
+  let error: string | undefined;
+  try {
+    while (unfinished() !== undefined && signal?.aborted !== true) {
+      await write(junit, renderJunit(runs, unfinished()));
+      const next = runs.length === 0 ? seed : (seed + runs.length) % 2 ** 32;
+      const { folder, experiment, results } = await run(next, runs.length + 1);
+      runs.push({ folder, experiment, results });
+    }
+  } catch (thrown) {
+    error = messageOf(thrown);
+    throw thrown;
+  } finally {
+    await write(junit, renderJunit(runs, error ?? unfinished()));
+    await write(markdown, renderMarkdown(runs, error ?? unfinished()));
+  }
+  const areValid = unfinished() === undefined && runs.every(({ results }) => results.verdict === 'valid');
+  return { verdict: isInvalid() ? 'invalid' : areValid ? 'valid' : 'unknown', runs };
+}
+
+async function write(file: string | undefined, text: string): Promise<void> {
+  if (file === undefined) return;
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, text, { flag: file === process.env['GITHUB_STEP_SUMMARY'] ? 'a' : 'w' });
+  } catch (cause) {
+    throw new ChaosError('bad_arguments', `cannot write to ${file}: ${messageOf(cause)}`, { cause });
+  }
+}

@@ -1,0 +1,192 @@
+import { randomBytes } from 'node:crypto';
+
+import { HistoryCheck } from '../verdict/history-check.ts';
+import type { ExperimentRecord, Results } from '../verdict/results.ts';
+import type { Environment } from '../environment/environment.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { anchorNow, toIso } from '../../util/temporal.ts';
+import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { VERSION } from '../../version.ts';
+import { resolveWorkload } from '../workloads/resolve-workload.ts';
+import { workloads } from '../workloads/workloads.ts';
+import { CallGuard } from './call-guard.ts';
+import { finishCheck, storeResults } from './check-and-report.ts';
+import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
+import type { Experiment } from './experiment.ts';
+import { guardEnvironment } from './guard-environment.ts';
+import { planWorkload } from './plan-workload.ts';
+import type { Output } from './progress.ts';
+import { recordOfWorkload } from './recorded-workload.ts';
+import { RunFolder } from './run-folder.ts';
+import { Run, type RunObserver } from './run.ts';
+
+export interface RunOptions {
+  /** The folder that holds the folders of all runs. */
+  readonly store: string;
+  /** Default: nothing is printed. */
+  readonly output?: Output;
+  /**
+   * When aborted, the run ends early: faults are undone, nodes stopped, and the history so far is checked.
+   */
+  readonly signal?: AbortSignal;
+  /** Keeps what the nodes stored, in the folder of the run. */
+  readonly keepData?: boolean;
+  /** Milliseconds for the search of the checker. Default 120,000. */
+  readonly checkTimeLimitMs?: number;
+  /** Once a checker has found a violation, all faults are repaired and the run ends, without final operations. */
+  readonly stopAtFirstViolation?: boolean;
+  /** Gives the shell command that runs this again, for the report and the summary. Default: none is shown. */
+  readonly command?: (environment: Environment) => string;
+}
+
+export interface RunOutcome {
+  readonly folder: RunFolder;
+  readonly experiment: ExperimentRecord;
+  readonly results: Results;
+  /** A long history is read from the run's folder when it is first asked for. */
+  readonly history: readonly HistoryEvent[];
+}
+
+const CALL_TIMEOUT_MS = 60_000;
+
+/** The general runner behind the public `runExperiment`, which documents it. */
+export async function executeExperiment(
+  experiment: Experiment,
+  options: RunOptions,
+  observer?: RunObserver,
+): Promise<RunOutcome> {
+  warnOfUnknownOptions('runExperiment', options, {
+    ...{ store: true, output: true, signal: true },
+    ...{ keepData: true, checkTimeLimitMs: true, command: true, stopAtFirstViolation: true },
+  });
+  checkRunOptions(options);
+  checkExperiment(experiment);
+  const { nodes, callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
+  const workload = resolveWorkload(experiment);
+  // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
+  const limits = {
+    timeLimitMs: options.checkTimeLimitMs,
+    callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
+  };
+  const check = HistoryCheck.of(workload ?? workloads.kv(), limits, experiment.besides);
+  warnOfLongKeysCheck(experiment);
+  const instant = anchorNow();
+  const folder = await RunFolder.create(options.store, experiment.name, instant);
+  const guard = new CallGuard();
+  const environmentOptions = {
+    nodes,
+    runId: randomBytes(4).toString('hex'),
+    directory: folder.path,
+    keepData: options.keepData ?? false,
+    facilities: experiment.nemesis?.facilities ?? [],
+  };
+  const made = await guard
+    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
+      checkEnvironment(await experiment.makeEnvironment(environmentOptions)),
+    )
+    .catch(async (error: unknown) => {
+      await folder.remove();
+      throw error;
+    });
+  const environment = guardEnvironment(made, guard, callTimeoutMs);
+  const { output, signal, stopAtFirstViolation = false } = options;
+  const run = new Run(experiment, {
+    ...{ environment, guard, folder, callTimeoutMs, output, signal, observer },
+    ...{ check, stopAtFirstViolation },
+    minOperations: minOperationsOf(experiment),
+  });
+  let record: ExperimentRecord;
+  try {
+    await folder.becomeLatest();
+    record = {
+      ...describe(experiment, environment, toIso(instant)),
+      ...recordOfWorkload(workload),
+      ...(options.command === undefined ? {} : { command: options.command(environment) }),
+    };
+    await folder.writeJson('experiment', record);
+    await run.perform();
+  } finally {
+    await run.tearDown();
+  }
+  const { problems: troubles, finalState: ending, nemeses, minOperations, stoppedAtSeconds, leftOut } = run;
+  const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
+  const final: ExperimentRecord = {
+    ...record,
+    nemeses,
+    minOperations,
+    ...(troubles.length === 0 ? {} : { troubles }),
+    ...(laterNodes.length === 0 ? {} : { laterNodes }),
+    ...(ending === undefined ? {} : { ending }),
+    ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
+    ...(leftOut.length === 0 ? {} : { leftOut }),
+    memory: run.memory.use,
+  };
+  await folder.writeJson('experiment', final);
+  await folder.writeClocks(run.monitor.clocks);
+  for (const id of [...nodes, ...laterNodes]) await folder.collectLog(id, environment.logFile(id));
+  let events = run.recorder.isComplete ? run.recorder.events : undefined;
+  const history = events ?? folder.history();
+  const { clocks } = run.monitor;
+  const records = { experiment: final, workload, check, history, clocks };
+  const results = await finishCheck(folder, records);
+  await storeResults(folder, records, results);
+  return {
+    ...{ folder, experiment: final, results },
+    get history() {
+      return (events ??= [...history]);
+    },
+  };
+}
+
+/** About an hour of the workloads that run beside the main one. */
+const MANY_KEYS_OPERATIONS = 160_000;
+
+function warnOfLongKeysCheck(experiment: Experiment): void {
+  const planned = (planWorkload(experiment).keys?.ratePerSecond ?? 0) * experiment.timeLimitSeconds;
+  if (planned > MANY_KEYS_OPERATIONS)
+    warn(
+      `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which takes long; the workload kv alone is checked in bounded memory`,
+    );
+}
+
+/** A run is inconclusive with fewer successful operations than this share of those planned. */
+const MIN_SHARE = 1 / 4;
+/** Lower for locks, whose clients wait most of the time. */
+const MIN_SHARE_OF_LOCKS = 1 / 40;
+
+function minOperationsOf(experiment: Experiment): number {
+  const { timeLimitSeconds, ratePerSecond, besides } = experiment;
+  const { keys } = planWorkload(experiment);
+  const share = experiment.workload === 'lock' && keys !== undefined ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
+  const allPerSecond = ratePerSecond + (besides === undefined ? 0 : (keys?.ratePerSecond ?? 0));
+  return experiment.minOperations ?? Math.floor(timeLimitSeconds * allPerSecond * share);
+}
+
+function describe(
+  experiment: Experiment,
+  environment: Environment,
+  startedAt: string,
+): Omit<ExperimentRecord, 'model'> {
+  const { timeLimitSeconds, ratePerSecond, besides } = experiment;
+  return {
+    name: experiment.name,
+    system: environment.system.name,
+    environment: environment.name,
+    environmentDescription: environment.description,
+    nodes: experiment.nodes,
+    workload: typeof experiment.workload === 'string' ? experiment.workload : experiment.workload.name,
+    ...(besides === undefined ? {} : { besides }),
+    nemeses: experiment.nemesis?.names ?? [],
+    demandsEveryKind: true,
+    seed: experiment.seed,
+    timeLimitSeconds,
+    concurrency: experiment.concurrency,
+    ratePerSecond,
+    startedAt,
+    version: VERSION,
+    operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
+    minOperations: minOperationsOf(experiment),
+    hasRaftLogs: experiment.hasRaftLogs ?? true,
+    hasLeader: environment.system.leadership !== 'none',
+  };
+}

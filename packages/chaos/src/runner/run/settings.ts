@@ -1,0 +1,91 @@
+import { z } from 'zod';
+
+import { ChaosError } from '../../errors.ts';
+import { RULES } from '../history/run-notes.ts';
+import { parseDuration } from '../../util/temporal.ts';
+
+export function whole(least: number, most: number): z.ZodType<number> {
+  const message = `expected a whole number from ${least} to ${most}`;
+  return z.coerce.number(message).int(message).min(least, message).max(most, message);
+}
+
+/** A duration from `least` seconds to a day, in seconds. */
+function seconds(least: number): z.ZodType<number> {
+  return z.union([z.string(), z.number()]).transform((given, context) => {
+    try {
+      const found = parseDuration(String(given)) / 1000;
+      if (found >= least && found <= 86_400) return found;
+      context.addIssue({ code: 'custom', message: `expected a duration from ${least} s to 24 h` });
+    } catch (error) {
+      if (!(error instanceof ChaosError)) throw error;
+      context.addIssue({ code: 'custom', message: error.message });
+    }
+    return z.NEVER;
+  });
+}
+
+/** A list, or a text with commas. */
+export const list: z.ZodType<string[]> = z
+  .union([z.string(), z.array(z.string())])
+  .transform((given) =>
+    (typeof given === 'string' ? given.split(',') : given)
+      .map((name) => name.trim())
+      .filter((name) => name !== ''),
+  );
+
+/** The name of a run, which is also the name of its folder. */
+export const runName = z
+  .string()
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/,
+    'expected letters, digits, dots, dashes and underscores, at most 64',
+  )
+  .refine((name) => name !== 'latest', '"latest" is reserved');
+
+const MAX_NODES = 9;
+
+/** The name of a node is also that of its log file. */
+function areNodeNames(names: readonly string[]): boolean {
+  const areDistinct = new Set(names).size === names.length;
+  return areDistinct && names.length <= MAX_NODES && names.every((name) => /^\w[\w.-]*$/.test(name));
+}
+
+const nodes = z.unknown().transform((given, context): number | string[] => {
+  const isCount = typeof given === 'number' || (typeof given === 'string' && !Number.isNaN(Number(given)));
+  const found = isCount ? whole(1, MAX_NODES).safeParse(given).data : list.safeParse(given).data;
+  if (typeof found === 'number' || (found?.[0] !== undefined && areNodeNames(found))) return found;
+  const message = `expected a whole number from 1 to ${MAX_NODES}, or as many different names`;
+  context.addIssue({ code: 'custom', message });
+  return z.NEVER;
+});
+
+/** The settings that a test file, an experiment file and the flags have in common. */
+export const SETTINGS = {
+  name: runName,
+  nodes,
+  timeLimit: seconds(1),
+  interval: seconds(2),
+  overlap: whole(1, 9),
+  concurrency: whole(1, 1000),
+  rate: z.coerce
+    .number('expected operations per second')
+    .positive('expected operations per second, above 0')
+    .max(100_000, 'expected at most 100000 operations per second'),
+  seed: whole(0, 4_294_967_295),
+  keys: whole(1, 1000),
+  minOperations: whole(0, 1_000_000_000),
+  diskSize: whole(32, 1_000_000),
+  port: whole(1, 65_535),
+  waive: list.pipe(
+    z.array(
+      z.enum(RULES, {
+        error: ({ input }) => `expected some of ${RULES.join(', ')}, found ${JSON.stringify(input)}`,
+      }),
+    ),
+  ),
+} as const;
+
+/** `n1`, `n2` and so on. */
+export function numberedNodes(count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
+}

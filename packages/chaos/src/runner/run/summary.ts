@@ -1,0 +1,214 @@
+import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
+import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
+import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
+import { describeCrash } from '../verdict/rules/crashes.ts';
+import { firstFew } from '../report/finished-run.ts';
+import { formatDuration } from '../../util/temporal.ts';
+import { formatMegabytes } from './memory-monitor.ts';
+import { LONG_RUN_SECONDS } from './progress.ts';
+
+type Windows = Results['faults']['windows'];
+
+/** Longer lists are cut, or summed up, so that the summary fits a screen. The report has all of them. */
+const MAX_ITEMS = 3;
+const LABEL_WIDTH = 12;
+
+/** A human-readable summary of a run. */
+export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
+  const { operations, faults } = results;
+  return [
+    '',
+    `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
+    ...reasons(results),
+    ...crashes(results),
+    `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
+    ...labelled('Checked', checked(results)),
+    ...workloadChecks(results).flatMap((check) => isolation(check, results)),
+    ...firstViolation(experiment, results),
+    ...leaders(experiment, results),
+    `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
+    ...firstFew(withoutEffect(faults.windows), MAX_ITEMS - 1).map((line) => `  - ${line}`),
+    ...exposure(experiment, results),
+    ...recoveries(results),
+    ...memory(experiment, results),
+    `Seed:       ${experiment.seed}`,
+    ...(experiment.command === undefined ? [] : [`Run again:  ${experiment.command}`]),
+    `Report:     ${report}`,
+    '',
+  ].join('\n');
+}
+
+function labelled(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, at) => (at === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + line);
+}
+
+/** Only the first cycle is shown with its edges. */
+function reasons(results: Results): string[] {
+  const findings = explainReasons(fewReasons(results), workloadChecks(results));
+  const explained = findings.find(({ details }) => details.length > 0);
+  return findings.flatMap((finding) => [
+    `  - ${finding.line}`,
+    ...(finding === explained ? finding.details : []).map((detail) => `      ${detail}`),
+  ]);
+}
+
+/** The levels that hold, and the anomalies that are allowed: one as an example, unless there are violations to show. */
+function isolation(check: CheckReport, { verdict }: Results): string[] {
+  const { allowed = [] } = check;
+  const [example] = verdict === 'invalid' ? [] : allowed;
+  const names = allowed
+    .filter((one) => one !== example)
+    .map(({ name, type = '', sentence }) =>
+      // A level may forbid an anomaly, and allow the one that needs the order of time or of a process.
+      /-(realtime|process)$/.test(type) ? type : (name ?? sentence),
+    );
+  const findings = describeIsolation({ ...check, allowed: example === undefined ? [] : [example] });
+  return [
+    ...findings.flatMap(({ label, line, details }) =>
+      labelled(label, [line, ...details.map((one) => `  ${one}`)]),
+    ),
+    ...labelled('Allowed', names.length === 0 ? [] : [[...new Set(names)].join(', ')]),
+  ];
+}
+
+/** The first reasons of each check, so that one with many violations does not hide the others. */
+function fewReasons({ verdict, reasons: all }: Results): string[] {
+  if (verdict !== 'invalid') return firstFew(all, 2 * MAX_ITEMS);
+  const checkOf = (reason: string): string => reason.split(':', 1)[0] as string;
+  const firsts = all.filter((one, at) => all.findIndex((other) => checkOf(other) === checkOf(one)) === at);
+  const shown = new Set([...new Set([...firsts, ...all])].slice(0, MAX_ITEMS + 1));
+  const more = all.length - shown.size;
+  return [
+    ...new Set(all.filter((one) => shown.has(one))),
+    ...(more > 0 ? [`and ${more} more in results.json`] : []),
+  ];
+}
+
+/** Every crash is counted; the first is shown with the end of its log. */
+function crashes({ crashes: all = [] }: Results): string[] {
+  const first = all.find(({ isAtStart }) => !isAtStart) ?? all[0];
+  if (first === undefined) return [];
+  const nodes = [...new Set(all.map(({ node }) => node))].join(', ');
+  const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
+  return labelled('Crashes', [head, ...first.log.slice(-MAX_ITEMS).map((line) => `| ${line.slice(0, 160)}`)]);
+}
+
+function checked(results: Results): string[] {
+  const { keys, rules = [] } = results;
+  const checks = workloadChecks(results);
+  const lines = checks.map((check) => describeCheck(check, keys === undefined));
+  if (keys !== undefined) {
+    const wrong = [...new Set(keys.violations.map(({ check }) => check))].join(', ');
+    lines.push(
+      `${keys.operations} transactions, watches, leases and locks: ${keys.verdict}${wrong && ` (${wrong})`}`,
+    );
+  }
+  const byVerdict = (['invalid', 'unknown', 'valid'] as const).flatMap((verdict) => {
+    const names = rules.filter((rule) => rule.verdict === verdict).map(nameOfRule);
+    return names.length === 0 ? [] : [`${names.join(', ')}: ${verdict}`];
+  });
+  return byVerdict.length === 0 ? lines : [...lines, byVerdict.join('; ')];
+}
+
+function nameOfRule(rule: CheckReport): string {
+  return rule.name === 'durability' ? `durability (${describeCounts(rule)})` : rule.name;
+}
+
+function describeCheck(check: CheckReport, hasFigures: boolean): string {
+  const { name, model, verdict, counts, milliseconds = 0 } = check;
+  const took = formatDuration(milliseconds);
+  if (model !== undefined)
+    return `${counts?.['operations'] ?? 0} operations against the model "${model}" in ${took}: ${verdict}`;
+  const figures = hasFigures ? describeCounts(check) : '';
+  return `${name}${figures === '' ? '' : ` (${figures})`} in ${took}: ${verdict}`;
+}
+
+function firstViolation(
+  { stoppedAtSeconds }: ExperimentRecord,
+  { firstViolationSeconds }: Results,
+): string[] {
+  if (firstViolationSeconds === undefined) return [];
+  const stopped = stoppedAtSeconds === undefined ? '' : ', which was stopped there';
+  return [`Violation:  the first one ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`];
+}
+
+function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
+  const { elections, terms, invariants, reigns } = results;
+  if (hasRaftLogs !== false)
+    return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
+  if (hasLeader === false || reigns.length === 0) return [];
+  const names = reigns.map(({ node }) => node);
+  return [
+    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}`,
+  ];
+}
+
+function exposure({ leftOut = [] }: ExperimentRecord, results: Results): string[] {
+  const { exercised = [], notExercised = [] } = results.exposure ?? {};
+  const kinds =
+    leftOut.length > MAX_ITEMS ? [`${leftOut.length} kinds of faults`] : leftOut.map(({ kind }) => kind);
+  const untested = [...notExercised, ...(kinds.length === 0 ? [] : [`left out ${kinds.join(', ')}`])];
+  if (results.exposure === undefined && untested.length === 0) return [];
+  return [
+    ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),
+    `Untested:   ${untested.join('; ') || 'nothing that the run planned'}`,
+  ];
+}
+
+function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results): string[] {
+  if (use === undefined || timeLimitSeconds < LONG_RUN_SECONDS) return [];
+  return [`Memory:     at most ${formatMegabytes(use.peakRssBytes)} in the runner while the nodes ran`];
+}
+
+function verdictSentence({ system }: ExperimentRecord, { verdict, waived = [] }: Results): string {
+  const except = waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`;
+  switch (verdict) {
+    case 'valid':
+      return `no violation found in ${system}${except}.`;
+    case 'invalid':
+      return `${system} violated its guarantees${except}.`;
+    case 'unknown':
+      return `this run is inconclusive${except}.`;
+  }
+}
+
+function byFunction({ operations }: Results): string {
+  const parts = Object.entries(operations.byFunction).map(
+    ([f, { ok, fail, info }]) => `${f} ${ok}/${fail}/${info}`,
+  );
+  return parts.length === 0 || parts.length > MAX_ITEMS ? '' : ` (${parts.join(', ')})`;
+}
+
+function kinds(windows: Windows, status: 'installed' | 'indeterminate'): string {
+  const counts = new Map<string, number>();
+  for (const fault of windows)
+    if (fault.status === status) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1);
+  if (counts.size > MAX_ITEMS) return ` (${counts.size} kinds)`;
+  const parts = [...counts].map(([kind, count]) => (count === 1 ? kind : `${count} ${kind}`));
+  return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
+}
+
+/** Why the faults of a kind that never took effect did not. */
+function withoutEffect(windows: Windows): string[] {
+  const installed = new Set(windows.filter(({ status }) => status === 'installed').map(({ kind }) => kind));
+  const lines = windows
+    .filter(({ kind }) => !installed.has(kind))
+    .map(({ kind, status, reason = 'no reason given' }) => `${status} ${kind}: ${reason}`);
+  return [...new Set(lines)];
+}
+
+/** How soon after each fault a write was taken. */
+function recoveries({ recoveries: all }: Results): string[] {
+  if (all.length === 0) return [];
+  const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
+    `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;
+  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}`];
+  const sorted = all.toSorted(
+    (a, b) => (a.milliseconds ?? Number.MAX_VALUE) - (b.milliseconds ?? Number.MAX_VALUE),
+  );
+  const [median, slowest] = [sorted[sorted.length >> 1], sorted.at(-1)] as [
+    (typeof all)[number],
+    (typeof all)[number],
+  ];
+  return [`Recovery:   ${describe({ ...median, kind: 'median' })}; slowest after ${describe(slowest)}`];
+}

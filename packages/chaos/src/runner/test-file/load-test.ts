@@ -1,0 +1,65 @@
+import { existsSync } from 'node:fs';
+import * as modules from 'node:module';
+import { extname, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { TestDefinition } from './test-definition.ts';
+
+const EXTENSION = extname(import.meta.url);
+
+export function isTestFile(path: string): boolean {
+  return /\.[cm]?[jt]s$/.test(path);
+}
+
+/**
+ * The test that a file exports: by default or, as a `variant`, by name; `no-failover` names `noFailover`.
+ * Throws `bad_arguments`, or `bad_test` if the file throws.
+ */
+export async function loadTest(path: string, variant?: string): Promise<TestDefinition> {
+  const tests = new Map<string, TestDefinition>();
+  for (const [name, value] of Object.entries(await importFile(resolve(path)))) {
+    // The file may have its own copy of this package, so a test is known by its shape.
+    const { definition } = (value ?? {}) as { definition?: TestDefinition };
+    if (definition !== undefined) tests.set(dashed(name), definition);
+  }
+  const test = tests.get(dashed(variant ?? 'default'));
+  if (test !== undefined) return test;
+  const variants = [...tests.keys()].filter((name) => name !== 'default').join(', ');
+  const missing = variant === undefined ? 'no `export default defineTest({ … })`' : `no variant ${variant}`;
+  throw new ChaosError(
+    'bad_arguments',
+    `${path} has ${missing}${variants && `; --variant takes ${variants}`}`,
+  );
+}
+
+async function importFile(file: string): Promise<Readonly<Record<string, unknown>>> {
+  if (!existsSync(file))
+    throw new ChaosError('bad_arguments', `cannot read the test ${file}: file not found`);
+  providePackage(file);
+  try {
+    return (await import(pathToFileURL(file).href)) as Record<string, unknown>;
+  } catch (cause) {
+    const { name, code, stack } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
+    if (name === 'ChaosError')
+      throw new ChaosError('bad_arguments', `${file}: ${messageOf(cause)}`, { cause });
+    const why =
+      code === 'ERR_UNKNOWN_FILE_EXTENSION'
+        ? 'TypeScript needs Node.js 22.18 or later, or the package tsx and NODE_OPTIONS="--import tsx"'
+        : (stack?.replace(/\n +at .*\bnode:.*/g, '') ?? messageOf(cause));
+    throw new ChaosError('bad_test', `cannot load ${file}: ${why}`, { cause });
+  }
+}
+
+function providePackage(file: string): void {
+  try {
+    modules.createRequire(file).resolve('@seaworthy/chaos/package.json');
+  } catch {
+    const data = new URL(`../index${EXTENSION}`, import.meta.url).href;
+    modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });
+  }
+}
+
+function dashed(name: string): string {
+  return name.replaceAll(/(?<=.)[A-Z]/g, '-$&').toLowerCase();
+}

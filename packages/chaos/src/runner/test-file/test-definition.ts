@@ -1,0 +1,132 @@
+import type { IsolationLevelName } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import type { Client } from '../clients/connection.ts';
+import { ENVIRONMENT_CHOICES, type EnvironmentChoice } from '../environment/choose-environment.ts';
+import type { SystemDefinition } from '../environment/define-system.ts';
+import type { SshOptions } from '../environment/ssh/ssh-options.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
+import { ChaosError } from '../../errors.ts';
+import type { Rule } from '../history/run-notes.ts';
+import type { NemesisOptions } from '../nemesis/make-nemesis.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
+import { SETTINGS, whole } from '../run/settings.ts';
+import { parseDefinition } from '../../util/parse-definition.ts';
+import { isolationLevel } from '../workloads/options.ts';
+import type { BuiltInWorkloadName, Workload } from '../workloads/workload.ts';
+
+/** A number of seconds, or a text such as `'90s'` or `'6h'`. */
+export type Duration = number | string;
+
+/** A whole test. Relative paths start at the working directory. */
+export interface TestDefinition<Port extends string = string> {
+  /** Names the folder of its runs. Default: system and workload. */
+  readonly name?: string;
+  /** Optional with `compose`. */
+  readonly system?: SystemDefinition<Port> | SystemUnderTest;
+  /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. */
+  readonly client: Client<Port> | string | readonly string[];
+  readonly workload: BuiltInWorkloadName | Workload;
+  /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
+  readonly isolation?: IsolationLevelName;
+  /** Names of faults and of their groups, and faults of your own. Default: all that fit. */
+  readonly nemesis?: NonNullable<NemesisOptions['faults']> | Nemesis;
+  /** How many, or their names; with `compose`, names of services. Default: 3, or one for each host of `ssh`. */
+  readonly nodes?: number | readonly string[];
+  /** The nodes are services of this compose file, or of these merged files. */
+  readonly compose?: string | readonly string[];
+  /** With `compose`: the clients' port inside the containers. */
+  readonly port?: number;
+  /** With `compose`: the services that may reach outside the run. Default: none. */
+  readonly allowOutside?: readonly string[];
+  /** The nodes run on these machines. */
+  readonly ssh?: SshOptions;
+  /** Where the nodes run without `compose` and `ssh`. Default `auto`. */
+  readonly env?: EnvironmentChoice;
+  /** How long faults are injected. Default: 6 s for each kind, at least 30 s; without `nemesis`, 40 s for each node. */
+  readonly timeLimit?: Duration;
+  /** About how long a fault, and the gap after it, lasts. Default 3 s. */
+  readonly interval?: Duration;
+  /** The most faults at once. Default 1. */
+  readonly overlap?: number;
+  /** Operations per second, in total. Default 100. */
+  readonly rate?: number;
+  /** Client processes. Default: three for each node. */
+  readonly concurrency?: number;
+  /** Default: random. */
+  readonly seed?: number;
+  /** How many keys are in use at a time. */
+  readonly keys?: number;
+  /** With fewer successful operations the verdict is `unknown`. Default: a quarter of those planned. */
+  readonly minOperations?: number;
+  /** The rules that the system does not promise to keep. The verdict names them. */
+  readonly waive?: readonly Rule[];
+  /** The size of a node's disk under disk faults, in MiB. */
+  readonly diskSize?: number;
+  /** The timeout of an operation. Default 2000. */
+  readonly operationTimeoutMs?: number;
+  /** How long the cluster may take to start, and to recover at the end. Default 30,000. */
+  readonly startTimeoutMs?: number;
+}
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null;
+const isTexts = (value: unknown): boolean => [value].flat().every((word) => typeof word === 'string');
+const milliseconds = whole(1, 86_400_000);
+
+/** The parts are validated by the functions that make use of them. */
+const schema = z
+  .strictObject({
+    ...SETTINGS,
+    system: z.custom(isObject, 'expected an object such as { name, ports, command }'),
+    nemesis: z.custom(isObject, "expected a list of faults, such as ['partition', 'kill']"),
+    compose: z.custom(isTexts, 'expected the path of a compose file'),
+    allowOutside: z.array(z.string(), "expected the names of services, such as ['app']"),
+    ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
+    isolation: isolationLevel,
+    env: z.enum(ENVIRONMENT_CHOICES),
+    operationTimeoutMs: milliseconds,
+    startTimeoutMs: milliseconds,
+  })
+  .partial()
+  .extend({
+    client: z.custom(
+      (value) => typeof value === 'function' || isTexts(value),
+      'expected a function, or the path of a program',
+    ),
+    workload: z.custom(
+      (value) => typeof value === 'string' || isObject(value),
+      'expected the name of a workload, or an object such as { name, generator, checker }',
+    ),
+  });
+
+/** A definition with its durations in seconds. */
+export type ParsedTest = Omit<TestDefinition, 'timeLimit' | 'interval'> & {
+  readonly timeLimit?: number;
+  readonly interval?: number;
+};
+
+/** Throws `bad_arguments` with every mistake. */
+export function parseTest(definition: TestDefinition): ParsedTest {
+  const test = parseDefinition('test', schema, definition) as ParsedTest;
+  const conflict = findConflict(test);
+  if (conflict !== undefined) throw new ChaosError('bad_arguments', conflict);
+  return test;
+}
+
+function findConflict({
+  system,
+  compose,
+  ssh,
+  env,
+  nodes,
+  port,
+  allowOutside,
+}: ParsedTest): string | undefined {
+  const places = Object.entries({ compose, ssh, env }).filter(([, given]) => given !== undefined);
+  if (places.length > 1) return `expected one of ${places.map(([name]) => name).join(' and ')}, found both`;
+  if (compose !== undefined)
+    return Array.isArray(nodes) ? undefined : 'nodes: with compose, expected the names of its services';
+  if (system === undefined) return 'expected a system, or a compose file';
+  if (allowOutside !== undefined) return 'allowOutside: requires compose';
+  return port === undefined ? undefined : 'port: requires compose';
+}

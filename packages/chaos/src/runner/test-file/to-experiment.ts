@@ -1,0 +1,102 @@
+import { programClient } from '../clients/program-client.ts';
+import { chooseEnvironment } from '../environment/choose-environment.ts';
+import { createComposeEnvironment } from '../environment/containers/compose/compose-environment.ts';
+import { defineSystem, type SystemDefinition } from '../environment/define-system.ts';
+import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
+import { ChaosError } from '../../errors.ts';
+import type { FaultPlan } from '../nemesis/fault-plan.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
+import { THOROUGH_MS_PER_NODE } from '../nemesis/planner.ts';
+import { checkExperiment } from '../run/check-experiment.ts';
+import type { Experiment } from '../run/experiment.ts';
+import { atIsolation } from '../run/recorded-workload.ts';
+import { numberedNodes } from '../run/settings.ts';
+import { definedOf } from '../../util/defined-of.ts';
+import { describeUnknown } from '../../util/unknown-names.ts';
+import { parseIsolation } from '../workloads/options.ts';
+import { builtInWorkload } from '../workloads/resolve-workload.ts';
+import { defineWorkload, type Workload } from '../workloads/workload.ts';
+import { workloads } from '../workloads/workloads.ts';
+import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
+
+/** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
+export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {
+  const test = parseTest(definition);
+  const {
+    client,
+    nodes: given = test.ssh?.hosts.length ?? 3,
+    keys,
+    minOperations,
+    operationTimeoutMs,
+  } = test;
+  const nodes = typeof given === 'number' ? numberedNodes(given) : given;
+  const system = test.system && systemOf(test.system);
+  const workload = workloadOf(test);
+  const faults = nemesisOf(test, plan);
+  // The default faults need this long to kill and to isolate every node, and named ones to occur once each.
+  const neededSeconds =
+    test.nemesis === undefined
+      ? (THOROUGH_MS_PER_NODE / 1000) * nodes.length
+      : Math.max(30, 6 * (faults.names?.length ?? 0));
+  const experiment: Experiment = {
+    name: test.name ?? `${system?.name ?? 'compose'}-${workload.name}`.replace(/^\W|[^\w.-]/g, '_'),
+    makeEnvironment: environmentOf(test, system),
+    client: typeof client === 'function' ? client : programClient(client),
+    nemesis: faults,
+    timeLimitSeconds: test.timeLimit ?? neededSeconds,
+    concurrency: test.concurrency ?? 3 * nodes.length,
+    ratePerSecond: test.rate ?? 100,
+    hasRaftLogs: false,
+    ...{ nodes, workload, seed },
+    ...definedOf({
+      keys,
+      minOperations,
+      operationTimeoutMs,
+      waive: test.waive,
+      leaderTimeoutMs: test.startTimeoutMs,
+    }),
+  };
+  checkExperiment(experiment);
+  return experiment;
+}
+
+export function workloadOf({
+  workload,
+  isolation,
+}: Pick<TestDefinition, 'workload' | 'isolation'>): Workload {
+  const found = typeof workload === 'string' ? builtInWorkload(workload) : defineWorkload(workload);
+  const level = parseIsolation(isolation);
+  if (found !== undefined) return level === undefined ? found : atIsolation(found, level, 'isolation');
+  throw new ChaosError(
+    'bad_arguments',
+    describeUnknown('workload', workload as string, Object.keys(workloads)),
+  );
+}
+
+/** Only a `SystemUnderTest` has `hasStatus`, or a `runtime` without `ports`. */
+function systemOf(system: SystemDefinition | SystemUnderTest): SystemUnderTest {
+  const isUnderTest =
+    'hasStatus' in system || (system.ports === undefined && 'runtime' in system && 'status' in system);
+  return isUnderTest ? (system as SystemUnderTest) : defineSystem(system as SystemDefinition);
+}
+
+function environmentOf(test: ParsedTest, system: SystemUnderTest | undefined): Experiment['makeEnvironment'] {
+  const { compose = [], port, allowOutside, ssh, env = 'auto', diskSize } = test;
+  return async (given) => {
+    const options = { ...given, ...definedOf({ diskMegabytes: diskSize }) };
+    if (system === undefined || test.compose !== undefined)
+      return await createComposeEnvironment({ ...options, system, compose, port, allowOutside });
+    if (ssh !== undefined) return await createSshEnvironment({ ...options, system, ssh });
+    return await chooseEnvironment(env, { ...options, system });
+  };
+}
+
+function nemesisOf({ nemesis: faults, overlap, interval }: ParsedTest, plan: FaultPlan | undefined): Nemesis {
+  if (faults === undefined || !('run' in faults))
+    return nemesis({ faults, overlap, intervalMs: interval && 1000 * interval, plan });
+  const [stray] = Object.keys(definedOf({ overlap, interval, plan }));
+  if (stray === undefined) return faults;
+  throw new ChaosError('bad_arguments', `${stray}: requires a list of faults as the test's nemesis`);
+}

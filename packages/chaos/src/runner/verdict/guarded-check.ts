@@ -1,0 +1,156 @@
+import { performance } from 'node:perf_hooks';
+import { inspect } from 'node:util';
+import { createContext, Script } from 'node:vm';
+
+import { z } from 'zod';
+
+import type { Check, Checker, CheckerResult, ReportedResult } from '../checkers/checker.ts';
+import { ISOLATION_FIELDS, violationSchema } from '../checkers/violation-schema.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { MAX_TIMER_MS, withDeadline } from '../../util/deadline.ts';
+import { formatDuration } from '../../util/temporal.ts';
+import type { CheckReport } from './results.ts';
+
+export interface CheckLimits {
+  /** How long `finish` may search. Default 120,000. */
+  readonly timeLimitMs?: number | undefined;
+  /** The deadline of each call of a checker; `finish` gets `timeLimitMs` on top. Default 60,000. */
+  readonly callTimeoutMs?: number | undefined;
+}
+
+/** Further violations of a checker are counted, but not stored. */
+const MAX_VIOLATIONS = 1000;
+
+const checkerResult = z
+  .object({
+    verdict: z.enum(['valid', 'invalid', 'unknown']),
+    violations: z.array(violationSchema).default([]),
+    reason: z.string().optional(),
+    counts: z.record(z.string(), z.number()).optional(),
+    ...ISOLATION_FIELDS,
+  })
+  .refine(({ verdict, violations }) => verdict === 'invalid' || violations.length === 0, {
+    path: ['verdict'],
+    message: 'expected "invalid", since there are violations',
+  });
+
+/** A script's timeout is the only way to end a function that never returns to the event loop. */
+const CALL = new Script('act()');
+const SANDBOX = createContext({ act: undefined });
+
+/** One check by a test's checker. Every method fails with `bad_test` if the checker throws, hangs or answers nonsense. */
+export class GuardedCheck {
+  readonly #checker: Checker<ReportedResult>;
+  readonly #check: Check<ReportedResult>;
+  readonly #callTimeoutMs: number;
+  readonly #timeLimitMs: number;
+  #milliseconds = 0;
+  #wasViolated = false;
+
+  constructor(
+    checker: Checker<ReportedResult>,
+    { timeLimitMs = 120_000, callTimeoutMs = 60_000 }: CheckLimits,
+  ) {
+    this.#checker = checker;
+    this.#callTimeoutMs = callTimeoutMs;
+    this.#timeLimitMs = timeLimitMs;
+    const check = this.#call<Partial<Check<ReportedResult>> | undefined>('start()', () =>
+      checker.start({ timeLimitMs }),
+    );
+    if (typeof check?.observe !== 'function' || typeof check.finish !== 'function')
+      throw this.#mistake(`start() must return { observe, finish }, but returned ${show(check)}`);
+    this.#check = check as Check<ReportedResult>;
+  }
+
+  observe(events: readonly HistoryEvent[]): void {
+    const observe: (event: HistoryEvent) => unknown = this.#check.observe.bind(this.#check);
+    this.#call('observe()', () => {
+      for (const event of events) {
+        const returned = observe(event);
+        if (!(returned instanceof Promise)) continue;
+        returned.catch(() => undefined);
+        throw new Error('it must not be asynchronous');
+      }
+    });
+  }
+
+  isViolated(): boolean {
+    const answer: unknown = this.#call('isViolated()', () => this.#check.isViolated?.() ?? false);
+    if (answer instanceof Promise) answer.catch(() => undefined);
+    if (typeof answer !== 'boolean')
+      throw this.#mistake(`isViolated() must return true or false, but returned ${show(answer)}`);
+    return (this.#wasViolated ||= answer);
+  }
+
+  async finish(): Promise<CheckReport> {
+    const timeoutMs = Math.min(this.#timeLimitMs + this.#callTimeoutMs, MAX_TIMER_MS);
+    const pending = this.#call('finish()', () => this.#check.finish(), timeoutMs);
+    const start = performance.now();
+    const never = new AbortController().signal;
+    const returned = await withDeadline(timeoutMs, never, async () => await pending).catch(
+      (cause: unknown) => {
+        throw this.#mistake(`finish() failed: ${messageOf(cause)}`, cause);
+      },
+    );
+    this.#milliseconds += performance.now() - start;
+    return this.#report(returned);
+  }
+
+  /** Like {@link finish}, for a checker that answers at once, as the built-in ones do. */
+  finishNow(): CheckReport {
+    return this.#report(this.#call('finish()', () => this.#check.finish(), MAX_TIMER_MS));
+  }
+
+  #report(returned: unknown): CheckReport {
+    const { violations, ...result } = this.#validate(returned);
+    const { name, model } = this.#checker;
+    const omitted = violations.length - MAX_VIOLATIONS;
+    return {
+      name,
+      ...(model === undefined ? {} : { model }),
+      ...result,
+      violations: violations.slice(0, MAX_VIOLATIONS),
+      ...(omitted > 0 ? { counts: { ...result.counts, 'violations not listed': omitted } } : {}),
+      milliseconds: this.#milliseconds,
+    };
+  }
+
+  #validate(returned: unknown): CheckerResult {
+    const parsed = checkerResult.safeParse(returned);
+    if (!parsed.success) {
+      const [{ path, message }] = parsed.error.issues as [z.core.$ZodIssue];
+      const place = path.length === 0 ? '' : `${path.join('.')}: `;
+      throw this.#mistake(`finish() returned ${show(returned)}; ${place}${message}`);
+    }
+    if (this.#wasViolated && parsed.data.verdict !== 'invalid')
+      throw this.#mistake(`finish() answered ${parsed.data.verdict} after isViolated() had answered true`);
+    return parsed.data as CheckerResult;
+  }
+
+  #call<Result>(name: string, act: () => Result, timeoutMs = this.#callTimeoutMs): Result {
+    const start = performance.now();
+    SANDBOX['act'] = act;
+    try {
+      return CALL.runInContext(SANDBOX, { timeout: Math.ceil(Math.min(timeoutMs, MAX_TIMER_MS)) }) as Result;
+    } catch (cause) {
+      const isLate = (cause as NodeJS.ErrnoException | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+      const what = isLate
+        ? `did not return within ${formatDuration(timeoutMs)}`
+        : `failed: ${messageOf(cause)}`;
+      throw this.#mistake(`${name} ${what}`, cause);
+    } finally {
+      SANDBOX['act'] = undefined;
+      this.#milliseconds += performance.now() - start;
+    }
+  }
+
+  #mistake(what: string, cause?: unknown): ChaosError {
+    if (cause instanceof ChaosError && cause.code === 'bad_test') return cause;
+    return new ChaosError('bad_test', `the checker ${this.#checker.name}: ${what}`, { cause });
+  }
+}
+
+function show(value: unknown): string {
+  return inspect(value, { depth: 1, breakLength: Infinity, maxArrayLength: 3, maxStringLength: 60 });
+}

@@ -1,0 +1,190 @@
+import type { CheckerResult } from '../checkers/checker.ts';
+import type { FaultRecord } from '../history/event.ts';
+import type { Json } from '../history/operation.ts';
+import type { FinalState, Rule } from '../history/run-notes.ts';
+import type { KeysResults } from '../workloads/ordered-keys/checker/check-keys.ts';
+
+export type { FinalState };
+
+export type Verdict = 'valid' | 'invalid' | 'unknown';
+
+/** A group of operations of the history that cannot be ordered. */
+export interface Anomaly {
+  readonly key: string;
+  /** One sentence a person can read. */
+  readonly sentence: string;
+  /** History indices of the invocations of the smallest set of operations that cannot be ordered. */
+  readonly operations: readonly number[];
+  readonly minimal: boolean;
+}
+
+/** A broken invariant of Raft, seen in the nodes' own logs. */
+export interface InvariantViolation {
+  readonly invariant: string;
+  readonly sentence: string;
+  readonly nodes: readonly string[];
+  readonly term?: number;
+  /** Nanoseconds since the start of the run, where known. */
+  readonly time?: number;
+}
+
+export interface Counts {
+  readonly ok: number;
+  readonly fail: number;
+  readonly info: number;
+}
+
+/** The period in which a node was leader, as the nodes reported it. */
+export interface LeaderTerm {
+  readonly node: string;
+  readonly term: number;
+  /** Nanoseconds since the start of the run. */
+  readonly from: number;
+  readonly to: number;
+}
+
+/** How a node's clocks differed, as measured during the run. */
+export interface ClockSample {
+  readonly node: string;
+  readonly time: number;
+  readonly wallOffsetMs: number;
+  readonly monotonicOffsetMs: number;
+}
+
+/** What one checker found. */
+export interface CheckReport extends CheckerResult {
+  readonly name: string;
+  /** The name of the model, if it checks linearizability. */
+  readonly model?: string;
+  /** The time spent in the checker. */
+  readonly milliseconds?: number;
+}
+
+/** The memory of the runner's process while the nodes ran. */
+export interface MemoryUse {
+  readonly peakRssBytes: number;
+  readonly samples: readonly {
+    readonly time: number;
+    readonly rssBytes: number;
+    readonly heapBytes: number;
+  }[];
+}
+
+/** An exit or restart of a node that the runner did not cause. */
+export interface Crash {
+  readonly node: string;
+  readonly description: string;
+  /** Nanoseconds since the start of the run. */
+  readonly time: number;
+  /** Set if it came before the first operation and fault, so that it violates no rule. */
+  readonly isAtStart: boolean;
+  /** The last lines that the node logged before it. */
+  readonly log: readonly string[];
+}
+
+/** What a run exercised and what it did not, each in a few words. */
+export interface Exposure {
+  readonly exercised: readonly string[];
+  readonly notExercised: readonly string[];
+}
+
+/** The contents of `results.json`. Times are nanoseconds since the start of the run unless said otherwise. */
+export interface Results {
+  readonly verdict: Verdict;
+  /** Why, in plain words; one line each. */
+  readonly reasons: readonly string[];
+  /** The results of the workload's checkers. Missing in the results of older releases. */
+  readonly checks?: readonly CheckReport[];
+  /** The results of the rules that hold for every workload. This and the next three are missing for runs of older releases. */
+  readonly rules?: readonly CheckReport[];
+  /** The rules that the test switched off. */
+  readonly waived?: readonly Rule[];
+  readonly crashes?: readonly Crash[];
+  readonly exposure?: Exposure;
+  /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
+  readonly firstViolationSeconds?: number;
+  readonly memory?: MemoryUse;
+  /** The first of `checks` that has a model. Without one, the model is `none`, and there are no operations. */
+  readonly linearizability: {
+    readonly verdict: Verdict;
+    readonly model: string;
+    readonly operations: number;
+    readonly anomalies: readonly Anomaly[];
+    readonly reason?: string;
+    readonly milliseconds: number;
+  };
+  /** The results of transactions, watches, leases and locks; missing if the run had none. */
+  readonly keys?: KeysResults;
+  readonly invariants: { readonly verdict: Verdict; readonly violations: readonly InvariantViolation[] };
+  readonly operations: Counts & { readonly byFunction: Readonly<Record<string, Counts>> };
+  readonly elections: number;
+  readonly terms: number;
+  readonly reigns: readonly LeaderTerm[];
+  readonly faults: {
+    readonly installed: number;
+    readonly skipped: number;
+    readonly indeterminate: number;
+    /** Each fault with its window; `to` is null if it was never healed. */
+    readonly windows: readonly (FaultRecord & { readonly from: number; readonly to: number | null })[];
+  };
+  /** From each heal to the first write that was taken and was invoked after it. */
+  readonly recoveries: readonly {
+    readonly faultId: string;
+    readonly kind: string;
+    readonly milliseconds: number | null;
+  }[];
+  readonly clocks: readonly ClockSample[];
+}
+
+/** The contents of `experiment.json`: everything that is needed to run it again. */
+export interface ExperimentRecord {
+  readonly name: string;
+  readonly system: string;
+  readonly environment: string;
+  readonly environmentDescription: string;
+  readonly nodes: readonly string[];
+  readonly workload: string;
+  /** The model of the workloads `kv` and `register`. For other workloads it is `kv`, and means nothing. */
+  readonly model: 'kv' | 'register';
+  /** The options of a built-in workload. */
+  readonly workloadOptions?: Readonly<Record<string, Json>>;
+  /** Set if the test defined the workload, so that it cannot be made again from this record. */
+  readonly isOwnWorkload?: boolean;
+  /** The default faults that did not fit the system, the environment or the time. */
+  readonly leftOut?: readonly { readonly kind: string; readonly reason: string }[];
+  /** False for a system without a leader. */
+  readonly hasLeader?: boolean;
+  /** When the run was stopped because a checker had found a violation, in seconds since the start. */
+  readonly stoppedAtSeconds?: number;
+  readonly memory?: MemoryUse;
+  /** Workloads of ordered keys that ran beside it. */
+  readonly besides?: readonly string[];
+  /** The kinds of faults. */
+  readonly nemeses: readonly string[];
+  /**
+   * Set if each of `nemeses` must take effect. Older releases stored the planned kinds there, requested or
+   * not.
+   */
+  readonly demandsEveryKind?: boolean;
+  readonly seed: number;
+  readonly timeLimitSeconds: number;
+  readonly concurrency: number;
+  readonly ratePerSecond: number;
+  /** When the run began: ISO 8601 with zone, for people. */
+  readonly startedAt: string;
+  readonly version: string;
+  /** The timeout of an operation. */
+  readonly operationTimeoutMs?: number;
+  /** With fewer successful operations the verdict is `unknown`. */
+  readonly minOperations?: number;
+  /** Whether the nodes log the events of Raft. */
+  readonly hasRaftLogs?: boolean;
+  /** Problems of the run itself, which make it inconclusive. */
+  readonly troubles?: readonly string[];
+  /** The shell command that runs it again, where that is known. */
+  readonly command?: string;
+  /** Nodes that were added during the run. */
+  readonly laterNodes?: readonly string[];
+  /** The final state; missing if the system cannot report it. */
+  readonly ending?: FinalState;
+}

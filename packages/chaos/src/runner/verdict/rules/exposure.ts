@@ -1,0 +1,70 @@
+import type { CheckerResult } from '../../checkers/checker.ts';
+import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
+import type { RunStart } from '../../history/run-notes.ts';
+import type { HistoryTally } from '../history-tally.ts';
+import type { CheckReport, Exposure, Results } from '../results.ts';
+
+type Facts = Pick<Results, 'faults' | 'reigns'>;
+
+/** Faults that come before the first write, or after the last operation, can destroy nothing that the run would miss. */
+export function judgeExposure({ firstWriteAt }: HistoryTally, { faults }: Facts): CheckerResult {
+  const installed = faults.windows.filter(({ status }) => status === 'installed');
+  if (firstWriteAt === undefined || installed.some(({ to }) => firstWriteAt < (to ?? Infinity)))
+    return { verdict: 'valid', violations: [] };
+  const reason =
+    'every fault was over before the first write was taken; let the workload write from the start, or raise the time limit';
+  return { verdict: 'unknown', violations: [], reason };
+}
+
+/** What a run exercised, and what it did not. `rules`: the reports of the rules that were not waived. */
+export function describeExposure(
+  run: RunStart,
+  tally: HistoryTally,
+  { faults, reigns }: Facts,
+  rules: readonly CheckReport[],
+): Exposure {
+  const exposure = { exercised: [] as string[], notExercised: [] as string[] };
+  const add = (count: number, what: string, lack: string | undefined): void => {
+    if (count > 0) exposure.exercised.push(what);
+    else if (lack !== undefined) exposure.notExercised.push(lack);
+  };
+  const lack = (nodes: readonly string[], what: string): void => {
+    if (nodes.length > 0) exposure.notExercised.push(`${what} ${nodes.join(', ')}`);
+  };
+  const installed = faults.windows.filter(({ status }) => status === 'installed');
+  const hit = new Set(installed.flatMap(({ nodes }) => nodes));
+  add(hit.size || installed.length, `faults on ${plural(hit.size, 'node')}`, 'faults');
+  if (installed.length > 0) {
+    const failovers =
+      run.leadership === 'none'
+        ? installed.filter(({ measured }) => measured?.['failoverMs'] !== undefined).length
+        : reigns.filter(({ node }, at) => at > 0 && node !== reigns[at - 1]?.node).length;
+    const mayFailOver = run.nodes.length > 1 && run.leadership !== 'fixed';
+    add(failovers, plural(failovers, 'failover'), mayFailOver ? 'no failover seen' : undefined);
+    const spared = run.nodes.filter((node) => !hit.has(node));
+    lack(spared, 'no fault hit');
+  }
+  const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
+    HELD_THROUGH_FAULTS
+  ];
+  if (held !== undefined && installed.length > 0)
+    add(held, `${plural(held, 'lock')} held through a fault`, 'no lock held through a fault');
+  lack(tally.service.unreached(), 'no client got through to');
+  const { asked, answered } = tally.comparison.nodes;
+  if (answered.length > 0) exposure.exercised.push(`final reads on ${plural(answered.length, 'node')}`);
+  lack(
+    asked.filter((node) => !answered.includes(node)),
+    'no final read on',
+  );
+  const isOwn = run.options === undefined;
+  if (isOwn && !tally.hasFinal) exposure.notExercised.push('final reads');
+  else if (isOwn && asked.length === 0 && run.nodes.length > 1 && !run.waived.includes('convergence'))
+    exposure.notExercised.push('convergence, as no final operation is among `reads`');
+  const isBlind = !rules.some(({ name }) => name === 'durability');
+  if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
+  return exposure;
+}
+
+function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,122 @@
+import type { CheckerResult } from '../../checkers/checker.ts';
+import type { OperationEvent } from '../../history/event.ts';
+import { formatDuration } from '../../../util/temporal.ts';
+
+/** So many attempts in a row must fail before a system is said to refuse writes. */
+const ENOUGH_FAILURES = 3;
+
+/** The latest outcomes of some writes. Times are those of the invocations. */
+class Streak {
+  takenAt = -1;
+  /** Of the attempts since `takenAt`: their number, the first and the last. */
+  failures = 0;
+  first: OperationEvent | undefined;
+  last: OperationEvent | undefined;
+  error: string | undefined;
+
+  add(invocation: OperationEvent, isTaken: boolean, error: string | undefined): void {
+    if (invocation.time < this.takenAt) return;
+    if (isTaken) {
+      this.takenAt = invocation.time;
+      this.failures = 0;
+      return;
+    }
+    if (this.failures++ === 0) this.first = invocation;
+    this.last = invocation;
+    this.error = error;
+  }
+}
+
+/** How a write ended. `refused`: the system answered and changed nothing, as with a compare-and-set that did not match. */
+export type WriteOutcome = 'taken' | 'refused' | 'failed';
+
+/** Whether the system takes writes again after the last fault: in all, of each function, and through each node. */
+export class Liveness {
+  readonly #all = new Streak();
+  readonly #byFunction = new Map<string, Streak>();
+  readonly #byNode = new Map<string, Streak>();
+  /** When the last write ended whose node the runner had chosen. */
+  triedAt = -1;
+  /** When the last fault ended; 0 without faults. */
+  healedAt = 0;
+  /** How long the system may take to recover. */
+  recoveryMs = 0;
+  /** When the quiet phase began and ended. */
+  quietAt: number | undefined;
+  quietUntil: number | undefined;
+
+  add(invocation: OperationEvent, outcome: WriteOutcome, error: string | undefined): void {
+    const { f, node, request, beside } = invocation;
+    this.#all.add(invocation, outcome === 'taken', error);
+    if (outcome === 'refused' || request !== undefined || beside === true) return;
+    streakOf(this.#byFunction, f).add(invocation, outcome === 'taken', error);
+    if (node !== undefined) streakOf(this.#byNode, node).add(invocation, outcome === 'taken', error);
+  }
+
+  /** The nodes through which a write was taken that began after `time`; undefined if no node was asked for one. */
+  writersSince(time: number): string[] | undefined {
+    if (this.triedAt < time || this.#all.takenAt < 0) return undefined;
+    return [...this.#byNode].filter(([, { takenAt }]) => takenAt >= time).map(([node]) => node);
+  }
+
+  /** Whether a longer quiet phase could add nothing. `writers`: the nodes that must take writes. */
+  isRecovered(writers: readonly string[]): boolean {
+    if (this.#all.takenAt < 0) return true;
+    const streaks = [
+      ...this.#byFunction.values(),
+      ...writers.flatMap((node) => this.#byNode.get(node) ?? []),
+    ];
+    return this.#all.takenAt >= this.healedAt && ![this.#all, ...streaks].some((one) => this.#isStuck(one));
+  }
+
+  /** `writers`: as for {@link isRecovered}. The run must have waited for the recovery. */
+  result(writers: readonly string[]): CheckerResult {
+    const all = this.#all;
+    // A workload that never wrote has no such promise to test, or is inconclusive already.
+    if (all.takenAt < 0) return { verdict: 'valid', violations: [] };
+    const stuck: (readonly [string, Streak | undefined])[] = this.#isStuck(all)
+      ? [['the system', all]]
+      : writers.map((node) => [`${node}, which took writes like every other node,`, this.#byNode.get(node)]);
+    const violations = stuck.flatMap(([subject, streak]) => {
+      if (streak === undefined || !this.#isRefusing(streak)) return [];
+      const operations = [streak.first, streak.last].map((one) => one?.index ?? 0);
+      const sentence = `${subject} took no write ${this.#describe(streak)}.`;
+      return [{ sentence, operations, at: operations[0] as number }];
+    });
+    if (violations.length > 0) return { verdict: 'invalid', violations };
+    const reason = this.#doubt(stuck);
+    return reason === undefined
+      ? { verdict: 'valid', violations }
+      : { verdict: 'unknown', violations, reason };
+  }
+
+  #doubt(stuck: readonly (readonly [string, Streak | undefined])[]): string | undefined {
+    if (this.#all.takenAt < this.healedAt || stuck.some(([, one]) => one !== undefined && this.#isStuck(one)))
+      return 'too few writes were tried after the last fault to show a recovery; let the generator write until the run ends';
+    const [f, streak] = [...this.#byFunction].find(([, one]) => this.#isRefusing(one)) ?? [];
+    if (streak === undefined) return undefined;
+    return `no ${f} succeeded ${this.#describe(streak)}; if that is to be expected, waive liveness`;
+  }
+
+  #isStuck({ takenAt, failures }: Streak): boolean {
+    return takenAt >= 0 && takenAt < (this.quietAt ?? Infinity) && failures > 0;
+  }
+
+  /** Whether the attempts went on long enough: those of a generator that ended early say nothing of the recovery. */
+  #isRefusing(streak: Streak): boolean {
+    const triedMs = ((streak.last?.time ?? 0) - (this.quietAt ?? Infinity)) / 1e6;
+    return this.#isStuck(streak) && streak.failures >= ENOUGH_FAILURES && triedMs >= this.recoveryMs / 2;
+  }
+
+  #describe({ takenAt, failures, error }: Streak): string {
+    const waited = formatDuration(((this.quietUntil ?? 0) - (this.quietAt ?? 0)) / 1e6);
+    const last = error === undefined ? '' : `, the last with "${error}"`;
+    return `after ${formatDuration(takenAt / 1e6)} of the run, not in ${waited} without faults either: ${failures} attempts did not succeed${last}`;
+  }
+}
+
+function streakOf(streaks: Map<string, Streak>, name: string): Streak {
+  const streak = streaks.get(name) ?? new Streak();
+  streaks.set(name, streak);
+  return streak;
+}

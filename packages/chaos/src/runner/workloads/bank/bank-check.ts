@@ -1,0 +1,68 @@
+import { findBankFault } from '@seaworthy/porcupine';
+
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import { OperationCheck } from '../../checkers/operation-check.ts';
+
+export type Balances = Readonly<Record<string, number>>;
+
+/** The kinds of anomalies that the isolation level allows. */
+type Allowed = Readonly<Record<string, boolean>>;
+
+/** Transfers move money and make none: every read finds the same accounts with the same total. */
+export class BankCheck extends OperationCheck {
+  readonly #initial: Balances;
+  readonly #allowsOverdraft: boolean;
+  readonly #allowed: Allowed;
+  /** The processes that have read all accounts. The others may read a replica that the accounts have yet to reach. */
+  readonly #informed = new Set<number>();
+  #hasChanged = false;
+  #hasFinalRead = false;
+
+  constructor(initial: Balances, allowsOverdraft: boolean, allowed: Allowed) {
+    super('reads', 'transfers', 'wrong totals');
+    this.#initial = initial;
+    this.#allowsOverdraft = allowsOverdraft;
+    this.#allowed = allowed;
+  }
+
+  protected completed(operation: CompletedOperation): void {
+    if (operation.type !== 'ok') return;
+    if (operation.f === 'transfer') this.findings.count('transfers');
+    if (operation.f === 'read') this.#read(operation);
+  }
+
+  protected doubt(): string | undefined {
+    if (!this.#hasFinalRead) return 'the accounts had no final read';
+    return this.#hasChanged ? undefined : 'no read saw the effect of a transfer';
+  }
+
+  #read({ process, index, final, result }: CompletedOperation): void {
+    const balances = result as Balances;
+    const report = (kind: string, what: string): void => {
+      const anomaly = { sentence: `a read ${what}: ${JSON.stringify(balances)}.`, operations: [index] };
+      if (this.#allowed[kind] === true) this.findings.allow(kind, anomaly);
+      else this.findings.violation(kind, anomaly);
+    };
+    this.findings.count('reads');
+    this.#hasFinalRead ||= final;
+    const accounts = Object.keys(this.#initial);
+    const missing = accounts.find((account) => balances[account] === undefined);
+    if (missing !== undefined) {
+      if (final || this.#informed.has(process)) report('missing accounts', `lacks the account ${missing}`);
+      return;
+    }
+    this.#informed.add(process);
+    this.#hasChanged ||= accounts.some((account) => balances[account] !== this.#initial[account]);
+    const fault = findBankFault(balances, {
+      accounts,
+      total: sum(this.#initial),
+      negativeBalances: this.#allowsOverdraft,
+    });
+    if (fault !== undefined)
+      report(fault.type === 'negative-value' ? 'overdrafts' : 'wrong totals', fault.what);
+  }
+}
+
+function sum(balances: Balances): number {
+  return Object.values(balances).reduce((total, balance) => total + balance, 0);
+}

@@ -1,0 +1,112 @@
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Balances } from './bank-check.ts';
+import { ConvergenceCheck } from '../../checkers/convergence-check.ts';
+import { Unreached } from '../../checkers/unreached.ts';
+
+type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
+
+/** The generator keeps the transfers whose answer is doubtful among the first so many accounts. */
+export const PROBE_ACCOUNTS = 2;
+/** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
+const UNKNOWN_TRANSFERS = 'possible excuses';
+/** More of them than this for each of these accounts can explain a small loss. */
+const EXCUSES_PER_ACCOUNT = 4;
+
+/** Beyond this many sums of transfers of unknown outcome, each account is only held to its own bounds. */
+const MAX_SUMS = 20_000;
+
+/**
+ * The final balances are those that the acknowledged transfers lead to, together with some of the transfers of unknown
+ * outcome. A bank that forgets whole transfers keeps its total, so that alone shows no loss.
+ */
+export class BankDurabilityCheck extends ConvergenceCheck<null> {
+  readonly #unreached = new Unreached();
+  readonly #unknown: Transfer[] = [];
+  /** By account: its balance after the acknowledged transfers. */
+  #expected: number[] = [];
+  /** Set if the test has added operations of its own, which may change balances too. */
+  #hasOtherWrites = false;
+
+  constructor(convergenceMs: number) {
+    super(() => null, convergenceMs);
+  }
+
+  override observe(event: HistoryEvent): void {
+    this.#unreached.observe(event);
+    super.observe(event);
+  }
+
+  protected completed(operation: CompletedOperation): void {
+    const { f, key, type, value, final } = operation;
+    const isUnreached = this.#unreached.isUnreached(operation, this.isReplay);
+    this.states.get('');
+    if (f === 'init') this.#expected = Object.values(value as Balances);
+    else if (f === 'read' && type === 'ok' && final) this.#read({ ...operation, key: '' });
+    else if (f !== 'transfer' || key !== '') this.#hasOtherWrites ||= f !== 'read';
+    else if (type === 'info' && !isUnreached) this.#unknown.push(value as Transfer);
+    else if (type === 'ok') {
+      this.#expected = moved(this.#expected, value as Transfer);
+      this.findings.count('acknowledged');
+    }
+  }
+
+  protected override doubt(): string | undefined {
+    if (this.#hasOtherWrites) return undefined;
+    const excuses = this.#countExcuses();
+    const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
+    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.doubt();
+    return `${excuses} transfers of unknown outcome could explain lost ones; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
+  }
+
+  #countExcuses(): number {
+    const hasOthers = this.#expected.length > PROBE_ACCOUNTS;
+    return this.#unknown.filter((transfer) => !hasOthers || lastAccount(transfer) >= PROBE_ACCOUNTS).length;
+  }
+
+  #read(read: CompletedOperation): void {
+    const found = this.#expected.map((_, account) => (read.result as Balances)[account] ?? NaN);
+    const rest = found.map((balance, account) => balance - (this.#expected[account] ?? 0));
+    if (this.#hasOtherWrites || isSumOfSome(rest, this.#unknown)) {
+      const excuses = this.#countExcuses();
+      if (this.settle(read, []) && excuses > 0) this.findings.count(UNKNOWN_TRANSFERS, excuses);
+      return;
+    }
+    const unknown =
+      this.#unknown.length === 0
+        ? ''
+        : `, and the ${this.#unknown.length} of unknown outcome do not explain that`;
+    const sentence = `transfers were lost or repeated: the final balances are ${found.join(', ')}, but the acknowledged transfers lead to ${this.#expected.join(', ')}${unknown}.`;
+    this.settle(read, [{ sentence, operations: [read.index] }]);
+  }
+}
+
+function lastAccount({ from, to }: Transfer): number {
+  return Math.max(from, to);
+}
+
+function moved(balances: readonly number[], { from, to, amount }: Transfer): number[] {
+  return balances.map((balance, at) => balance + (at === to ? amount : 0) - (at === from ? amount : 0));
+}
+
+/** Whether some of the transfers change the balances by `change`. */
+function isSumOfSome(change: readonly number[], transfers: readonly Transfer[]): boolean {
+  // What the transfers that are still to be tried can add to each account, and take from it.
+  const [gains, costs] = [change.map(() => 0), change.map(() => 0)];
+  const reach = ({ from, to, amount }: Transfer, sign: number): void => {
+    gains[to] = (gains[to] ?? 0) + sign * amount;
+    costs[from] = (costs[from] ?? 0) + sign * amount;
+  };
+  const isInReach = (rest: readonly number[]): boolean =>
+    rest.every((amount, at) => amount <= (gains[at] ?? 0) && -amount <= (costs[at] ?? 0));
+  for (const transfer of transfers) reach(transfer, 1);
+  let rests = [change].filter(isInReach);
+  // In this order, one account after another is settled, which keeps the sums few.
+  for (const transfer of transfers.toSorted((a, b) => lastAccount(b) - lastAccount(a))) {
+    if (rests.length > MAX_SUMS || rests.some((rest) => rest.every((amount) => amount === 0))) return true;
+    reach(transfer, -1);
+    const undone = rests.map((rest) => moved(rest, { ...transfer, amount: -transfer.amount }));
+    rests = [...new Map([...rests, ...undone].filter(isInReach).map((rest) => [rest.join(), rest])).values()];
+  }
+  return rests.length > 0;
+}

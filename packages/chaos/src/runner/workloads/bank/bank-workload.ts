@@ -1,0 +1,88 @@
+import { impliesLevel, type IsolationLevelName } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import { BankCheck, type Balances } from './bank-check.ts';
+import { BankDurabilityCheck } from './bank-durability.ts';
+import { gen } from '../../generators/gen.ts';
+import type { Json } from '../../history/operation.ts';
+import { untilSettled } from '../converging.ts';
+import {
+  CONVERGENCE_MS,
+  CONVERGENCE_OPTIONS,
+  isolationLevel,
+  parseOptions,
+  type ConvergenceOptions,
+} from '../options.ts';
+import { wholeNumber } from '../results.ts';
+import { TransferGenerator } from './transfer-generator.ts';
+import type { Workload } from '../workload.ts';
+
+export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
+  /** Accounts are numbered from 0. Default 5. */
+  readonly accounts?: number;
+  /** The initial balance of each account. Default 100. */
+  readonly balance?: number;
+  /** Whether a balance may be negative. Default false. */
+  readonly overdraft?: boolean;
+  /** The level that the system promises. What it allows is reported, but no violation. Default: nothing is allowed. */
+  readonly isolation?: IsolationLevelName;
+  /** Whether the client transfers by atomic increments, which keep the total from `read-atomic` up. Default false. */
+  readonly increments?: boolean;
+}
+
+const EXPECTED = 'the balances, as an object by account or as a list in the order of the accounts';
+
+const schema = z.strictObject({
+  accounts: z.int().min(2).max(1000).optional(),
+  balance: z.int().nonnegative().optional(),
+  overdraft: z.boolean().optional(),
+  isolation: isolationLevel.optional(),
+  increments: z.boolean().optional(),
+  convergenceMs: CONVERGENCE_OPTIONS.convergenceMs,
+});
+
+/** `transfer` between accounts, and `read` of all balances at once. `init` creates the accounts before any fault. */
+export function bankWorkload(given?: BankOptions): Workload {
+  const options = parseOptions('bank', schema, given);
+  const { accounts = 5, balance = 100, overdraft = false, isolation, increments = false } = options;
+  const { convergenceMs = CONVERGENCE_MS } = options;
+  const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean =>
+    isolation !== undefined && !impliesLevel(isolation, level);
+  // Below snapshot isolation, two transfers may both act on the same balance. Increments then lose no money, but may overdraw.
+  const allowed = {
+    'wrong totals': isBelow(increments ? 'read-atomic' : 'snapshot-isolation'),
+    overdrafts: isBelow('snapshot-isolation'),
+  };
+  const initial = Object.fromEntries(Array.from({ length: accounts }, (_, account) => [account, balance]));
+  // Where the level allows lost updates, the balances cannot tell whether a transfer was durable.
+  const durability = (): BankDurabilityCheck => new BankDurabilityCheck(convergenceMs);
+  const isJudged = !allowed['wrong totals'];
+  return {
+    name: 'bank',
+    options,
+    ...(isolation === undefined ? {} : { isolation }),
+    initial: { f: 'init', value: initial },
+    generator: gen.mix([{ start: () => new TransferGenerator(accounts) }, { f: 'read' }]),
+    final: isJudged ? untilSettled(durability, () => ({ f: 'read' })) : { f: 'read' },
+    convergenceMs,
+    rules: isJudged ? [{ name: 'durability', start: durability }] : [],
+    checker: {
+      name: isolation === undefined ? 'bank' : `bank at ${isolation}`,
+      start: () => new BankCheck(initial, overdraft, allowed),
+    },
+    results: { read: (value) => balancesOf(value, initial) },
+  };
+}
+
+/** An account whose balance is null is missing. */
+function balancesOf(value: Json, initial: Balances): Balances {
+  if (typeof value !== 'object') throw new TypeError(`expected ${EXPECTED}`);
+  const entries = Object.entries<Json>((value ?? {}) as Readonly<Record<string, Json>>);
+  if (!entries.every(([account]) => Object.hasOwn(initial, account)))
+    throw new TypeError(`expected ${EXPECTED}`);
+  return Object.fromEntries(
+    entries.flatMap(([account, balance]) =>
+      balance === null ? [] : [[account, wholeNumber(balance, EXPECTED)]],
+    ),
+  );
+}

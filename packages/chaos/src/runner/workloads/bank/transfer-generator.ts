@@ -1,0 +1,52 @@
+import { PROBE_ACCOUNTS } from './bank-durability.ts';
+import type { GeneratorContext, OperationSource } from '../../generators/generator.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
+
+const MAX_AMOUNT = 5;
+/** A transfer that has taken this many times as long as the last acknowledged one may never be answered. */
+const OVERDUE_FACTOR = 4;
+
+/**
+ * The transfers of the bank. Each one of unknown outcome can explain a loss in its two accounts. So while an answer is
+ * doubtful, a process transfers only between the first two accounts, and the other balances still show what was lost.
+ */
+export class TransferGenerator implements OperationSource {
+  readonly #accounts: number;
+  /** The processes that were answered since the last error, and since a fault last began or ended. */
+  readonly #answered = new Set<number>();
+  /** By process: when it began its pending transfer, if that may be between any accounts. */
+  readonly #pendingSinceMs = new Map<number, number>();
+  #faultChanges = 0;
+  #latencyMs = 0;
+
+  constructor(accounts: number) {
+    this.#accounts = accounts;
+  }
+
+  next({ process, random, timeMs, faults }: GeneratorContext): Operation {
+    const faultChanges = faults === undefined ? 0 : faults.begun + faults.ended;
+    if (faultChanges > this.#faultChanges) this.#answered.clear();
+    this.#faultChanges = faultChanges;
+    for (const [other, sinceMs] of this.#pendingSinceMs) {
+      if (timeMs - sinceMs <= OVERDUE_FACTOR * this.#latencyMs) continue;
+      this.#pendingSinceMs.delete(other);
+      this.#answered.clear();
+    }
+    // Outside a run, nothing tells the generator of answers.
+    const isDoubtful = faults !== undefined && !this.#answered.has(process);
+    if (!isDoubtful) this.#pendingSinceMs.set(process, timeMs);
+    const accounts = isDoubtful ? PROBE_ACCOUNTS : this.#accounts;
+    const from = random.below(accounts);
+    const to = (from + 1 + random.below(accounts - 1)) % accounts;
+    return { f: 'transfer', value: { from, to, amount: 1 + random.below(MAX_AMOUNT) } };
+  }
+
+  observe({ f, type, process, time, endTime }: CompletedOperation): void {
+    this.#pendingSinceMs.delete(process);
+    if (f === 'transfer' && type !== 'info') {
+      this.#answered.add(process);
+      if (type === 'ok') this.#latencyMs = (endTime - time) / 1e6;
+    } else if (type !== 'ok' && this.#answered.has(process)) this.#answered.clear();
+  }
+}

@@ -1,0 +1,74 @@
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import { KILLS, type FaultRecord, type HistoryEvent } from '../../history/event.ts';
+import type { Json } from '../../history/operation.ts';
+import { OperationCheck, type InvokedOperation } from '../../checkers/operation-check.ts';
+
+export const HELD_THROUGH_FAULTS = 'locks held through a fault';
+
+interface Hold {
+  readonly owner: Json;
+  readonly expiresAt: number;
+  /** The kills that began during the hold. */
+  readonly kills: string[];
+  /** From when on a request for the lock shows whether it has survived a fault, and a kill. */
+  readonly testedAt: { fault?: number; kill?: number };
+  isCounted?: true;
+}
+
+/** A lock that a fault destroys shows only if its owner still holds it afterwards, and another process asks for it. */
+export class LockExposureCheck extends OperationCheck {
+  readonly #leaseNs: number;
+  readonly #holds = new Map<string, Hold>();
+  /** A pause destroys nothing, so a lock that was held through one says nothing about kills. */
+  readonly #injected = new Set<'fault' | 'kill'>();
+  readonly #tested = new Set<'fault' | 'kill'>();
+
+  constructor(leaseMs: number) {
+    super(HELD_THROUGH_FAULTS);
+    this.#leaseNs = leaseMs * 1e6;
+  }
+
+  override observe(event: HistoryEvent): void {
+    super.observe(event);
+    if (event.process !== 'nemesis' || event.f === 'note') return;
+    const { id, kind, status } = event.value as FaultRecord;
+    const isKill = KILLS.includes(kind);
+    const hasBegun = event.f === 'start' && status !== 'skipped';
+    const hasEnded = event.f === 'stop' && status === 'installed';
+    if (hasEnded) this.#injected.add('fault').add(isKill ? 'kill' : 'fault');
+    for (const { kills, testedAt } of this.#holds.values()) {
+      if (hasBegun && isKill) kills.push(id);
+      // A lease may be shorter than any fault, so a request during the fault counts for it.
+      if (!hasEnded && !(hasBegun && this.#leaseNs < Infinity)) continue;
+      testedAt.fault ??= event.time;
+      if (kills.includes(id)) testedAt.kill ??= event.time;
+    }
+  }
+
+  protected override invoked({ f, key, value }: InvokedOperation): void {
+    if (f === 'release' && this.#holds.get(key)?.owner === value) this.#holds.delete(key);
+  }
+
+  protected completed({ f, type, key, value, result, time, endTime }: CompletedOperation): void {
+    if (f !== 'acquire' || type !== 'ok') return;
+    const hold = this.#holds.get(key);
+    if (hold !== undefined && endTime < hold.expiresAt && time >= (hold.testedAt.fault ?? Infinity)) {
+      this.#tested.add('fault');
+      if (time >= (hold.testedAt.kill ?? Infinity)) this.#tested.add('kill');
+      if (hold.isCounted !== true) this.findings.count(HELD_THROUGH_FAULTS);
+      hold.isCounted = true;
+    }
+    if (result === true)
+      this.#holds.set(key, { owner: value, expiresAt: time + this.#leaseNs, kills: [], testedAt: {} });
+  }
+
+  protected doubt(): string | undefined {
+    const untested = [...this.#injected].find((what) => !this.#tested.has(what));
+    if (untested === undefined) return undefined;
+    const remedy =
+      this.#leaseNs < Infinity
+        ? 'use a lease that outlasts a fault, or waive exposure'
+        : 'use at least two clients, and more faults';
+    return `no lock was held through a ${untested} and asked for after it; ${remedy}`;
+  }
+}

@@ -1,0 +1,111 @@
+import type { GeneratorContext, OperationSource, Wait } from '../../generators/generator.ts';
+import type { KeyPool } from '../../generators/key-pool.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
+
+/** A lock that its process keeps for a while. */
+interface Hold {
+  readonly key: string;
+  /** It is released no earlier, and no later, in the generator's time. */
+  readonly dueMs: number;
+  readonly expiresMs: number;
+  /** How many faults had ended when it was acquired. */
+  readonly faultsBefore: number;
+  /** How many faults had ended when other processes began to ask for it anew, and how often they have since. */
+  faultsAsked: number;
+  answers: number;
+  askedSinceMs?: number;
+}
+
+const POLL_MS = 50;
+/** Between faults, holds are short, so that a fault meets locks that were acquired just before it. */
+const HOLD_MS = { least: 100, spread: 300 };
+/** After a fault, a lock is held until this many requests for it were answered, and for this long, but no longer than `mostMs`. */
+const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
+
+/**
+ * A third of the processes hold locks of their own into the next fault and through it; until there was a kill, the
+ * first of them waits for that fault however long it takes.
+ * A third keep what they acquire during a fault, when the system may have two leaders.
+ * All others ask for these locks, and in between contend for the locks of `pool`, which they release at once.
+ */
+export class LockGenerator implements OperationSource {
+  readonly #pool: KeyPool;
+  readonly #processes: readonly number[];
+  readonly #leaseMs: number;
+  readonly #holds = new Map<number, Hold>();
+  /** By process: when it last asked for a lock, which is the earliest start of its lease. */
+  readonly #askedMs = new Map<number, number>();
+  /** The processes whose pending `acquire` is for a lock to hold. */
+  readonly #keepers = new Set<number>();
+  #ownKeys = 0;
+
+  constructor(pool: KeyPool, processes: readonly number[], leaseMs: number) {
+    this.#pool = pool;
+    this.#processes = processes;
+    this.#leaseMs = leaseMs;
+  }
+
+  next(context: GeneratorContext): Operation | Wait {
+    const { process, previous, timeMs, unique } = context;
+    if (previous?.f === 'acquire' && previous.result === true) {
+      if (this.#keepers.delete(process)) this.#holds.set(process, this.#beginHold(previous.key, context));
+      if (this.#goesOnHolding(context)) return { waitMs: POLL_MS };
+      this.#holds.delete(process);
+      return { f: 'release', key: previous.key, value: previous.value };
+    }
+    this.#askedMs.set(process, timeMs);
+    return { f: 'acquire', key: this.#chooseKey(context), value: `owner${unique()}` };
+  }
+
+  observe({ f, key, type }: CompletedOperation): void {
+    if (type === 'info' || (type === 'fail' && f === 'release')) this.#pool.retire(key);
+    if (f !== 'acquire' || type !== 'ok') return;
+    for (const hold of this.#holds.values()) if (hold.key === key) hold.answers++;
+  }
+
+  #chooseKey({ process, random, faults }: GeneratorContext): string {
+    const { length } = this.#processes;
+    const third = length === 1 ? 2 : Math.floor((3 * this.#processes.indexOf(process)) / Math.max(3, length));
+    const isInFault = faults !== undefined && faults.begun > faults.ended;
+    // Without a nemesis that tells of its faults, nothing would end a hold.
+    const keeps = faults !== undefined && (third === 0 || (third === 1 && length > 2 && isInFault));
+    this.#keepers.delete(process);
+    if (keeps) {
+      this.#keepers.add(process);
+      return `held_${this.#ownKeys++}`;
+    }
+    const held = [...this.#holds.values()];
+    // After a fault, the locks that were held through it come first, so that fresh ones meet the next fault.
+    const contested = held.filter(
+      ({ askedSinceMs, answers }) => askedSinceMs !== undefined && answers < CONTEST.answers,
+    );
+    if (contested.length > 0 && !isInFault && random.chance(0.9)) return random.pick(contested).key;
+    return held.length > 0 && random.chance(0.5) ? random.pick(held).key : this.#pool.take(random);
+  }
+
+  #beginHold(key: string, { process, random, timeMs, faults }: GeneratorContext): Hold {
+    const ended = faults?.ended ?? 0;
+    const isFirst = process === this.#processes[0] && faults?.kills === 0;
+    return {
+      key,
+      dueMs: isFirst ? Infinity : timeMs + HOLD_MS.least + HOLD_MS.spread * random.fraction(),
+      // A release after the end of the lease could free the lock of the next owner.
+      expiresMs: (this.#askedMs.get(process) ?? timeMs) + 0.8 * this.#leaseMs - POLL_MS,
+      faultsBefore: ended,
+      faultsAsked: ended,
+      answers: 0,
+    };
+  }
+
+  #goesOnHolding({ process, timeMs, faults }: GeneratorContext): boolean {
+    const hold = this.#holds.get(process);
+    if (hold === undefined || faults === undefined || timeMs >= hold.expiresMs) return false;
+    if (faults.begun === hold.faultsBefore) return timeMs < hold.dueMs || faults.isInjecting;
+    if (faults.begun > faults.ended) return true;
+    if (hold.faultsAsked < faults.ended)
+      Object.assign(hold, { faultsAsked: faults.ended, answers: 0, askedSinceMs: timeMs });
+    const askedMs = timeMs - (hold.askedSinceMs ?? timeMs);
+    return askedMs < (hold.answers < CONTEST.answers ? CONTEST.mostMs : CONTEST.leastMs);
+  }
+}

@@ -1,0 +1,43 @@
+import { z } from 'zod';
+
+import { LockCheck } from './lock-check.ts';
+import { LockExposureCheck } from './lock-exposure.ts';
+import { KeyPool } from '../../generators/key-pool.ts';
+import { LockGenerator } from './lock-generator.ts';
+import { KEY_OPTIONS, parseOptions, type KeyOptions } from '../options.ts';
+import { argument, yesOrNo } from '../results.ts';
+import type { Workload } from '../workload.ts';
+
+export interface LockOptions extends KeyOptions {
+  /** A lock may expire this long after its `acquire` was invoked. Default: it is held until it is released. */
+  readonly leaseMs?: number;
+}
+
+const schema = z.strictObject({ ...KEY_OPTIONS, leaseMs: z.number().positive().optional() });
+
+/**
+ * `acquire` of a lock by a new owner, and then its `release`, at once or after a fault. A lock is retired once its holder
+ * is in doubt: a delayed acquire could block it for good, and a second release could free it under the next holder.
+ */
+export function lockWorkload(given?: LockOptions): Workload {
+  const options = parseOptions('lock', schema, given);
+  const { operationsPerKey = 100, leaseMs = Infinity } = options;
+  return {
+    name: 'lock',
+    options,
+    generator: {
+      start({ keys = 2, processes }) {
+        const pool = new KeyPool({
+          prefix: 'lock',
+          separator: '_',
+          keys: options.keys ?? keys,
+          operationsPerKey,
+        });
+        return new LockGenerator(pool, processes, leaseMs);
+      },
+    },
+    checker: { name: 'lock', start: () => new LockCheck(leaseMs) },
+    rules: [{ name: 'exposure', start: () => new LockExposureCheck(leaseMs) }],
+    results: { acquire: yesOrNo, release: argument },
+  };
+}

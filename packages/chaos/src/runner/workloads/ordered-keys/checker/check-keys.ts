@@ -1,0 +1,90 @@
+import type { HistoryEvent } from '../../../history/event.ts';
+import { GUARDED, SCOPE } from '../../../history/keys.ts';
+import { changeLogOf } from './change-log.ts';
+import { checkCompaction } from './compaction.ts';
+import { checkLeases, type Clocks } from './leases.ts';
+import { checkLocks } from './locks.ts';
+import { keysOperationsIn, keyWritesIn, watchLogsIn, type WatchLog } from './operations.ts';
+import { checkWithoutRevision, checkOrder, observationsIn } from './order.ts';
+import { replay } from './replay.ts';
+import type { KeysViolation } from './violation.ts';
+import { checkWatch } from './watches.ts';
+
+export interface KeysCheckInput {
+  readonly history: readonly HistoryEvent[];
+  /** Logs of watchers that are not processes of the history. */
+  readonly tellings?: readonly WatchLog[];
+  readonly clocks: Clocks;
+  /** Whether the store may compact without a client's request. Default false. */
+  readonly isForgetful?: boolean;
+}
+
+export interface KeysResults {
+  readonly verdict: 'valid' | 'invalid' | 'unknown';
+  /** Why, where the verdict is `unknown`. */
+  readonly reason?: string;
+  /** Operations on ordered keys that were answered. */
+  readonly operations: number;
+  /** Revisions that changed any of these keys. */
+  readonly revisions: number;
+  readonly watches: number;
+  /** Revisions created by the end of a lease. */
+  readonly leaseEnds: number;
+  readonly violations: readonly KeysViolation[];
+}
+
+/**
+ * Checks operations on ordered keys against the change log that the watches on all keys reported. Null if the
+ * history has no such operations.
+ */
+export function checkKeys({ history, ...options }: KeysCheckInput): KeysResults | null {
+  return checkKeysIn(history, options);
+}
+
+/** Like {@link checkKeys}, for a history that need not be in memory. It is iterated twice. */
+export function checkKeysIn(
+  history: Iterable<HistoryEvent>,
+  { tellings: others = [], clocks, isForgetful = false }: Omit<KeysCheckInput, 'history'>,
+): KeysResults | null {
+  const operations = keysOperationsIn(history);
+  if (operations.length === 0) return null;
+  const writes = keyWritesIn(history);
+  const watchLogs = [...watchLogsIn(operations), ...others];
+  const changeLog = changeLogOf(watchLogs, SCOPE);
+  const observations = observationsIn(operations, writes, watchLogs);
+  const replayed = replay(operations, changeLog, observations);
+  const violations = [...changeLog.violations, ...replayed.violations];
+  // After a contradiction, further checks would only repeat it.
+  if (violations.length === 0) {
+    violations.push(
+      ...checkOrder(operations, writes, replayed, observations),
+      ...checkWithoutRevision(operations, writes, replayed, observations, changeLog),
+      ...watchLogs.flatMap((watchLog) => checkWatch(watchLog, replayed, changeLog) ?? []),
+      ...(isForgetful || changeLog.through < changeLog.since
+        ? []
+        : checkCompaction(operations, changeLog.since - 1)),
+      ...checkLeases(operations, replayed, observations, clocks, changeLog.through),
+      ...checkLocks(operations, replayed, observations, changeLog.through, GUARDED),
+    );
+  }
+  const answered = operations.filter(({ outcome }) => outcome === 'ok');
+  const { since, through } = changeLog;
+  // Before the first watched revision there were no such keys.
+  const unseen = answered.filter(({ answer }) => {
+    const revision = answer?.did === 'txn' ? answer.revision : undefined;
+    return revision !== undefined && (revision > through || revision < since - 1);
+  });
+  const reason =
+    unseen.length === 0
+      ? null
+      : `${unseen.length} operations have revisions that no watch reported; the watches cover revisions ${since} to ${through}`;
+  return {
+    verdict: violations.length > 0 ? 'invalid' : reason === null ? 'valid' : 'unknown',
+    ...(reason === null ? {} : { reason }),
+    operations: answered.length,
+    revisions: replayed.past.revisions.filter(({ changes }) => changes.length > 0).length,
+    watches: watchLogs.length,
+    leaseEnds: [...replayed.makers.values()].filter((source) => 'lease' in source).length,
+    violations,
+  };
+}

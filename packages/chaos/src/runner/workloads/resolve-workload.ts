@@ -1,0 +1,44 @@
+import { TRANSACTION_MODELS, type TransactionModel } from '@seaworthy/porcupine';
+
+import { ChaosError } from '../../errors.ts';
+import type { Json } from '../history/operation.ts';
+import { KEYS_WORKLOAD_NAMES } from './workload-names.ts';
+import { defineWorkload, type BuiltInWorkloadName, type Workload, type WorkloadName } from './workload.ts';
+import { workloads } from './workloads.ts';
+
+/** The built-in workload of that name, if there is one. */
+export function builtInWorkload(
+  name: string,
+  options?: Readonly<Record<string, Json>>,
+): Workload | undefined {
+  return Object.hasOwn(workloads, name) ? workloads[name as BuiltInWorkloadName](options) : undefined;
+}
+
+/** The model of `list-append` and `rw-register`, whose operations a `TestClient` can perform too. */
+export function transactionModelOf({ name, storeModel }: Workload): TransactionModel | undefined {
+  return storeModel === undefined ? TRANSACTION_MODELS.find((model) => model === name) : undefined;
+}
+
+/**
+ * The workload of an experiment as a value; undefined for one of ordered keys, which needs a `TestClient`. Throws
+ * `bad_arguments` if the experiment's kind of client cannot perform it.
+ */
+export function resolveWorkload(experiment: {
+  readonly workload: WorkloadName | Workload;
+  readonly client?: unknown;
+}): Workload | undefined {
+  const { workload: given, client } = experiment;
+  if (client === undefined && KEYS_WORKLOAD_NAMES.some((name) => name === given)) return undefined;
+  const workload = typeof given === 'string' ? builtInWorkload(given) : defineWorkload(given);
+  if (workload === undefined)
+    throw new ChaosError(
+      'bad_arguments',
+      `workload: ${given as string} needs makeClient, and a client with the method call`,
+    );
+  if (client === undefined && workload.storeModel === undefined && transactionModelOf(workload) === undefined)
+    throw new ChaosError(
+      'bad_arguments',
+      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${[...KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
+    );
+  return workload;
+}

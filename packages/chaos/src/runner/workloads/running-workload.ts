@@ -1,0 +1,135 @@
+import { performance } from 'node:perf_hooks';
+
+import { ChaosError, messageOf } from '../../errors.ts';
+import {
+  isWait,
+  startGenerator,
+  type GeneratorContext,
+  type GeneratorSetting,
+  type OperationSource,
+  type Wait,
+} from '../generators/generator.ts';
+import { ProcessRandoms } from '../generators/process-randoms.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Operation } from '../history/operation.ts';
+import { toJson } from '../history/to-json.ts';
+import { startFinal } from './start-final.ts';
+import type { Workload } from './workload.ts';
+
+/** Timers cannot wait much longer than 24 days; the generator is asked again. */
+const MAX_WAIT_MS = 3_600_000;
+
+/** The generators of a workload in one run. If one fails, `onMisuse` gets a `bad_test` error and all of them end. */
+export class RunningWorkload {
+  readonly #workload: Workload;
+  readonly #setting: GeneratorSetting;
+  readonly #onMisuse: (error: ChaosError) => void;
+  readonly #randoms: ProcessRandoms;
+  readonly #previous = new Map<number, CompletedOperation>();
+  #main: Required<OperationSource> | undefined;
+  #final: Required<OperationSource> | undefined;
+  #startedAt: number | undefined;
+  #lastUnique = 0;
+  #faults: GeneratorContext['faults'];
+
+  constructor(workload: Workload, setting: GeneratorSetting, onMisuse: (error: ChaosError) => void) {
+    this.#workload = workload;
+    this.#setting = setting;
+    this.#onMisuse = onMisuse;
+    this.#randoms = new ProcessRandoms(setting.seed);
+  }
+
+  /** Milliseconds since the first operation. */
+  get timeMs(): number {
+    this.#startedAt ??= performance.now();
+    return performance.now() - this.#startedAt;
+  }
+
+  start(): void {
+    const { generator, final = [] } = this.#workload;
+    this.#guard(() => {
+      this.#main = startGenerator(generator, this.#setting);
+      this.#final = startFinal(final, this.#setting);
+    });
+  }
+
+  initial(): readonly Operation[] {
+    return this.#guard(() => [this.#workload.initial ?? []].flat().map(recordable)) ?? [];
+  }
+
+  next(process: number): Operation | Wait | null {
+    return this.#ask(this.#main, process);
+  }
+
+  nextFinal(process: number): Operation | Wait | null {
+    return this.#ask(this.#final, process);
+  }
+
+  abandonFinal(): void {
+    this.#final = undefined;
+  }
+
+  endlessFinal(): ChaosError {
+    const { name } = this.#workload;
+    return new ChaosError(
+      'bad_test',
+      `the final operations of ${name} do not end; give their generator a limit`,
+    );
+  }
+
+  observe(operation: CompletedOperation): void {
+    this.#previous.set(operation.process, operation);
+    this.#guard(() => {
+      this.#main?.observe(operation);
+      this.#final?.observe(operation);
+    });
+  }
+
+  /** The final operations may depend on what a comparison of the nodes has read. */
+  observeComparison(operation: CompletedOperation): void {
+    this.#guard(() => this.#final?.observe(operation));
+  }
+
+  /** Tells the generators of the faults so far. */
+  observeFaults(faults: GeneratorContext['faults']): void {
+    this.#faults = faults;
+  }
+
+  #ask(source: OperationSource | undefined, process: number): Operation | Wait | null {
+    return this.#guard(() => {
+      const next = source?.next({
+        process,
+        random: this.#randoms.of(process),
+        unique: () => ++this.#lastUnique,
+        timeMs: this.timeMs,
+        previous: this.#previous.get(process),
+        faults: this.#faults,
+      });
+      if (next === undefined || next === null) return null;
+      return isWait(next) ? { waitMs: Math.min(Math.max(next.waitMs, 0), MAX_WAIT_MS) } : recordable(next);
+    });
+  }
+
+  #guard<Result>(act: () => Result): Result | null {
+    try {
+      return act();
+    } catch (cause) {
+      this.#main = this.#final = undefined;
+      const message = `the generator of ${this.#workload.name} failed: ${messageOf(cause)}`;
+      this.#onMisuse(new ChaosError('bad_test', message, { cause }));
+      return null;
+    }
+  }
+}
+
+/** A further field is refused: the history would lack it, and so would the checker. */
+function recordable({ f, key, value, ...others }: Operation): Operation {
+  const [other] = Object.keys(others);
+  if (other !== undefined)
+    throw new TypeError(`an operation has only f, key and value; put ${other} of ${f} into its value`);
+  return {
+    f,
+    ...(key === undefined ? {} : { key }),
+    ...(value === undefined ? {} : { value: toJson(value) }),
+  };
+}

@@ -1,0 +1,32 @@
+import type { Value } from '../../history/event.ts';
+import type { Completion, Invocation } from '../../history/recorder.ts';
+import type { KeyWorkloadName } from '../workload.ts';
+
+export interface StoreGeneratorOptions {
+  readonly seed: number;
+  /** The prefix of the workload's keys. Default: one letter per workload. */
+  readonly prefix?: string;
+  /** How many keys are in use at a time. */
+  readonly keys?: number;
+  /** A key is retired after this many operations, so that its history stays short. */
+  readonly operationsPerKey?: number;
+  /** A key is retired after this many indeterminate writes. Default: no limit. */
+  readonly indeterminatePerKey?: number;
+  /** Of `register`: the chance that an operation gets the key of the one before. Default 0. */
+  readonly repeatChance?: number;
+}
+
+/** The generator of `kv` or `register`. */
+export interface StoreGenerator {
+  readonly name: KeyWorkloadName;
+  /** The model that its history must follow. */
+  readonly model: KeyWorkloadName;
+  /** The next operation of `process`, determined by the seed and the order of the calls. */
+  next(process: number): Invocation;
+  /** Lets the workload learn from a completion. */
+  observe(process: number, invocation: Invocation, completion: Completion): void;
+  /** A read of every key that was ever touched. */
+  finalReads(): Invocation[];
+  /** The value that a stored string stands for. */
+  decode(stored: string | null): Value;
+}

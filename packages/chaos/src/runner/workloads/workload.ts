@@ -1,0 +1,101 @@
+import { ISOLATION_LEVELS, type IsolationLevel, type TransactionModel } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import type { Checker } from '../checkers/checker.ts';
+import type { Checkers } from '../checkers/checkers-of.ts';
+import {
+  EXPECTED_GENERATOR,
+  isGenerator,
+  isOperation,
+  type OperationGenerator,
+  type StatefulGenerator,
+} from '../generators/generator.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Json, Operation } from '../history/operation.ts';
+import { functionSchema, parseDefinition } from '../../util/parse-definition.ts';
+
+/** Workloads of single keys, whose histories are checked key by key. */
+export type KeyWorkloadName = 'kv' | 'register';
+
+/** Workloads of ordered keys, whose histories are checked by their revisions. */
+export type KeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
+
+export type BuiltInWorkloadName =
+  KeyWorkloadName | TransactionModel | 'set' | 'queue' | 'counter' | 'lock' | 'bank' | 'unique-ids' | 'log';
+
+export type WorkloadName = BuiltInWorkloadName | KeysWorkloadName;
+
+/** An operation is performed once. A function is called once, with all keys that the workload has used. */
+export type FinalOperations =
+  | Operation
+  | readonly Operation[]
+  | ((used: { readonly keys: readonly string[] }) => Operation | readonly Operation[] | StatefulGenerator)
+  | StatefulGenerator;
+
+/** What the clients do, and what makes the outcome right. */
+export interface Workload {
+  /** Letters, digits, dots and dashes. */
+  readonly name: string;
+  /** Performed one after another before the first fault, each until it succeeds. */
+  readonly initial?: Operation | readonly Operation[];
+  readonly generator: OperationGenerator;
+  /** Performed after all faults are repaired, each until it succeeds. */
+  readonly final?: FinalOperations;
+  /** How long the nodes may answer a final read differently. Default 15,000. */
+  readonly convergenceMs?: number;
+  /** With several, `invalid` beats `unknown`, which beats `valid`. */
+  readonly checker: Checkers;
+  /** The functions that change nothing, so that a timeout counts as `fail`. Default: `read` and `get`. */
+  readonly reads?: readonly string[];
+  /**
+   * By function: converts the value of an `ok` outcome (null if there is none) to the one that is recorded. A
+   * conversion that throws ends the run with `bad_client`; its message says what was expected.
+   */
+  readonly results?: Readonly<Record<string, (value: Json, operation: Operation) => Json>>;
+  /** The isolation level that its transactions need. Clients learn it, so as to ask the database for it. */
+  readonly isolation?: IsolationLevel;
+  /** The label of an operation in the report. */
+  readonly describe?: (operation: CompletedOperation) => string;
+  /** Of a built-in workload: the options from which `analyze` makes it again. */
+  readonly options?: Readonly<Record<string, Json>>;
+  /** Of a built-in workload: its part in the rules of a run, each checker with the name of its rule. */
+  readonly rules?: readonly Checker[];
+  /** Of `kv` and `register`, whose operations a `TestClient` can perform too. */
+  readonly storeModel?: KeyWorkloadName;
+}
+
+export const DEFAULT_READS: readonly string[] = ['read', 'get'];
+
+function isChecker(value: unknown): boolean {
+  const { name, start } = (value ?? {}) as Record<string, unknown>;
+  return typeof value === 'function' || (typeof name === 'string' && typeof start === 'function');
+}
+
+const generator = z.custom(isGenerator, `expected ${EXPECTED_GENERATOR}`);
+
+const schema = z.strictObject({
+  name: z.string().regex(/^[\w.-]+$/, 'expected letters, digits, dots and dashes'),
+  initial: z
+    .custom((value) => [value].flat().every(isOperation), 'expected an operation or a list of operations')
+    .optional(),
+  generator,
+  final: generator.optional(),
+  checker: z.custom(
+    (value) => [value].flat().length > 0 && [value].flat().every(isChecker),
+    'expected a function, a checker { name, start }, or a list of these',
+  ),
+  convergenceMs: z.number().nonnegative().optional(),
+  reads: z.array(z.string()).optional(),
+  results: z.record(z.string(), functionSchema).optional(),
+  isolation: z.enum(ISOLATION_LEVELS).optional(),
+  describe: functionSchema.optional(),
+  options: z.record(z.string(), z.json()).optional(),
+  rules: z.array(z.custom(isChecker)).optional(),
+  storeModel: z.enum(['kv', 'register']).optional(),
+});
+
+/** Validates a workload and gives it its type. Throws `bad_arguments`. */
+export function defineWorkload(workload: Workload): Workload {
+  parseDefinition('workload', schema, workload);
+  return workload;
+}

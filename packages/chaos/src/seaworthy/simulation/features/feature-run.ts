@@ -1,0 +1,102 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+
+import type { FaultInjector } from '../../../simulator/engine/world/fault-injector.ts';
+import { converge } from '../../../simulator/engine/world/finish.ts';
+import { ComputerClock, ProcessClock } from '../../../simulator/engine/world/node-clock.ts';
+import type { SimulatedLoad } from '../../../simulator/engine/world/play.ts';
+import { simulatedAgent } from '../clients/simulated-agent.ts';
+import type { Features } from '../plan.ts';
+import { CLIENT_PORT } from '../store-program.ts';
+import type { StoreWorld } from '../store-world.ts';
+import { findDiagnosticsError } from './diagnostics-check.ts';
+import { Host } from './host.ts';
+import { Rebuilder } from './rebuilder.ts';
+import { Scenario } from './scenario.ts';
+
+const BALANCER = `balancer:${CLIENT_PORT}`;
+const EXAMINATION_MS = 120_000;
+/** What the operator's wall clock shows at the beginning. */
+const WALL_MS = 1_800_000_000_000;
+
+/** A {@link Scenario} in a simulated world. */
+export class FeatureRun implements SimulatedLoad {
+  readonly #world: StoreWorld;
+  readonly #hasBalancer: boolean;
+  readonly #host: Host;
+  readonly #scenario: Scenario;
+
+  constructor(world: StoreWorld, features: Features, onNewCluster: () => void) {
+    this.#world = world;
+    this.#hasBalancer = features.endpoints === 'balancer';
+    const loop = world.clientLoop();
+    const host = new Host(world, {
+      clock: new ProcessClock(new ComputerClock(world.scheduler, WALL_MS), loop),
+      nowMs: () => world.scheduler.nowMs,
+      random: new SeededRandom(world.random.uint32()),
+      agent: simulatedAgent(),
+    });
+    host.onClose(() => loop.close());
+    this.#host = host;
+    this.#scenario = new Scenario({
+      run: world,
+      host,
+      features,
+      addresses: this.#hasBalancer ? [BALANCER] : this.#nodeAddresses(),
+      makeRebuilder: (token, notifyChecks) =>
+        new Rebuilder({
+          world,
+          host,
+          token,
+          onNewCluster: (isEmpty) => {
+            notifyChecks(isEmpty);
+            onNewCluster();
+          },
+        }),
+    });
+  }
+
+  start(): void {
+    if (this.#hasBalancer) this.#world.connections?.balance(BALANCER, this.#nodeAddresses());
+    this.#scenario.start();
+  }
+
+  /**
+   * Heals all faults, waits for pending watch events and loss signals, and requires all nodes to converge.
+   */
+  async finish(faults: FaultInjector): Promise<void> {
+    const world = this.#world;
+    faults.healAll();
+    await this.#scenario.finish((limitMs, condition) =>
+      world.run(world.scheduler.nowMs + limitMs, condition),
+    );
+    await converge(world, () => this.#whyIncomplete());
+    if (this.#hasBalancer) await this.#examineFromOutside();
+  }
+
+  close(): void {
+    this.#host.close();
+  }
+
+  async #examineFromOutside(): Promise<void> {
+    const world = this.#world;
+    let why: string | null = `doctor and status did not end within ${EXAMINATION_MS / 1_000} s`;
+    let isDone = false;
+    this.#host.spawn('the doctor', async () => {
+      await using client = this.#scenario.connectRoot(true);
+      why = await findDiagnosticsError(client);
+      isDone = true;
+    });
+    await world.run(world.scheduler.nowMs + EXAMINATION_MS, () => isDone);
+    if (why !== null) world.violate('one-address', why);
+  }
+
+  #nodeAddresses(): readonly string[] {
+    return this.#world.nodes.map(({ host }) => `${host}:${CLIENT_PORT}`);
+  }
+
+  #whyIncomplete(): string | null {
+    const { leader, nodes } = this.#world;
+    const voters = leader?.configuration?.configuration.voters.length ?? 0;
+    return voters === nodes.length ? null : `${voters} of ${nodes.length} nodes are voters`;
+  }
+}

@@ -1,0 +1,116 @@
+import { fork, type ChildProcess } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+import { removeAtExit } from '../../../runner/environment/process/cleanup/remove-at-exit.ts';
+import { ProcessTree } from '../../../runner/environment/process/process-tree.ts';
+import { PROGRESS } from './serve-jobs.ts';
+
+/** Several times what a run needs, and little enough that as many fit as there are cores. */
+const HEAP_MIB = 1_024;
+/** So much of the end of a worker's stderr is kept for the error message. */
+const STDERR_TAIL_LENGTH = 4_000;
+
+const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
+const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
+
+/** The worker of this package, as source or built, as this module is. */
+export const WORKER = fileURLToPath(
+  new URL(RUNS_FROM_SOURCE ? './worker.ts' : './worker.js', import.meta.url),
+);
+
+/** A worker ended, or was ended, before it answered. */
+export class WorkerLostError extends Error {
+  override readonly name = 'WorkerLostError';
+  readonly code = 'worker_lost';
+  readonly retryable = false;
+}
+
+interface OpenJob<Answer> {
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: Error) => void;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** One child process that does jobs, see `serve-jobs.ts`. */
+export class WorkerProcess<Job extends object, Answer> {
+  readonly #child: ChildProcess;
+  #stderrTail = '';
+  #open: OpenJob<Answer> | null = null;
+  #ended = false;
+
+  /**
+   * `heapMib` is the heap limit. `detached` gives the process its own session, and so its own CPU share; it
+   * still exits with this process.
+   */
+  constructor(program: string, heapMib: number = HEAP_MIB, detached = false) {
+    this.#child = fork(program, [], {
+      // `--import tsx` is looked up from here.
+      cwd: PACKAGE,
+      detached,
+      execArgv: [
+        `--max-old-space-size=${heapMib}`,
+        // Most objects of a run are short-lived.
+        '--max-semi-space-size=32',
+        // Short-lived buffers would trigger full collections, which also flush bytecode that the next run
+        // needs.
+        '--heap-growing-percent=400',
+        '--no-flush-bytecode',
+        // There are as many workers as cores, so GC threads would only compete with them.
+        '--single-threaded-gc',
+        ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),
+      ],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    });
+    // A worker notices the end of its parent only between two steps, and never if it is stuck in one.
+    const { pid } = this.#child;
+    if (pid !== undefined)
+      this.#child.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));
+    this.#child.stderr?.on('data', (chunk: Buffer) => {
+      this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-STDERR_TAIL_LENGTH);
+    });
+    this.#child.on('message', (message: Answer | typeof PROGRESS) => {
+      if (message === PROGRESS) this.#open?.timer.refresh();
+      else this.#settle()?.resolve(message);
+    });
+    this.#child.on('error', (error) => this.#lose(error.message));
+    this.#child.on('close', (code, signal) =>
+      this.#lose(signal === null ? `ended with exit code ${code ?? '?'}` : `was ended by ${signal}`),
+    );
+  }
+
+  /** Whether the process is gone and takes no more jobs. */
+  get ended(): boolean {
+    return this.#ended;
+  }
+
+  /** Rejects with a {@link WorkerLostError} if the process ends first, or gives no sign of progress for `limitMs`. */
+  async do(job: Job, limitMs: number): Promise<Answer> {
+    const timer = setTimeout(() => this.end(`made no progress for ${Math.round(limitMs / 1000)} s`), limitMs);
+    const answered = new Promise<Answer>((resolve, reject) => (this.#open = { resolve, reject, timer }));
+    this.#child.send(job, (error) => {
+      if (error !== null) this.end(`could not be sent its job: ${error.message}`);
+    });
+    try {
+      return await answered;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  end(reason: string): void {
+    this.#child.kill('SIGKILL');
+    this.#lose(reason);
+  }
+
+  #lose(reason: string): void {
+    this.#ended = true;
+    const words = this.#stderrTail.trim();
+    this.#settle()?.reject(new WorkerLostError(`the worker ${reason}${words === '' ? '' : `\n${words}`}`));
+  }
+
+  #settle(): OpenJob<Answer> | null {
+    const open = this.#open;
+    this.#open = null;
+    return open;
+  }
+}

@@ -1,0 +1,33 @@
+import { count, describeCluster } from '../../../simulator/engine/describe.ts';
+import type { Fault } from '../../../simulator/engine/plan.ts';
+import type { FeatureEvent, Features, Plan, SlowClients } from '../plan.ts';
+
+/** Summarizes a plan in one line. */
+export function describeWorld(plan: Plan): string {
+  if (plan.slowClients !== undefined) return describeCluster(plan, describeSlowClients(plan.slowClients));
+  return describeCluster(plan, plan.features && describeFeatures(plan.features));
+}
+
+function describeSlowClients(settings: SlowClients): string {
+  const { bitsPerSecond, roundTripMs, parallelCalls, valueBytes, waiters, cuts } = settings;
+  return [
+    `clients at ${bitsPerSecond / 1e6} Mbit/s and ${roundTripMs} ms`,
+    `${count(parallelCalls, 'call')} of up to ${valueBytes} bytes`,
+    count(waiters, 'waiter'),
+    count(cuts.length, 'cut'),
+  ].join(', ');
+}
+
+function describeFeatures({ nativeClients, etcdClients, endpoints, hasAccessControl }: Features): string {
+  return [
+    count(nativeClients, 'native client'),
+    count(etcdClients, 'etcd client'),
+    ...{ all: [], one: ['watchers with one endpoint'], balancer: ['a balancer'] }[endpoints],
+    ...(hasAccessControl ? ['access control'] : []),
+  ].join(', ');
+}
+
+/** The faults and events of a plan; with events, in the order of their times. */
+export function scheduleOf({ faults, features }: Plan): readonly (Fault | FeatureEvent)[] {
+  return features === undefined ? faults : [...faults, ...features.events].sort((a, b) => a.atMs - b.atMs);
+}

@@ -1,0 +1,70 @@
+import { shrinkPlan, type ShrinkSearch, type ShrunkPlan } from '../../simulator/engine/shrink.ts';
+import type { Features, Plan, RunResult, SlowClients } from './plan.ts';
+
+/** Runs a plan; resolves with null if the run gave no result. */
+export type TryPlan = (plan: Plan) => Promise<RunResult | null>;
+
+export interface ShrinkOptions {
+  /** The most runs to spend. Default 200. */
+  readonly maxRuns?: number;
+}
+
+/** The shortest plan that was found to violate the same property. */
+export type ShrinkResult = ShrunkPlan<Plan>;
+
+/**
+ * Makes the plan of a failing run shorter for as long as it violates the same property: leaves faults out, shortens those
+ * that remain, and takes away features, clients, nodes, load and time. The same failure gives the same shorter plan.
+ */
+export function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions = {}): Promise<ShrinkResult> {
+  return shrinkPlan(failure, run, {
+    ...options,
+    simplify: async (search) => {
+      await simplifyFeatures(search);
+      await simplifySlowClients(search);
+      await simplifyLoads(search);
+    },
+  });
+}
+
+/** Leaves out events, the last first, and then features. */
+async function simplifyFeatures(search: ShrinkSearch<Plan>): Promise<void> {
+  const { features } = search.plan;
+  if (features === undefined) return;
+  const present = (): Features => search.plan.features ?? features;
+  const keeps = (changes: Partial<Features>): Promise<boolean> =>
+    search.stillFails({ features: { ...present(), ...changes } });
+  for (const event of [...features.events].reverse())
+    await keeps({ events: present().events.filter((other) => other !== event) });
+  await keeps({ hasAccessControl: false });
+  await keeps({ endpoints: 'all' });
+  if (!(await keeps({ etcdClients: 0 })) && features.etcdClients > 1) await keeps({ etcdClients: 1 });
+  await keeps({ nativeClients: 1 });
+}
+
+async function simplifySlowClients(search: ShrinkSearch<Plan>): Promise<void> {
+  const { slowClients } = search.plan;
+  if (slowClients === undefined) return;
+  const present = (): SlowClients => search.plan.slowClients ?? slowClients;
+  const keeps = (changes: Partial<SlowClients>): Promise<boolean> =>
+    search.stillFails({ slowClients: { ...present(), ...changes } });
+  for (const name of ['waiters', 'parallelCalls'] as const)
+    for (const fewer of [0, 1, 3, 20])
+      if (fewer < slowClients[name] && (await keeps({ [name]: fewer }))) break;
+  for (const cut of slowClients.cuts) await keeps({ cuts: present().cuts.filter((other) => other !== cut) });
+}
+
+async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {
+  for (const period of search.plan.lostAnswers ?? [])
+    await search.stillFails({
+      lostAnswers: (search.plan.lostAnswers ?? []).filter((other) => other !== period),
+    });
+  const { keysLoad } = search.plan;
+  for (const clients of [1, 2, 4])
+    if (keysLoad !== undefined && clients < keysLoad.clients)
+      if (await search.stillFails({ keysLoad: { ...keysLoad, clients } })) break;
+  const { transactionLoad } = search.plan;
+  for (const clients of [0, 1, 2, 3])
+    if (transactionLoad !== undefined && clients < transactionLoad.clients)
+      if (await search.stillFails({ transactionLoad: { ...transactionLoad, clients } })) break;
+}

@@ -1,0 +1,160 @@
+import { checkHistory, kv, readHistory } from '@seaworthy/porcupine';
+import type { AnyStateMachine } from '@seaworthy/replica';
+
+import { checkKeys } from '../../runner/workloads/ordered-keys/checker/check-keys.ts';
+import { isOfKeys } from '../../runner/history/event.ts';
+import { Recorder } from '../../runner/history/recorder.ts';
+import { whyInconclusive } from '../../simulator/engine/exercised.ts';
+import type { ClusterRunResult } from '../../simulator/engine/plan.ts';
+import { SafetyChecker } from '../../simulator/engine/safety/safety-checker.ts';
+import { finish, type FinalStep } from '../../simulator/engine/world/finish.ts';
+import { play } from '../../simulator/engine/world/play.ts';
+import type { InvariantChecker } from '../../simulator/engine/world/world.ts';
+import { simulate as simulateMachine } from '../../simulator/machine/simulate.ts';
+import type { SimulationOptions, SimulationSummary } from '../../simulator/machine/types.ts';
+import { Clients } from './clients/clients.ts';
+import { NodeWatchers } from './clients/node-watchers.ts';
+import { FeatureRun } from './features/feature-run.ts';
+import { installInstantScrypt } from './instant-scrypt.ts';
+import type { Features, Plan, RunResult } from './plan.ts';
+import { SlowClientsRun } from './slow-clients/slow-clients-run.ts';
+import { StoreWorld } from './store-world.ts';
+
+export interface SimulateOptions {
+  /** Called with every line of the trace. */
+  readonly trace?: (line: string) => void;
+  readonly watch?: InvariantChecker;
+  /** Called now and then, when virtual time has passed. */
+  readonly onProgress?: () => void;
+}
+
+/**
+ * The checker's budget, in readings of its clock, after which the verdict is unknown. It measures effort, not
+ * time.
+ */
+const CHECKER_EFFORT = 20_000;
+const CHECKER_BYTES = 256 * 1024 * 1024;
+
+/** Tests a state machine of your own, as `simulate` of `@seaworthy/chaos/simulator` does. */
+export function simulate<Machine extends AnyStateMachine, Shared = undefined>(
+  options: SimulationOptions<Machine, Shared>,
+): Promise<SimulationSummary>;
+/** Runs a plan of the store to its end or to its first violation. */
+export function simulate(plan: Plan, options?: SimulateOptions): Promise<RunResult>;
+export function simulate(
+  given: Plan | SimulationOptions<AnyStateMachine>,
+  options: SimulateOptions = {},
+): Promise<RunResult | SimulationSummary> {
+  return 'stateMachine' in given ? simulateMachine(given) : simulatePlan(given, options);
+}
+
+async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunResult> {
+  const { watch = new SafetyChecker(), trace, onProgress } = options;
+  const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
+  const result = await playLoad(world);
+  return { ...result, exercised: { ...world.exercised } };
+}
+
+function playLoad(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
+  const { features, slowClients } = world.plan;
+  if (features !== undefined) return playFeatures(world, features);
+  return slowClients === undefined ? playClients(world) : play(world, new SlowClientsRun(world, slowClients));
+}
+
+function playClients(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
+  const recorder = new Recorder(null, () => BigInt(Math.round(world.scheduler.nowMs * 1e6)));
+  const clients = new Clients(world, recorder);
+  const watchers = new NodeWatchers(world, recorder);
+  return play(world, {
+    start: () => {
+      clients.start();
+      world.audits?.start();
+      if (world.plan.keysLoad !== undefined) watchers.start();
+    },
+    finish: async (faults) => {
+      await finish(world, faults, clients, finalSteps(clients));
+      await world.audits?.finish();
+    },
+    judge: () => {
+      watchers.end();
+      const unknown = world.violation === null ? judge(world, recorder, watchers) : null;
+      // Last, so that this property names only what the other checks have missed.
+      if (world.violation === null) clients.judgeTransactions();
+      return unknown;
+    },
+    close: () => clients.close(),
+  });
+}
+
+function finalSteps(clients: Clients): readonly FinalStep[] {
+  return [
+    {
+      begin: () => {
+        let isRead = false;
+        clients.readAll(() => (isRead = true));
+        return () => isRead && clients.open === 0;
+      },
+      failure: 'not every key could be read after healing',
+    },
+    {
+      begin: () => {
+        let isDrained = false;
+        clients.drain(() => (isDrained = true));
+        return () => isDrained;
+      },
+      failure: 'leases did not end, or a watch did not catch up, after healing',
+    },
+  ];
+}
+
+async function playFeatures(world: StoreWorld, features: Features): Promise<ClusterRunResult<Plan>> {
+  const run = new FeatureRun(world, features, () => world.replaceChecker(new SafetyChecker()));
+  const restoreScrypt = installInstantScrypt();
+  try {
+    return await play(world, run);
+  } finally {
+    restoreScrypt();
+  }
+}
+
+/** Checks the history. Says why there is no verdict, if there is none. */
+function judge(world: StoreWorld, recorder: Recorder, watchers: NodeWatchers): string | null {
+  const why = checkOrderedKeys(world, recorder, watchers);
+  if (world.violation !== null) return null;
+  let clockReadings = 0;
+  const history = readHistory(
+    recorder.events.filter((event) => !isOfKeys(event)),
+    kv,
+  );
+  const result = checkHistory(history, kv, {
+    timeLimit: CHECKER_EFFORT,
+    explainTimeLimit: CHECKER_EFFORT,
+    memoryLimit: CHECKER_BYTES,
+    now: () => clockReadings++,
+  });
+  if (result.verdict === 'invalid') {
+    const sentences = result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? []);
+    world.violate('linearizability', sentences.join('; '));
+    return null;
+  }
+  if (result.verdict === 'unknown') return `the history could not be judged (${result.reason ?? ''})`;
+  return why ?? whyInconclusive(world.exercised);
+}
+
+/** Checks what happened to ordered keys. */
+function checkOrderedKeys(
+  world: StoreWorld,
+  { events }: Recorder,
+  { watchLogs: tellings }: NodeWatchers,
+): string | null {
+  const { faults, durationMs, limits } = world.plan;
+  const rates = faults.map((fault) => (fault.type === 'clock-rate' ? fault.rate : 1));
+  const clocks = { rate: Math.max(1, ...rates), faults: [], healedAt: durationMs * 1e6 };
+  const isForgetful = limits?.historyMs !== undefined || limits?.historyBytes !== undefined;
+  const results = checkKeys({ history: events, tellings, clocks, isForgetful });
+  if (results === null) return null;
+  world.exercised.leaseEnds += results.leaseEnds;
+  const [first] = results.violations;
+  if (first !== undefined) world.violate(first.check, first.sentence);
+  return first === undefined ? (results.reason ?? null) : null;
+}

@@ -1,0 +1,88 @@
+import {
+  INITIAL_SETTINGS,
+  startServer,
+  type KvServer,
+  type KvServerOptions,
+  type NativeApi,
+} from '@seaworthy/kv-server';
+
+import type { ProcessContext, Program } from '../../simulator/engine/world/program.ts';
+import type { SimulatedNode } from '../../simulator/engine/world/simulated-node.ts';
+import type { Audits } from './audits/audits.ts';
+import type { ContractChecks } from './contracts/contract-checks.ts';
+import type { Limits, Plan } from './plan.ts';
+
+/** Where the server listens for clients, if it listens. */
+export const CLIENT_PORT = 2;
+
+export type StoreNode = SimulatedNode<KvServer>;
+
+/** The store's server, as the program of simulated nodes. */
+export class StoreProgram implements Program<KvServer> {
+  readonly #limits: Limits | undefined;
+  readonly #compareEveryMs: number;
+  readonly #scrubEveryMs: number | undefined;
+  /** Called when a server reports that the members' states differ, or that it could not hash its own. */
+  onDiverged: (message: string) => void = () => undefined;
+  /** Called when a server's scrubbing reports damage on `host`. */
+  onDamageFound: (host: string, message: string) => void = () => undefined;
+  checks: ContractChecks | null = null;
+  audits: Audits | null = null;
+  /** The native API of the latest server on each host, if it has no listeners. */
+  readonly #natives = new Map<string, NativeApi>();
+
+  constructor({ limits, compareEveryMs = 0, scrubEveryMs }: Plan) {
+    this.#scrubEveryMs = scrubEveryMs;
+    this.#compareEveryMs = compareEveryMs;
+    this.#limits = limits;
+  }
+
+  start(given: ProcessContext): Promise<KvServer> {
+    const context = this.audits?.follow(given) ?? given;
+    const { host, options, createTransport, onWarning } = context;
+    return startServer({
+      ...options,
+      ...this.checks?.of(context)?.options,
+      compareEveryMs: this.#compareEveryMs,
+      ...(this.#scrubEveryMs !== undefined && { scrubEveryMs: this.#scrubEveryMs }),
+      advertiseClients: `http://${host}:${createTransport === null ? CLIENT_PORT : 1}`,
+      ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
+      ...(createTransport === null
+        ? { listenClients: { host, port: CLIENT_PORT } }
+        : { createTransport, ...this.#withoutListeners(host) }),
+      onWarning: ({ component, code, message }) => {
+        if (code === 'diverged' || code === 'digest_failed') this.onDiverged(`${host} says that ${message}`);
+        if (code === 'damage_found') this.onDamageFound(host, message);
+        if (component === 'server') onWarning(message);
+      },
+    });
+  }
+
+  digest(server: KvServer): string | undefined {
+    return server.status(true)?.stateHash;
+  }
+
+  /** Where in-memory connections to `node` end; null while it does not run. */
+  nativeOf({ host, process }: StoreNode): NativeApi | null {
+    return process === null ? null : (this.#natives.get(host) ?? null);
+  }
+
+  #withoutListeners(host: string): Pick<KvServerOptions, 'openApis'> {
+    return {
+      openApis: (native) => {
+        this.#natives.set(host, native);
+        const address = { host, port: 1 };
+        return Promise.resolve({ address, close: () => Promise.resolve(), closeNow: () => undefined });
+      },
+    };
+  }
+}
+
+/** The limits of a plan as server options. */
+function limitOptions({ spareBytes, chunkBytes, ...limits }: Limits): Partial<KvServerOptions> {
+  const { segmentBytes: _segmentBytes, ...settings } = limits;
+  return {
+    settings: { ...INITIAL_SETTINGS, ...settings },
+    layout: { spareBytes, chunkBytes },
+  };
+}

@@ -1,0 +1,12 @@
+import type { Experiment } from '../../runner/run/experiment.ts';
+import { executeExperiment, type RunOptions, type RunOutcome } from '../../runner/run/run-experiment.ts';
+import { recordLiveFeed } from './live-recording.ts';
+
+/**
+ * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
+ * environment is stopped, and what was recorded is kept and checked. Rejects if no leader came up, the
+ * environment failed, or a client returned what cannot be recorded.
+ */
+export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
+  return await executeExperiment(experiment, options, recordLiveFeed);
+}

@@ -1,0 +1,136 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+
+import type { NodeReport } from '@seaworthy/kv-server';
+
+import type { NodeContext, SystemUnderTest } from '../../runner/environment/system.ts';
+import { ChaosError } from '../../errors.ts';
+import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
+import { memberOperations } from './members.ts';
+import { hasOutdatedBundle } from './outdated-bundle.ts';
+import { fetchStatus } from './status.ts';
+
+// Declared here because its result is a type of the server, which the general runner must not import.
+declare module '../../runner/environment/system.ts' {
+  interface SystemUnderTest {
+    /**
+     * The node's report for the live page, with the events after number `since`. Missing if the system has
+     * none.
+     */
+    look?(clientUrl: string, since: number, signal: AbortSignal): Promise<NodeReport>;
+  }
+}
+
+export interface SeaworthyServerOptions {
+  /** Default 500. */
+  readonly electionTimeoutMs?: number;
+  /** Default 100. */
+  readonly heartbeatMs?: number;
+  /** The program to start instead of the packaged daemon. */
+  readonly program?: string;
+  /** More flags, as the daemon reads them. */
+  readonly flags?: readonly string[];
+  /** More environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** How the runner connects to the servers. Default: without TLS. */
+  readonly reach?: ServerConnector;
+}
+
+/** The daemon of `@seaworthy/kv-server`. */
+export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnderTest {
+  const { electionTimeoutMs = 500, heartbeatMs = 100, flags: more = [], env = {} } = options;
+  const { reach = PLAIN_CONNECTOR } = options;
+  const flags = (context: NodeContext): readonly string[] => [
+    ...['--node-id', context.id],
+    ...['--cluster-id', context.clusterId],
+    ...bootstrapFlags(context),
+    ...['--listen-clients', context.listenClients],
+    ...['--listen-peers', context.listenPeers],
+    ...['--advertise-clients', context.clientUrl],
+    ...['--data-dir', context.dataDir],
+    ...['--election-timeout-ms', String(electionTimeoutMs)],
+    ...['--heartbeat-ms', String(heartbeatMs)],
+    ...['--log-format', 'json'],
+    '--insecure',
+    ...more,
+  ];
+  return {
+    name: 'seaworthy-server',
+    electionTimeoutMs,
+    runtime: 'node',
+    command: (context) => ({
+      argv: [process.execPath, options.program ?? packagedServer(), ...flags(context)],
+      env,
+    }),
+    ...(options.program !== undefined
+      ? {}
+      : {
+          container: {
+            // Lazy, since it may bundle the server, which a run without containers does not need.
+            get image() {
+              return { ...packagedImage(), target: 'chaos' };
+            },
+            clientPort: 7400,
+            peerPort: 7500,
+            dataDir: '/data',
+            command: (context) => ({
+              argv: ['node', '/opt/seaworthy/seaworthy-server.mjs', ...flags(context)],
+              env,
+            }),
+          },
+        }),
+    status: (clientUrl, signal) => fetchStatus(reach, clientUrl, signal),
+    look: async (clientUrl, since, signal) =>
+      (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as NodeReport,
+    members: memberOperations(reach),
+  };
+}
+
+/** The bootstrap flags of a node. A founding member's peer address comes from the `--cluster` list. */
+function bootstrapFlags({ id, peers, join }: NodeContext): readonly string[] {
+  if (join === undefined)
+    return ['--cluster', [...peers].map(([peer, address]) => `${peer}=${address}`).join(',')];
+  const way = join.length === 0 ? ['--wait-to-be-added'] : ['--join', join.join(',')];
+  return [...way, '--advertise-peers', peers.get(id) ?? ''];
+}
+
+/** The directory of `@seaworthy/kv-server`, wherever it is installed. */
+function serverPackage(): string {
+  return dirname(createRequire(import.meta.url).resolve('@seaworthy/kv-server/package.json'));
+}
+
+let isOutdated: boolean | undefined;
+
+/** Decided once, so that a node restarts with the same program. */
+function isBundleOutdated(): boolean {
+  return (isOutdated ??= hasOutdatedBundle(join(serverPackage(), '..', '..')));
+}
+
+export function packagedServer(): string {
+  const root = serverPackage();
+  const programs = [join(root, 'bundle', 'seaworthy-server.mjs'), join(root, 'dist', 'cli.js')];
+  if (isBundleOutdated()) programs.shift();
+  const found = programs.find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new ChaosError('environment_unavailable', `expected the server at ${programs.join(' or ')}`);
+}
+
+/** Returns whether the bundle is current. Bundling here takes seconds; within the image it takes minutes, and a registry. */
+function renewBundle(root: string, repository: string): boolean {
+  if (!hasOutdatedBundle(repository)) return true;
+  return spawnSync(process.execPath, [join(root, 'bundle.mjs')], { stdio: 'ignore' }).status === 0;
+}
+
+/** The image is built of the bundled server, or, in a checkout without a current one, of the whole repository. */
+function packagedImage(): { readonly dockerfile: string; readonly context: string } {
+  const root = serverPackage();
+  const [bundle, repository] = [join(root, 'bundle'), join(root, '..', '..')];
+  const dockerfile = join(repository, 'docker', 'Dockerfile');
+  const isWhole =
+    (existsSync(join(bundle, 'Dockerfile')) && renewBundle(root, repository)) || !existsSync(dockerfile);
+  return isWhole
+    ? { dockerfile: join(bundle, 'Dockerfile'), context: bundle }
+    : { dockerfile, context: repository };
+}

@@ -1,0 +1,46 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { expect, it } from 'vitest';
+
+import { performSteps, readStep } from '../../runner/clients/stored-transaction.ts';
+import { TransactionGenerator } from '../../runner/generators/transaction-generator.ts';
+import type { KeysAction } from '../../runner/history/transaction.ts';
+import { planOf } from './transaction-plan.ts';
+
+/** What each action finds in a store that, like Seaworthy, refuses to change a key twice. */
+function apply(store: Map<string, string>, actions: readonly KeysAction[]): (string | undefined)[] {
+  const changed = new Set<string>();
+  const write = (key: string, text: string): undefined => {
+    if (changed.has(key)) throw new Error(`${key} is changed twice`);
+    changed.add(key);
+    store.set(key, text);
+  };
+  return actions.map((action) => {
+    if ('put' in action) return write(action.put, action.value);
+    if ('append' in action) return write(action.append, `${store.get(action.append) ?? ''}${action.value}`);
+    return store.get((action as { get: string }).get);
+  });
+}
+
+it.each(TRANSACTION_MODELS)('a plan of %s reads and writes what its steps do one by one', async (model) => {
+  const generator = new TransactionGenerator(model, { keys: 2, writesPerKey: 6, maxSteps: 7 });
+  const random = new SeededRandom(1);
+  const [planned, stepped] = [new Map<string, string>(), new Map<string, string>()];
+  for (let count = 0; count < 100; count++) {
+    const transaction = { model, steps: generator.next(random) };
+    const { plan, stepsOf } = planOf(transaction);
+    expect(stepsOf(apply(planned, plan.then))).toEqual(
+      await performSteps(transaction, {
+        get: (key) => stepped.get(key),
+        put: (key, text) => stepped.set(key, text),
+      }),
+    );
+  }
+  expect(planned).toEqual(stepped);
+});
+
+it('damaged text is read as a value that no client wrote', () => {
+  expect(readStep('list-append', 1, '1\n2x\n3\n')).toEqual(['r', 1, [1, '2x', 3]]);
+  expect(readStep('list-append', 1, '')).toEqual(['r', 1, ['']]);
+  expect(readStep('rw-register', 1, 'null')).toEqual(['r', 1, 'null']);
+});

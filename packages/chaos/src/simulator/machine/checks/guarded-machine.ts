@@ -1,0 +1,157 @@
+import type { Entry } from '@seaworthy/core';
+import type { AnyStateMachine, ApplyContext, BinaryStateMachine, JsonStateMachine } from '@seaworthy/replica';
+import { whyNotJson } from '@seaworthy/replica/internal';
+
+import { messageOf } from '../../../errors.ts';
+import type { Guards } from '../guards/guards.ts';
+import { whereThrown } from '../guards/user-line.ts';
+import { findDifference, show, toTree, type Difference, type ValueTree } from './value-tree.ts';
+
+/** Reports a violation, with the error that showed it. */
+export type Violate = (property: string, message: string, cause?: unknown) => void;
+
+export interface MachineContext {
+  readonly guards: Guards;
+  readonly ignoredFields: ReadonlySet<string>;
+  readonly violate: Violate;
+}
+
+export type BinaryCommand = Entry & ApplyContext;
+
+/** A command of the log. That of a JSON state machine is text, so that no two state machines share an object. */
+export type Command =
+  BinaryCommand | { readonly index: number; readonly json: string; readonly context: ApplyContext };
+
+/** All that can be seen of a state machine at one moment. */
+export interface State {
+  readonly fields: ValueTree;
+  /** JSON text or bytes; null for a snapshot that comes in parts. */
+  readonly snapshot: string | Uint8Array | null;
+  readonly digest: ValueTree;
+}
+
+const APPLY_ADVICE = 'That stops every member, again at each restart; return a refusal as a result.';
+
+/** A state machine of the user, of either kind. Its methods run under the guards, and what they throw is reported. */
+export class GuardedMachine {
+  readonly user: AnyStateMachine;
+  readonly isBinary: boolean;
+  readonly #context: MachineContext;
+  readonly #hasParts: boolean;
+
+  constructor(make: () => AnyStateMachine, context: MachineContext) {
+    this.#context = context;
+    this.user = this.#call('constructor', make);
+    const snapshot = this.snapshot();
+    this.#hasParts = typeof snapshot === 'object' && snapshot !== null && Symbol.asyncIterator in snapshot;
+    this.isBinary = this.#hasParts || snapshot instanceof Uint8Array;
+  }
+
+  /** One result for each command. `advice` is what is said if it throws. */
+  apply(commands: readonly Command[], advice = APPLY_ADVICE): readonly unknown[] {
+    const [first] = commands as [Command];
+    const run = (): unknown =>
+      'json' in first
+        ? (this.user as JsonStateMachine).apply(JSON.parse(first.json), { ...first.context })
+        : (this.user as BinaryStateMachine).apply((commands as readonly BinaryCommand[]).map(copyOf));
+    const which = (): string =>
+      commands.length === 1
+        ? ` for ${describeCommand(first)}`
+        : ` for a batch of ${commands.length} that begins with ${describeCommand(first)}`;
+    const returned = this.#call('apply()', run, which, ` ${advice}`);
+    this.#refusePromise('apply()', returned);
+    const results: unknown = this.isBinary ? returned : [returned];
+    if (!Array.isArray(results) || results.length !== commands.length)
+      return this.#fail('apply() must return an array with one result for each command.');
+    // A service that turns every error into a status would hide the replica's `invalid_result`.
+    for (const [at, result] of results.entries()) {
+      const why = result === undefined || result instanceof Uint8Array ? null : whyNotJson(result, 'result');
+      if (why !== null)
+        this.#fail(`apply() gave no usable result for ${describeCommand(commands[at] as Command)}: ${why}.`);
+    }
+    return results;
+  }
+
+  snapshot(): unknown {
+    const snapshot = this.#call('snapshot()', () => this.user.snapshot());
+    this.#refusePromise('snapshot()', snapshot);
+    return snapshot;
+  }
+
+  /** Takes a JSON value, or for a binary state machine the parts of its snapshot. */
+  restore(snapshot: unknown): unknown {
+    const returned = this.#call(
+      'restore()',
+      () => (this.user as JsonStateMachine).restore(snapshot) as unknown,
+    );
+    if (!this.isBinary) this.#refusePromise('restore()', returned);
+    return returned;
+  }
+
+  digest(): ReturnType<NonNullable<AnyStateMachine['digest']>> | undefined {
+    return this.#call('digest()', () => this.user.digest?.());
+  }
+
+  state(): State {
+    const snapshot = this.#hasParts ? null : this.snapshot();
+    const why = this.isBinary ? null : this.#call('snapshot()', () => whyNotJson(snapshot, 'snapshot()'));
+    if (why !== null) this.#fail(`snapshot cannot be stored: ${why}.`);
+    return {
+      snapshot: this.isBinary
+        ? snapshot === null
+          ? null
+          : Uint8Array.from(snapshot as Uint8Array)
+        : JSON.stringify(snapshot),
+      digest: toTree(this.digest()),
+      fields: toTree(this.user, this.#context.ignoredFields),
+    };
+  }
+
+  #call<Value>(method: string, run: () => Value, detail = (): string => '', advice = ''): Value {
+    try {
+      return this.#context.guards.inMachine(method, run);
+    } catch (error) {
+      const message = `The state machine's ${method} threw${whereThrown(error)}${detail()}: ${messageOf(error)}.${advice}`;
+      this.#context.violate('state-machine', message, error);
+      throw error;
+    }
+  }
+
+  #refusePromise(method: string, returned: unknown): void {
+    if (!(returned instanceof Promise)) return;
+    returned.catch(() => undefined);
+    this.#fail(`${method} returned a promise; it must be synchronous.`);
+  }
+
+  #fail(mistake: string): never {
+    const message = `The state machine's ${mistake}`;
+    this.#context.violate('state-machine', message);
+    throw new TypeError(message);
+  }
+}
+
+/**
+ * The first difference in the fields, or else in a JSON snapshot, or else in the digest. The bytes of a binary snapshot
+ * are not compared: those of `v8.serialize` or SQLite depend on how the state came about. As in a running cluster, a digest
+ * takes the place of a JSON snapshot, which may hold such bytes too.
+ */
+export function compareStates(one: State, other: State): Difference | null {
+  const treeOf = ({ snapshot }: State): ValueTree =>
+    typeof snapshot === 'string' ? toTree(JSON.parse(snapshot)) : null;
+  return (
+    findDifference(one.fields, other.fields, 'stateMachine') ??
+    (one.snapshot === other.snapshot || one.digest !== undefined
+      ? null
+      : findDifference(treeOf(one), treeOf(other), 'snapshot()')) ??
+    findDifference(one.digest, other.digest, 'digest()')
+  );
+}
+
+/** A state machine may keep and change what it gets, so each gets its own. */
+function copyOf(command: BinaryCommand): BinaryCommand {
+  return { ...command, data: Buffer.from(command.data) };
+}
+
+export function describeCommand(command: Command): string {
+  return `the command ${show(toTree('json' in command ? JSON.parse(command.json) : command.data))} at index ${command.index}`;
+}

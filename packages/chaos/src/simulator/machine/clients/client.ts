@@ -1,0 +1,342 @@
+import { runInThisContext } from 'node:vm';
+
+import { SeededRandom } from '@seaworthy/core/testing';
+import type { AnyStateMachine, ProposeOptions, ReplicaError } from '@seaworthy/replica';
+
+import { messageOf } from '../../../errors.ts';
+import type { Scheduler } from '../../engine/world/scheduler.ts';
+import { showValue } from '../../../util/show-value.ts';
+import { userLine, whereThrown } from '../guards/user-line.ts';
+import type { MachineWorld } from '../machine-world.ts';
+import { show, toTree } from '../checks/value-tree.ts';
+import type { Settings } from '../options.ts';
+import type { SimulatedClient } from '../types.ts';
+import { codeOf } from './member-calls.ts';
+import type { Observations } from './observations.ts';
+import { ReplicaHandle } from './replica-handle.ts';
+
+export interface ClientOptions {
+  readonly id: number;
+  readonly world: MachineWorld;
+  readonly settings: Settings;
+  readonly shared: unknown;
+  readonly seen: Observations;
+}
+
+/** What faults make a correct service get. Any other error of a replica is a mistake of its caller. */
+const EXPECTED: ReadonlySet<string | undefined> = new Set([
+  'outcome_unknown',
+  'timeout',
+  'aborted',
+  'busy',
+  'stopped',
+  'level_not_reached',
+  'snapshot_failed',
+]);
+/** After so many calls in one round, answers come at the pace of rounds: a workload may have a loop of its own. */
+const QUICK_CALLS = 6;
+/** So many uses of the simulation without virtual time passing are taken for an endless loop. */
+const MAX_TOUCHES = 100_000;
+/** The real time for which the first round may keep the thread before its first `await`. */
+const MAX_BLOCKED_MS = 10_000;
+const CALLED = Symbol.for('seaworthy.simulate.round');
+
+const NEVER_YIELDS =
+  'The workload loops without waiting, so virtual time cannot pass. Await sleep() or a call of a replica in every loop.';
+export const REAL_WAIT =
+  'The workload waits for something outside the simulation, such as a file, a socket, import(), a real timer or a promise that nothing resolves, so the run could not be replayed. Await only replicas and sleep(), and load what it needs beforehand.';
+
+/** Calls the workload, round after round, and is what that reaches the simulation through. */
+export class Client {
+  readonly #options: ClientOptions;
+  readonly #handles: readonly ReplicaHandle[];
+  /** The workload's own, so that it draws the same when a fault is left out. */
+  readonly #random: SeededRandom;
+  readonly #chance: SeededRandom;
+  /** The operations of `record` that are open, and whether a proposal of theirs may have run. */
+  readonly #records = new Set<{ mayHaveRun: boolean }>();
+  /** The commands of this round whose outcome is unknown, with their ids. */
+  readonly #inDoubt = new Map<string, string>();
+  #state: 'running' | 'ending' | 'closed' = 'running';
+  #round = 0;
+  #calls = 0;
+  #lastAnswerMs = 0;
+  #touches = { atMs: 0, count: 0 };
+  /** Whether a round is under way. */
+  isBusy = false;
+  /** The calls and sleeps that it waits for. */
+  waits = 0;
+  /** When its longest sleep ends. */
+  wakesAtMs = 0;
+
+  constructor(options: ClientOptions) {
+    const { id, world } = options;
+    this.#options = options;
+    const seeds = new SeededRandom((world.plan.seed + id * 0x9e3779b1) >>> 0);
+    this.#random = new SeededRandom(seeds.uint32());
+    this.#chance = new SeededRandom(seeds.uint32());
+    this.#handles = world.nodes.map((node) => new ReplicaHandle(node, this));
+  }
+
+  get scheduler(): Scheduler {
+    return this.#options.world.scheduler;
+  }
+
+  get hasFaults(): boolean {
+    return this.#state === 'running';
+  }
+
+  /** Schedules the next round. */
+  start(): void {
+    this.#options.world.scheduler.schedule(this.#pauseMs(), () => void this.#playRound());
+  }
+
+  /** Begins no further round. */
+  stop(): void {
+    this.#state = 'ending';
+  }
+
+  close(): void {
+    this.#state = 'closed';
+  }
+
+  /** Notices a workload that runs at a time that the simulation did not choose, or that never lets it go on. */
+  touch(): void {
+    const { world } = this.#options;
+    const { nowMs } = world.scheduler;
+    if (this.#state !== 'closed' && !world.guards.isInstalled) world.fail('workload', REAL_WAIT);
+    if (this.#touches.atMs !== nowMs) this.#touches = { atMs: nowMs, count: 0 };
+    if (++this.#touches.count <= MAX_TOUCHES) return;
+    world.fail('workload', NEVER_YIELDS.replace(',', `${userLine()},`));
+    throw new Error(NEVER_YIELDS);
+  }
+
+  losesAnswer(): boolean {
+    return this.#chance.chance(this.#options.world.plan.answerLoss);
+  }
+
+  seeSession(id: number): void {
+    this.#options.world.seeSession(id);
+  }
+
+  countRead(): void {
+    this.#options.seen.reads++;
+  }
+
+  notePeek(host: string): void {
+    const { id, seen, world } = this.#options;
+    const text = `client ${id}  ${host}.stateMachine`;
+    if (seen.calls.at(-1)?.text !== text) seen.calls.push({ atMs: world.scheduler.nowMs, text });
+    if (!seen.hints.has('peek'))
+      seen.hints.set(
+        'peek',
+        `The workload looks at replica.stateMachine${userLine()}, which may be behind. Use read() for what must be current.`,
+      );
+  }
+
+  /** Makes a call, and hands its answer over a moment later, after all earlier answers. */
+  wait<Value>(text: string, call: () => Promise<Value>): Promise<Value> {
+    const { id, world, seen } = this.#options;
+    const { scheduler } = world;
+    this.touch();
+    if (this.#state === 'closed') return new Promise(() => undefined);
+    const begun = `client ${id}  ${text}`;
+    const note = { atMs: scheduler.nowMs, text: `${begun} has no answer yet` };
+    seen.calls.push(note);
+    world.note(begun);
+    this.waits++;
+    const delayMs =
+      0.1 + (++this.#calls > QUICK_CALLS && this.hasFaults ? this.#pauseMs() : this.#chance.fraction());
+    const deliver = (outcome: string, settle: () => void): void => {
+      this.#lastAnswerMs = Math.max(this.#lastAnswerMs, scheduler.nowMs + delayMs);
+      scheduler.schedule(this.#lastAnswerMs - scheduler.nowMs, () => {
+        this.waits--;
+        note.text = `${begun} ${outcome} at ${(scheduler.nowMs / 1_000).toFixed(3)} s`;
+        world.note(note.text);
+        settle();
+      });
+    };
+    return handled(
+      new Promise((resolve, reject) => {
+        call().then(
+          (value) => deliver(`gave ${show(toTree(value))}`, () => resolve(value)),
+          (error: Error) => deliver(`failed with ${codeOf(error) ?? messageOf(error)}`, () => reject(error)),
+        );
+      }),
+    );
+  }
+
+  /** Records a proposal for the model. All tries under one id are one operation. */
+  recordProposal(
+    command: unknown,
+    options: ProposeOptions | undefined,
+    propose: () => Promise<unknown>,
+  ): Promise<unknown> {
+    const { id, seen, settings, world } = this.#options;
+    const { history } = seen;
+    const records = [...this.#records];
+    const name = options?.session === undefined ? null : `${options.session}:${options.sequence}`;
+    const text = show(toTree(command), Infinity);
+    this.#noteRetry(text, name);
+    // More calls than open operations: this one may not belong to any of them.
+    if (settings.model !== undefined && records.length > 0 && this.waits >= records.length)
+      seen.hints.set(
+        'overlap',
+        `Client ${id} proposed ${text.slice(0, 200)}${userLine()} while its record() waited for another call, so the model did not get that proposal. If it is an operation of its own, give it a record() of its own.`,
+      );
+    const known = name === null ? undefined : history.named.get(name);
+    const operation = known !== undefined ? known : records.length > 0 ? null : history.begin(id, command);
+    if (name !== null) history.named.set(name, operation);
+    const answer = propose().then(
+      (result) => {
+        for (const record of records) record.mayHaveRun = true;
+        world.exercised.operations++;
+        this.#inDoubt.delete(text);
+        operation?.complete(result);
+        return result;
+      },
+      (error: ReplicaError) => {
+        if (codeOf(error) === 'outcome_unknown' || codeOf(error) === 'invalid_result') {
+          const retry = `${error.retry?.session}:${error.retry?.sequence}`;
+          for (const record of records) record.mayHaveRun = true;
+          seen.unknownOutcomes++;
+          history.named.set(retry, operation);
+          this.#inDoubt.set(text, retry);
+        } else if (name === null) operation?.drop();
+        throw error;
+      },
+    );
+    return handled(answer);
+  }
+
+  #noteRetry(command: string, name: string | null): void {
+    const { id, seen } = this.#options;
+    const earlier = this.#inDoubt.get(command);
+    if (earlier === undefined || earlier === name) return;
+    seen.hints.set(
+      'retry',
+      `After an unknown outcome, client ${id} proposed ${command.slice(0, 200)} again${userLine()} without the session and sequence of the first try, so it may have run twice. Retry with propose(command, error.retry), or name every try with a session of openSession().`,
+    );
+  }
+
+  async #record<Output>(input: unknown, call: () => Output | Promise<Output>): Promise<Output> {
+    const { id, seen } = this.#options;
+    this.touch();
+    if (typeof call !== 'function')
+      throw new TypeError(`record(input, call) takes a function that makes the call, got ${showValue(call)}`);
+    const operation = seen.history.begin(id, input);
+    const record = { mayHaveRun: false };
+    this.#records.add(record);
+    try {
+      const returned = call();
+      // Without an await, which would let the state move on under an answer that is a part of it.
+      const output = returned instanceof Promise ? await returned : returned;
+      operation.complete(output);
+      return output;
+    } catch (error) {
+      if (!record.mayHaveRun && this.waits === 0) operation.drop();
+      throw error;
+    } finally {
+      this.#records.delete(record);
+    }
+  }
+
+  #sleep(ms: number): Promise<void> {
+    const { scheduler } = this.#options.world;
+    this.touch();
+    if (!Number.isFinite(ms) || ms < 0)
+      throw new TypeError(`sleep() takes milliseconds, got ${showValue(ms)}`);
+    this.waits++;
+    this.wakesAtMs = Math.max(this.wakesAtMs, scheduler.nowMs + ms);
+    // At least a millisecond, as Node's timers: a loop around sleep(0) must let time pass.
+    return new Promise((resolve) =>
+      scheduler.schedule(Math.max(1, ms), () => {
+        this.waits--;
+        resolve();
+      }),
+    );
+  }
+
+  #pickReplica(): ReplicaHandle {
+    this.touch();
+    const { nodes } = this.#options.world;
+    const running = this.#handles.filter((_, position) => (nodes[position]?.process?.node ?? null) !== null);
+    return this.#chance.pick(running.length > 0 ? running : this.#handles);
+  }
+
+  #pauseMs(): number {
+    const { clients, operationsPerSecond } = this.#options.world.plan;
+    return this.#chance.fraction() * ((2_000 * clients) / operationsPerSecond);
+  }
+
+  async #playRound(): Promise<void> {
+    const { id, world, seen } = this.#options;
+    if (this.#state !== 'running' || this.#round >= world.plan.rounds) return;
+    if (world.scheduler.nowMs < world.restsUntilMs) return this.start();
+    seen.rounds = Math.max(seen.rounds, ++this.#round);
+    this.#calls = 0;
+    this.#inDoubt.clear();
+    this.isBusy = true;
+    try {
+      await this.#callWorkload();
+    } catch (error) {
+      if (isExpected(error)) seen.lastError = messageOf(error);
+      else if ((error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
+        world.fail('workload', NEVER_YIELDS);
+      else
+        world.fail(
+          'assertion',
+          `The workload of client ${id} threw${whereThrown(error)}: ${messageOf(error).trim()}.`,
+          error,
+        );
+    }
+    this.isBusy = false;
+    if (world.violation !== null) return;
+    this.touch();
+    this.start();
+  }
+
+  #callWorkload(): unknown {
+    const { id, settings, shared } = this.#options;
+    const client: SimulatedClient<AnyStateMachine, unknown> = {
+      id,
+      round: this.#round,
+      shared,
+      random: this.#random,
+      replicas: this.#handles,
+      replica: () => this.#pickReplica(),
+      sleep: (ms) => this.#sleep(ms),
+      isRunning: () => {
+        this.touch();
+        return this.hasFaults;
+      },
+      record: (input, call) => handled(this.#record(input, call)),
+    };
+    if (this.#round > 1) return settings.workload(client);
+    // Only a script can be given a time limit. That costs a thread, so later rounds go without.
+    Reflect.set(globalThis, CALLED, () => settings.workload(client));
+    try {
+      return runInThisContext(`globalThis[Symbol.for('${CALLED.description}')]()`, {
+        timeout: MAX_BLOCKED_MS,
+        displayErrors: false,
+        filename: 'node:simulate',
+      });
+    } finally {
+      Reflect.deleteProperty(globalThis, CALLED);
+    }
+  }
+}
+
+/** Whether faults explain the error, which service code may have wrapped in its own. */
+function isExpected(thrown: unknown, depth = 0): boolean {
+  if (!(thrown instanceof Error) || depth > 8) return false;
+  if (codeOf(thrown) !== undefined) return EXPECTED.has(codeOf(thrown));
+  if (thrown instanceof AggregateError) return thrown.errors.every((error) => isExpected(error, depth + 1));
+  return isExpected(thrown.cause, depth + 1);
+}
+
+/** A call that the workload does not await must not end the test's process when a fault rejects it. */
+function handled<Value>(promise: Promise<Value>): Promise<Value> {
+  promise.catch(() => undefined);
+  return promise;
+}

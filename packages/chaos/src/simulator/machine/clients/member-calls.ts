@@ -1,0 +1,57 @@
+import { ReplicaError, type CallOptions } from '@seaworthy/replica';
+import { whyNotJson } from '@seaworthy/replica/internal';
+
+import type { Scheduler } from '../../engine/world/scheduler.ts';
+import type { SimulatedNode } from '../../engine/world/simulated-node.ts';
+import type { ReplicaProcess } from '../machine-world.ts';
+
+/**
+ * Makes a call in the process that runs on `node`. If that ends first, the call is interrupted, so that the replica
+ * itself says whether a command may have run, and under which id.
+ */
+export function callMember<Value>(
+  { node, scheduler }: { readonly node: SimulatedNode<ReplicaProcess>; readonly scheduler: Scheduler },
+  options: CallOptions | undefined,
+  call: (process: ReplicaProcess, signal: AbortSignal) => Promise<Value>,
+): Promise<Value> {
+  const { process, loop } = node;
+  if (process === null) return Promise.reject(notRunning(node.host));
+  const controller = new AbortController();
+  const own = options?.signal;
+  // Anything but a signal is left for the replica to refuse.
+  const signal =
+    own instanceof AbortSignal ? AbortSignal.any([own, controller.signal]) : (own ?? controller.signal);
+  return new Promise<Value>((resolve, reject) => {
+    const onEnd = (): void => {
+      controller.abort();
+      // For a call that had not begun, or heeds no signal.
+      scheduler.schedule(0, () => reject(notRunning(node.host)));
+    };
+    process.onEnd.add(onEnd);
+    loop.dispatch('client', () => {
+      call(process, signal)
+        .then(resolve, (error: Error) =>
+          reject(controller.signal.aborted && codeOf(error) === 'aborted' ? notRunning(node.host) : error),
+        )
+        .finally(() => process.onEnd.delete(onEnd))
+        .catch(reject);
+    });
+  });
+}
+
+/** A replica copies a command at the call, which a paused process gets late. A malformed one is left for it to refuse. */
+export function copyOfCommand(command: unknown): unknown {
+  if (command instanceof Uint8Array) return Uint8Array.from(command);
+  return whyNotJson(command, 'command') === null ? JSON.parse(JSON.stringify(command)) : command;
+}
+
+export function notRunning(host: string): ReplicaError {
+  return new ReplicaError('stopped', `${host} is not running`);
+}
+
+/** The code of a replica's error; undefined for anything else. */
+export function codeOf(thrown: unknown): string | undefined {
+  return thrown instanceof Error && thrown.name === 'ReplicaError'
+    ? (thrown as ReplicaError).code
+    : undefined;
+}

@@ -1,0 +1,217 @@
+import type { RaftNode } from '@seaworthy/core';
+import type { AnyStateMachine, Replica } from '@seaworthy/replica';
+import { openReplica } from '@seaworthy/replica/internal';
+
+import { SafetyChecker } from '../engine/safety/safety-checker.ts';
+import { ComputerClock } from '../engine/world/node-clock.ts';
+import type { ProcessContext, Program, SimulatedProcess } from '../engine/world/program.ts';
+import type { SimulatedNode } from '../engine/world/simulated-node.ts';
+import { World } from '../engine/world/world.ts';
+import { Guards } from './guards/guards.ts';
+import { EPOCH_MS } from './guards/sources.ts';
+import { GuardedMachine, type MachineContext } from './checks/guarded-machine.ts';
+import { MemberMachine } from './checks/member-machine.ts';
+import { Reference } from './checks/reference.ts';
+import { nextTurn } from './next-turn.ts';
+import type { Settings } from './options.ts';
+import type { MachinePlan } from './plan.ts';
+
+/** One start of a member. */
+export interface ReplicaProcess extends SimulatedProcess {
+  readonly replica: Replica<AnyStateMachine>;
+  readonly machine: MemberMachine;
+  /** The newest level that it knows, if it runs the previous release. */
+  readonly oldLevel: number | null;
+  /** Called when the process has ended. */
+  readonly onEnd: Set<() => void>;
+}
+
+/** Often enough that a run has several comparisons of digests. */
+const COMPARE_EVERY_MS = 2_000;
+const UPGRADE_DOWN_MS = 100;
+/** What the clocks of simulated nodes show at first. A restore takes its indexes from the clock only in later years. */
+const NODES_EPOCH_MS = 1_700_000_000_000;
+/** Before a quiet time, the clients begin no round for so long, so that most of their calls end. */
+const REST_MS = 300;
+
+/** The world in which every node runs a replica of the user's state machine. */
+export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
+  readonly guards: Guards;
+  /** The error that showed the violation, if one did. */
+  cause: unknown;
+  restores = 0;
+  quietTimes = 0;
+  /** The new clusters that were made of a backup or a disk. */
+  rebuilds = 0;
+  /** No client begins a round before this time. */
+  restsUntilMs = 0;
+  /** The highest index and term that any member has reached, also in an earlier cluster. */
+  highestIndex = 0;
+  highestTerm = 0;
+  readonly rightClock = new ComputerClock(this.scheduler, EPOCH_MS);
+  /** Set once the guards are off for good. */
+  isOver = false;
+  readonly #settings: Settings;
+  readonly #context: MachineContext;
+  readonly #processes = new Map<string, ReplicaProcess>();
+  /** The hosts that run the previous release. */
+  readonly #old = new Set<string>();
+  readonly #sessions = new Set<number>();
+  #reference: Reference | null = null;
+  #commandsAtEvent = 0;
+
+  constructor(plan: MachinePlan, settings: Settings) {
+    const program: Program<ReplicaProcess> = {
+      start: (context) => this.#start(context),
+      // Compared with the reference instead of each other, which names the difference.
+      digest: ({ machine }) => void machine.checkFinal(),
+    };
+    const pause = async (): Promise<void> => {
+      this.guards.remove();
+      await nextTurn();
+      if (!this.isOver) this.guards.install();
+    };
+    super({ plan, program, checker: new SafetyChecker(), trace: settings.trace, yieldToNode: pause });
+    this.#settings = settings;
+    const violate = this.fail.bind(this);
+    this.guards = new Guards({
+      isEnabled: settings.guards ?? true,
+      nowMs: () => this.rightClock.monotonicMs,
+      violate,
+    });
+    this.#context = { guards: this.guards, ignoredFields: new Set(settings.ignoreFields), violate };
+    for (const { computer } of this.nodes) computer.jumpWall(EPOCH_MS - NODES_EPOCH_MS);
+    this.changeListener = { changed: (node) => this.#see(node) };
+    if (settings.upgradeFrom !== undefined) this.#scheduleUpgrades();
+  }
+
+  /** Made at its first use, under the guards. Throws if the state machine does, after reporting that. */
+  get reference(): Reference {
+    const { stateMachine: make, invariants = {} } = this.#settings;
+    return (this.#reference ??= new Reference({ ...this.#context, make, invariants }));
+  }
+
+  /** The commands that were applied. */
+  get commands(): number {
+    return this.#reference?.commands ?? 0;
+  }
+
+  /** The commands that were applied since the last quiet time or rebuild. */
+  get commandsSinceEvent(): number {
+    return this.commands - this.#commandsAtEvent;
+  }
+
+  get isUpgrading(): boolean {
+    return this.#old.size > 0;
+  }
+
+  /**
+   * Lets the clients rest, and then moves all clocks on. To a state machine that is a time without commands; simulating
+   * its heartbeats would take minutes of real time for each day.
+   */
+  keepQuiet(forMs: number): void {
+    this.restsUntilMs = this.scheduler.nowMs + REST_MS;
+    this.scheduler.schedule(REST_MS, () => {
+      this.quietTimes++;
+      this.#commandsAtEvent = this.commands;
+      this.note(`${forMs} ms pass without a call`);
+      for (const clock of [this.rightClock, ...this.nodes.map(({ computer }) => computer)]) clock.skip(forMs);
+    });
+  }
+
+  /** Call when all members are down, and `host` is about to found a cluster whose log does not continue theirs. */
+  beginCluster(host: string): void {
+    this.note(`${host} begins a new cluster`);
+    this.replaceChecker(new SafetyChecker());
+    this.rebuilds++;
+    this.#commandsAtEvent = this.commands;
+  }
+
+  /** Requires that no two calls of `openSession` give the same id, also in different clusters. */
+  seeSession(id: number): void {
+    if (this.#sessions.has(id)) this.fail('number-reused', `The session id ${id} was given out twice.`);
+    this.#sessions.add(id);
+  }
+
+  /** A new state machine for the member on `host`, which is compared with the reference. */
+  checkedMachine(host: string): MemberMachine {
+    const { stateMachine, upgradeFrom = stateMachine } = this.#settings;
+    const isOld = this.#old.has(host);
+    return new MemberMachine({
+      name: host,
+      machine: new GuardedMachine(isOld ? upgradeFrom : stateMachine, this.#context),
+      isOld,
+      isUpgrade: this.#settings.upgradeFrom !== undefined,
+      reference: this.reference,
+      violate: this.#context.violate,
+      onRestore: () => void this.restores++,
+    });
+  }
+
+  /** A new state machine for a log that the reference has not followed. */
+  uncheckedMachine(): AnyStateMachine {
+    return this.#settings.stateMachine();
+  }
+
+  fail(property: string, message: string, cause?: unknown): void {
+    if (this.violation === null) this.cause = cause;
+    this.violate(property, message);
+  }
+
+  protected override onDown(node: SimulatedNode<ReplicaProcess>): void {
+    super.onDown(node);
+    const ended = this.#processes.get(node.host);
+    this.#processes.delete(node.host);
+    for (const run of [...(ended?.onEnd ?? [])]) run();
+  }
+
+  #see({ process }: SimulatedNode<ReplicaProcess>): void {
+    const { last = 0, term = 0 } = process?.node?.inspect().view ?? {};
+    this.highestIndex = Math.max(this.highestIndex, last);
+    this.highestTerm = Math.max(this.highestTerm, term);
+  }
+
+  async #start({ host, loop, options, createTransport }: ProcessContext): Promise<ReplicaProcess> {
+    const isOld = this.#old.has(host);
+    const machine = this.checkedMachine(host);
+    const replica = await openReplica({
+      ...options,
+      ...(createTransport !== null && { createTransport }),
+      stateMachine: machine.adapter(),
+      compareEveryMs: COMPARE_EVERY_MS,
+      onEvent: (event) => {
+        if (event.type === 'diverged')
+          this.fail('divergence', `The members' digests differ: ${event.message}`);
+        else if (event.type !== 'converged' && event.type !== 'level' && event.type !== 'warning')
+          options.onEvent(event);
+      },
+    });
+    const started: ReplicaProcess = {
+      get node(): RaftNode<unknown> | null {
+        return replica.node;
+      },
+      stop: () => replica.stop(),
+      replica,
+      machine,
+      oldLevel: isOld ? (replica.stateMachine.level ?? 1) : null,
+      onEnd: new Set(),
+    };
+    if (!loop.isClosed) this.#processes.set(host, started);
+    return started;
+  }
+
+  /** A rolling upgrade, in the middle of the run. */
+  #scheduleUpgrades(): void {
+    const { nodes, plan, scheduler } = this;
+    for (const node of nodes) {
+      this.#old.add(node.host);
+      scheduler.schedule(plan.durationMs * (0.2 + (0.4 * node.number) / nodes.length), () => {
+        this.note(`${node.host} is upgraded`);
+        this.#old.delete(node.host);
+        if (node.loop.isClosed) return;
+        node.crash(null);
+        scheduler.schedule(UPGRADE_DOWN_MS, () => node.start());
+      });
+    }
+  }
+}

@@ -1,0 +1,196 @@
+import type { NodeStatus } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/testing';
+import type { AnyStateMachine } from '@seaworthy/replica';
+import {
+  memberOptionsOf,
+  recoverDirectory,
+  ReplicatedMachine,
+  restoreDirectory,
+} from '@seaworthy/replica/internal';
+import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+
+import { messageOf } from '../../errors.ts';
+import { launchOptions } from '../engine/world/launch-options.ts';
+import { ProcessClock } from '../engine/world/node-clock.ts';
+import { DIRECTORY, type SimulatedNode } from '../engine/world/simulated-node.ts';
+import { callMember } from './clients/member-calls.ts';
+import type { ClusterEvent } from './events.ts';
+import type { MachineWorld, ReplicaProcess } from './machine-world.ts';
+
+type Node = SimulatedNode<ReplicaProcess>;
+/** What a new cluster is made of, and the member that founds it. */
+type Source = { readonly node: Node } & (
+  { readonly backup: Uint8Array } | { readonly disk: SimulatedFileSystem }
+);
+
+/** The operator tries again after this long, until the cluster is in a state that allows the event. */
+const AGAIN_MS = 50;
+const BACKUP_MS = 500;
+/** The last messages of the old cluster have arrived by then. */
+const OUTAGE_MS = 50;
+const START_MS = 30_000;
+
+/** Takes backups, and replaces the cluster by a restored or recovered one at the same addresses. */
+export class Rebuilder {
+  /** The events that have begun, and are not over. */
+  pending = 0;
+  readonly #world: MachineWorld;
+  #kept: Source | null = null;
+  #isBusy = false;
+  #isStopped = false;
+
+  constructor(world: MachineWorld) {
+    this.#world = world;
+  }
+
+  /** Carries the event out as soon as the faults allow it. */
+  begin(event: Exclude<ClusterEvent, { type: 'quiet' }>): void {
+    const attempt = (): void => {
+      if (this.#isStopped) return;
+      this.#try(event.type).then(
+        (isDone) => void (isDone ? this.pending-- : this.#world.scheduler.schedule(AGAIN_MS, attempt)),
+        (error: unknown) => this.#fail(error),
+      );
+    };
+    this.pending++;
+    attempt();
+  }
+
+  /** Begins nothing more, and lets a rebuild that is under way end. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    if (!this.#isBusy) return;
+    await this.#world.run(this.#world.scheduler.nowMs + START_MS, () => !this.#isBusy);
+  }
+
+  /**
+   * Makes a new cluster of the old data that were kept, and requires that it reuses no index, term or session id.
+   * The checks of the user must be over, since they do not expect acknowledged commands to be lost.
+   */
+  async loseCommands(): Promise<void> {
+    const [world, source] = [this.#world, this.#kept];
+    if (source === null || world.violation !== null) return;
+    const { highestIndex, highestTerm, scheduler } = world;
+    const { node } = source;
+    const seen: { session?: number; first?: NodeStatus | null } = {};
+    const open = (): void =>
+      void callMember({ node, scheduler }, undefined, async ({ replica }, signal) => {
+        await replica.ready({ signal });
+        seen.first ??= replica.status();
+        return await replica.openSession({ signal });
+      }).then(
+        (session) => (seen.session = session),
+        () => scheduler.schedule(AGAIN_MS, open),
+      );
+    this.#rebuild(source, [node], () => world.uncheckedMachine()).then(open, (error: unknown) =>
+      this.#fail(error),
+    );
+    await world.run(scheduler.nowMs + START_MS, () => seen.session !== undefined);
+    if (seen.session === undefined) return world.fail('liveness', 'The new cluster opened no session.');
+    world.seeSession(seen.session);
+    const { last = 0, term = 0 } = seen.first ?? {};
+    if (last <= highestIndex || term <= highestTerm)
+      world.fail(
+        'number-reused',
+        `The new cluster began at index ${last} in term ${term}, and an earlier one had reached index ${highestIndex} and term ${highestTerm}.`,
+      );
+  }
+
+  async #try(type: Exclude<ClusterEvent['type'], 'quiet'>): Promise<boolean> {
+    const world = this.#world;
+    const commit = this.#committed();
+    const node = world.leader;
+    if (commit === null || node === undefined) return false;
+    // Also before a recovery: that ends the sessions of commands after the last snapshot, which clients would notice.
+    const backup = type === 'keep-disk' ? null : await this.#backUp(node).catch(() => undefined);
+    if (backup === undefined) return false;
+    const source =
+      backup === null || type === 'recover' ? { node, disk: node.disk.copy() } : { node, backup };
+    if (type === 'keep-backup' || type === 'keep-disk') this.#kept = source;
+    else if (this.#isStopped || world.leader !== node || this.#committed() !== commit) return false;
+    else await this.#rebuild(source, world.nodes, () => world.checkedMachine(node.host).adapter());
+    return true;
+  }
+
+  /**
+   * The commit index of the cluster, if its leader has all of that on a sound disk. Null also during an upgrade: a new
+   * cluster of one member would raise the level, and so shut out the previous release.
+   */
+  #committed(): number | null {
+    const { leader, highestTerm, isUpgrading } = this.#world;
+    const view = leader?.process?.node?.inspect().view;
+    if (view === undefined || leader?.hasIntactDisk !== true || isUpgrading) return null;
+    return view.term === highestTerm && view.commit === view.last && view.durable === view.last
+      ? view.commit
+      : null;
+  }
+
+  #backUp(node: Node): Promise<Uint8Array> {
+    return callMember({ node, scheduler: this.#world.scheduler }, undefined, async ({ replica }, signal) => {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of replica.backup({ timeoutMs: BACKUP_MS, signal })) chunks.push(chunk);
+      return Buffer.concat(chunks);
+    });
+  }
+
+  /** Ends all members, and starts those in `starting` again: the founder with the new data, and the others empty. */
+  async #rebuild(source: Source, starting: readonly Node[], machine: () => AnyStateMachine): Promise<void> {
+    const world = this.#world;
+    const endAll = (): void => {
+      for (const node of world.nodes) {
+        // Otherwise the end of an earlier fault would start the node.
+        node.launch = null;
+        node.crash(null);
+      }
+    };
+    this.#isBusy = true;
+    endAll();
+    const disk = await this.#found(source, machine);
+    await new Promise<void>((resolve) => world.scheduler.schedule(OUTAGE_MS, resolve));
+    endAll();
+    world.beginCluster(source.node.host);
+    for (const node of world.nodes) node.replaceDisk(node === source.node ? disk : null);
+    for (const node of starting) {
+      node.launch = { type: 'listed', members: world.founders };
+      node.start();
+    }
+    this.#isBusy = false;
+  }
+
+  /** Runs the restore or the recovery on a computer whose clock is right, and gives its disk. */
+  async #found(source: Source, stateMachine: () => AnyStateMachine): Promise<SimulatedFileSystem> {
+    const world = this.#world;
+    const { host } = source.node;
+    const disk = 'disk' in source ? source.disk.copy() : new SimulatedFileSystem();
+    disk.capacityBytes = Infinity;
+    const settings = {
+      ...launchOptions({ type: 'listed', members: world.founders }, host),
+      nodeId: host,
+      dataDirectory: DIRECTORY,
+      stateMachine,
+      clock: new ProcessClock(world.rightClock, world.clientLoop()),
+      random: new SeededRandom(world.random.uint32()),
+    };
+    const member = memberOptionsOf(settings, {
+      onWarning: ({ message }) => world.note(message),
+      onRemoved: () => undefined,
+    });
+    // The simulated nodes open their storage under this name.
+    const options = { ...member, clusterId: 'seaworthy', fileSystem: disk };
+    if ('disk' in source) await recoverDirectory(() => new ReplicatedMachine(stateMachine), options);
+    else await restoreDirectory(chunksOf(source.backup), null, options);
+    return disk;
+  }
+
+  #fail(error: unknown): void {
+    this.#world.fail(
+      'rebuild',
+      `No new cluster could be made of a backup or a disk: ${messageOf(error)}`,
+      error,
+    );
+  }
+}
+
+async function* chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+  yield await Promise.resolve(bytes);
+}

@@ -1,0 +1,112 @@
+import type { AnyStateMachine } from '@seaworthy/replica';
+
+import type { Violation } from '../engine/plan.ts';
+import { shrinkPlan, type ShrinkSearch } from '../engine/shrink.ts';
+import { leaveOut } from '../../util/leave-out.ts';
+import { describeFailure } from './describe-failure.ts';
+import { checkOptions, type Settings } from './options.ts';
+import { chooseMachinePlan, readMachinePlan, type MachinePlan } from './plan.ts';
+import { runPlan, type MachineRun } from './run-plan.ts';
+import { SimulationError } from './simulation-error.ts';
+import { addRun, NOTHING } from './summary.ts';
+import type { SimulationOptions, SimulationSummary } from './types.ts';
+
+/** Without `seeds` and `timeLimitMs`. Each kind of event comes twice. */
+const DEFAULT_SEEDS = 6;
+/** Shrinking gets so many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
+const SHRINK_STEPS = 10_000;
+/** What setting up a run costs, in steps. */
+const STEPS_PER_RUN = 300;
+
+/**
+ * Runs a state machine and its clients on a simulated cluster, under faults of network, disks, clocks and members.
+ * Resolves with what was exercised.
+ *
+ * @throws {SimulationError} for the first seed that fails, with its run shrunk.
+ * @throws {ChaosError} `bad_arguments` for options that make no sense.
+ */
+export async function simulate<Machine extends AnyStateMachine, Shared = undefined>(
+  options: SimulationOptions<Machine, Shared>,
+): Promise<SimulationSummary> {
+  const settings = checkOptions(options);
+  const endMs = realMs() + (settings.timeLimitMs ?? Infinity);
+  let summary = NOTHING;
+  let last: MachineRun | null = null;
+  for (const plan of plansOf(settings)) {
+    last = await runPlan(plan, settings);
+    if (last.violation !== null) {
+      const shortest = await shrinkRun(last, settings);
+      throw errorOf(shortest, shortest.violation ?? last.violation, settings);
+    }
+    summary = addRun(summary, last);
+    if (realMs() >= endMs) break;
+  }
+  const run = last as MachineRun;
+  const message = whyNoPass(summary, run);
+  if (message === null) return summary;
+  throw errorOf(run, { property: 'nothing-exercised', message, atMs: run.virtualMs }, settings);
+}
+
+function* plansOf(settings: Settings): Iterable<MachinePlan> {
+  const { plan, timeLimitMs, seeds = timeLimitMs === undefined ? DEFAULT_SEEDS : Infinity } = settings;
+  if (plan !== undefined) yield readMachinePlan(plan);
+  else if (typeof seeds !== 'number') for (const seed of seeds) yield chooseMachinePlan(seed, settings);
+  else for (let seed = 1; seed <= seeds; seed++) yield chooseMachinePlan(seed, settings);
+}
+
+function whyNoPass({ commands, undecided, seeds }: SimulationSummary, { seen }: MachineRun): string | null {
+  if (commands === 0)
+    return `No command was applied, so nothing was tested. ${seen.lastError === null ? 'The workload must propose commands, as in await replica().propose(command).' : `The last round that failed got: ${seen.lastError}`}`;
+  if (undecided === seeds)
+    return "The model's checker could not decide any history within its budget. Give the model a partition, or equal and hash; or use fewer clients, or a shorter durationMs.";
+  return null;
+}
+
+async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Settings): Promise<MachineRun> {
+  // Another run of a workload that hangs or has real effects tells nothing more.
+  if (settings.plan !== undefined || failure.violation?.property === 'workload') return failure;
+  const endMs = realMs() + (settings.timeLimitMs ?? 0) / 4;
+  let steps = 0;
+  const runs = new WeakMap([[failure.plan, failure]]);
+  const tryPlan = async (plan: MachinePlan): Promise<MachineRun | null> => {
+    if (steps >= SHRINK_STEPS && realMs() >= endMs) return null;
+    const run = await runPlan(plan, settings);
+    steps += STEPS_PER_RUN + run.steps;
+    runs.set(plan, run);
+    return run;
+  };
+  const simplify = async (search: ShrinkSearch<MachinePlan>): Promise<void> => {
+    await leaveOut(
+      search.plan.events,
+      (events) => search.stillFails({ events }),
+      () => false,
+    );
+    await search.stillFails({ answerLoss: 0 });
+    // Fewer clients need more time than is left of the run.
+    const durationMs = Math.min(
+      failure.plan.durationMs,
+      search.plan.clients * search.plan.durationMs + 1_000,
+    );
+    for (let clients = 1; clients < search.plan.clients; clients++)
+      await search.stillFails({ clients, durationMs });
+    for (let rounds = 1; rounds < (runs.get(search.plan)?.seen.rounds ?? 0); rounds *= 2)
+      if (await search.stillFails({ rounds })) return;
+  };
+  return runs.get((await shrinkPlan(failure, tryPlan, { simplify })).plan) ?? failure;
+}
+
+function errorOf(run: MachineRun, violation: Violation, settings: Settings): SimulationError {
+  const { plan, cause } = run;
+  const message = describeFailure(run, violation, settings.plan !== undefined);
+  return new SimulationError(message, {
+    property: violation.property,
+    seed: plan.seed,
+    plan: JSON.stringify(plan),
+    cause,
+  });
+}
+
+/** By the one clock that fake timers leave alone. */
+function realMs(): number {
+  return process.uptime() * 1_000;
+}
