@@ -1,6 +1,7 @@
 import { longTimeouts, vitestConfig } from '../.config/vitest.ts';
 
 export default vitestConfig({
-  include: ['*.test.ts', '*.test.mjs', 'bench/**/*.test.mjs'],
+  include: ['**/*.test.{ts,mjs}'],
+  exclude: ['**/node_modules/**', 'test-support/**'],
   ...longTimeouts,
 });

@@ -1,7 +1,7 @@
 // Bundles the report page and the live page; with `--check`, only verifies that the bundles are up to date.
 import { fileURLToPath } from 'node:url';
 
-import { bundlePage } from '../../tools/bundle-page.mjs';
+import { bundlePage } from '../../tools/build/bundle-page.mjs';
 
 const root = fileURLToPath(new URL('.', import.meta.url));
 const command = 'build-report.mjs';

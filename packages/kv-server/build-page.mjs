@@ -1,7 +1,7 @@
 // Bundles the live page; with `--check`, only looks whether the bundle is fresh.
 import { fileURLToPath } from 'node:url';
 
-import { bundlePage } from '../../tools/bundle-page.mjs';
+import { bundlePage } from '../../tools/build/bundle-page.mjs';
 
 await bundlePage({
   root: fileURLToPath(new URL('.', import.meta.url)),

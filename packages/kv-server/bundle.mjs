@@ -3,7 +3,7 @@
 import { copyFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-import { bundleLaunched, bundleStandalone } from '../../tools/command/bundle.mjs';
+import { bundleLaunched, bundleStandalone } from '../../tools/build/command/bundle.mjs';
 
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 

@@ -6,9 +6,9 @@ const run = promisify(execFile);
 
 /** What parts cost without the rest: benchmarks of their own, whose lines are taken over as they are. */
 const PARTS = [
-  { part: 'the protocol', program: '../bench-core.mjs' },
+  { part: 'the protocol', program: './commands/core.mjs' },
   // As large a log as fits into the time of the whole.
-  { part: 'storage', program: '../bench-storage.mjs', env: { SEAWORTHY_BENCH_OPEN_MIB: '256' } },
+  { part: 'storage', program: './commands/storage.mjs', env: { SEAWORTHY_BENCH_OPEN_MIB: '256' } },
 ];
 
 export async function measureParts(directory) {

@@ -86,8 +86,12 @@ it.each([
   ['bench.mjs', ['--rounds', '1.5'], '--rounds: expected a whole number'],
   ['bench.mjs', ['--seconds', 'soon'], '--seconds: expected a number above 0, got soon'],
   ['bench.mjs', ['--fast'], "Unknown option '--fast'"],
-  ['bench-check.mjs', ['--tolerance=-1'], '--tolerance: expected a number above 0 and below 1, got -1'],
-  ['bench-profile.mjs', ['--in-flight', '0'], 'inFlight'],
+  [
+    'bench/commands/check.mjs',
+    ['--tolerance=-1'],
+    '--tolerance: expected a number above 0 and below 1, got -1',
+  ],
+  ['bench/commands/profile.mjs', ['--in-flight', '0'], 'inFlight'],
 ])('%s %j is refused', async (name, flags, expected) => {
   await expect(run(process.execPath, [program(name), ...flags])).rejects.toMatchObject({
     code: 1,

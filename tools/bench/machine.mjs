@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 
-import { median, MIB, p99, round } from '../numbers.mjs';
+import { median, MIB, p99, round } from './numbers.mjs';
 
 const SYNCS = 300;
 const SYNC_BYTES = 4096;

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { median, round } from '../numbers.mjs';
+import { median, round } from './numbers.mjs';
 import { Loader, loadMicros, serverMicros } from './load/loader.mjs';
 
 /** What makes the servers' code hot before anything is measured. */

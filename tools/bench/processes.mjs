@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 import { withDeadline } from '@seaworthy/test-support';
 
-import { sum } from '../numbers.mjs';
+import { sum } from './numbers.mjs';
 
 /** Of /proc/PID/stat; the same on every Linux that Node.js runs on. */
 const TICKS_PER_SECOND = 100;

@@ -1,4 +1,4 @@
-import { round } from '../numbers.mjs';
+import { round } from './numbers.mjs';
 import { pairedRatio } from './report.mjs';
 
 /** What is compared, and whether more of it is better. */

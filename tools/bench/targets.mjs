@@ -1,4 +1,4 @@
-import { round, sum } from '../numbers.mjs';
+import { round, sum } from './numbers.mjs';
 import { pairedRatio } from './report.mjs';
 
 const atLeast = (limit) => ({ text: `≥ ${limit}`, holds: (value) => value >= limit });

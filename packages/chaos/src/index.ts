@@ -43,7 +43,11 @@ export type { LatencyOptions } from './runner/nemesis/faults/latency.ts';
 export type { LossOptions } from './runner/nemesis/faults/loss.ts';
 export type { NarrowOptions } from './runner/nemesis/faults/narrow.ts';
 export type { TrafficFaultOptions } from './runner/nemesis/traffic-fault.ts';
-export type { LinkShape, ShapedTraffic, TrafficControl } from './runner/environment/controls/network/traffic.ts';
+export type {
+  LinkShape,
+  ShapedTraffic,
+  TrafficControl,
+} from './runner/environment/controls/network/traffic.ts';
 export type { DamageOptions } from './runner/nemesis/disk/damage-fault.ts';
 export type {
   DamagedFile,
@@ -202,7 +206,11 @@ export {
 } from './runner/verdict/linearizability.ts';
 export { linearizable, type LinearizableOptions } from './runner/checkers/linearizable.ts';
 export { isolation, type IsolationOptions } from './runner/checkers/isolation.ts';
-export { checkKeys, type KeysCheckInput, type KeysResults } from './runner/workloads/ordered-keys/checker/check-keys.ts';
+export {
+  checkKeys,
+  type KeysCheckInput,
+  type KeysResults,
+} from './runner/workloads/ordered-keys/checker/check-keys.ts';
 export type { KeysCheck, KeysViolation } from './runner/workloads/ordered-keys/checker/violation.ts';
 export { checkInvariants } from './runner/verdict/invariants.ts';
 export { parseNodeLog, type NodeLog, type RaftEvent } from './runner/verdict/node-log.ts';
@@ -233,23 +241,44 @@ export {
 export { parseSeeds, type SeedRange } from './simulator/engine/seed-range.ts';
 export type { SeedNote } from './seaworthy/simulation/tally.ts';
 export type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
-export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './seaworthy/simulation/shrink.ts';
+export {
+  shrink,
+  type ShrinkOptions,
+  type ShrinkResult,
+  type TryPlan,
+} from './seaworthy/simulation/shrink.ts';
 export { readPlan } from './seaworthy/simulation/plan-schema.ts';
 export { choosePlan } from './seaworthy/simulation/choose-plan.ts';
 export { simulate, type SimulateOptions } from './seaworthy/simulation/simulate.ts';
 export { SimulationError, type SimulationProperty } from './simulator/machine/simulation-error.ts';
 export type { SimulatedClient, SimulationOptions, SimulationSummary } from './simulator/machine/types.ts';
 export { ViolationError, type InvariantChecker } from './simulator/engine/world/world.ts';
-export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './simulator/engine/safety/safety-checker.ts';
-export type { Fault, LinkQuality, Observation, Target as FaultTarget, Violation } from './simulator/engine/plan.ts';
+export {
+  SAFETY_PROPERTIES,
+  SafetyChecker,
+  type SafetyProperty,
+} from './simulator/engine/safety/safety-checker.ts';
+export type {
+  Fault,
+  LinkQuality,
+  Observation,
+  Target as FaultTarget,
+  Violation,
+} from './simulator/engine/plan.ts';
 export type { Exercised, Plan, RunResult } from './seaworthy/simulation/plan.ts';
 
 export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
 
 export * from './deprecated.ts';
 export { programClient } from './runner/clients/program-client.ts';
-export { createComposeEnvironment, type ComposeOptions } from './runner/environment/containers/compose/compose-environment.ts';
-export { createSshEnvironment, type SshEnvironmentOptions } from './runner/environment/ssh/ssh-environment.ts';
+export {
+  createComposeEnvironment,
+  type ComposeOptions,
+} from './runner/environment/containers/compose/compose-environment.ts';
+export {
+  createSshEnvironment,
+  type SshEnvironmentOptions,
+} from './runner/environment/ssh/ssh-environment.ts';
 export type { SshOptions } from './runner/environment/ssh/ssh-options.ts';
 export type { CpuControl } from './runner/environment/controls/cpu/node-cpus.ts';
 export type { CpuThrottling } from './runner/environment/controls/cpu/cgroup.ts';

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '@seaworthy/test-support';
 
-import { median, round } from '../../numbers.mjs';
+import { median, round } from '../numbers.mjs';
 import { startSeaworthy, status } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { withDeadline } from '@seaworthy/test-support';
 
 import { cpuSeconds, forkProgram, machineSeconds, residentBytes, stop } from '../processes.mjs';
-import { sum } from '../../numbers.mjs';
+import { sum } from '../numbers.mjs';
 
 const PROGRAM = fileURLToPath(new URL('program.mjs', import.meta.url));
 /** The longest load fills a store with ten million keys. */

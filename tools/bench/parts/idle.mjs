@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { MIB, sum } from '../../numbers.mjs';
+import { MIB, sum } from '../numbers.mjs';
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { exactCpuSeconds, residentBytes, spawnProgram } from '../processes.mjs';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { freePorts, withDeadline } from '@seaworthy/test-support';
 
-import { sum } from '../../numbers.mjs';
+import { sum } from '../numbers.mjs';
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader, serverMicros } from '../load/loader.mjs';
 import { cpuSeconds, forkProgram, stop } from '../processes.mjs';

@@ -12,7 +12,7 @@ import {
   uint32,
 } from '../etcd/grpc-connection.mjs';
 import { watchRequest } from '../etcd/protobuf.mjs';
-import { sum } from '../../numbers.mjs';
+import { sum } from '../numbers.mjs';
 import { EventCounter } from './event-counter.mjs';
 
 const WATCH = '/etcdserverpb.Watch/Watch';

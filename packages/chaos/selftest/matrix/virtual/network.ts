@@ -1,6 +1,10 @@
 import type { Link, LinkTraffic } from '../../../src/runner/environment/environment.ts';
 import { keyOf } from '../../../src/runner/environment/link-key.ts';
-import type { LinkShape, ShapedTraffic, TrafficControl } from '../../../src/runner/environment/controls/network/traffic.ts';
+import type {
+  LinkShape,
+  ShapedTraffic,
+  TrafficControl,
+} from '../../../src/runner/environment/controls/network/traffic.ts';
 import type { Message } from '../server/ports.ts';
 import type { Timeline } from './timeline.ts';
 

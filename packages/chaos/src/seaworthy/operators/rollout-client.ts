@@ -1,4 +1,9 @@
-import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../runner/clients/client.ts';
+import type {
+  ClientContext,
+  StoreCompletion,
+  StoreOperation,
+  TestClient,
+} from '../../runner/clients/client.ts';
 import { HttpClient } from '../system/http-client.ts';
 import { LibraryClient } from '../system/library-client.ts';
 import { CLIENTS, encrypted, type TlsUpgradeConnector } from './tls-upgrade-connector.ts';

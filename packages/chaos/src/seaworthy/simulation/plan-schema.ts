@@ -1,7 +1,14 @@
 import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
-import { chance, clusterPlan, ms, node, parsePlan, segmentBytes } from '../../simulator/engine/plan-schema.ts';
+import {
+  chance,
+  clusterPlan,
+  ms,
+  node,
+  parsePlan,
+  segmentBytes,
+} from '../../simulator/engine/plan-schema.ts';
 import type { Plan } from './plan.ts';
 
 const limits = z.strictObject({

@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto';
 
-import { CLUSTER_EXERCISED, whyInconclusive, zeroCounts, type Counts } from '../../simulator/engine/exercised.ts';
+import {
+  CLUSTER_EXERCISED,
+  whyInconclusive,
+  zeroCounts,
+  type Counts,
+} from '../../simulator/engine/exercised.ts';
 import type { Violation } from '../../simulator/engine/plan.ts';
 import type { Exercised, RunResult } from './plan.ts';
 

@@ -1,4 +1,9 @@
-import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../runner/clients/client.ts';
+import type {
+  ClientContext,
+  StoreCompletion,
+  StoreOperation,
+  TestClient,
+} from '../../runner/clients/client.ts';
 import { HttpClient, SEAWORTHY_DIALECT } from './http-client.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
 

@@ -7,10 +7,7 @@ import { text } from 'node:stream/consumers';
 import { defineSystem, type SystemDefinition } from '../define-system.ts';
 import type { SystemUnderTest } from '../system.ts';
 
-const PROGRAM = readFileSync(
-  new URL('./gossip.test.support.mjs', import.meta.url),
-  'utf8',
-);
+const PROGRAM = readFileSync(new URL('./gossip.test.support.mjs', import.meta.url), 'utf8');
 
 export interface GossipStatus {
   readonly id: string;

@@ -1,6 +1,11 @@
 import { encodeCommand, type Answer, type Reply, type Request } from '@seaworthy/client/wire';
 
-import type { KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../../runner/clients/client.ts';
+import type {
+  KeysCompletion,
+  StoreCompletion,
+  StoreOperation,
+  TestClient,
+} from '../../../runner/clients/client.ts';
 import type { KeysRequest } from '../../../runner/history/keys.ts';
 import { WireCalls } from '../../system/wire-calls.ts';
 

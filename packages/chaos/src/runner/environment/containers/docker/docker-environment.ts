@@ -5,7 +5,12 @@ import { isAbsolute, join } from 'node:path';
 import { ChaosError } from '../../../../errors.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
-import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../../controls/clock/clock-control.ts';
+import {
+  awaitSetting,
+  checkClockSetting,
+  HOST_CLOCK,
+  readNodeClock,
+} from '../../controls/clock/clock-control.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks } from '../../controls/disk/node-disks.ts';

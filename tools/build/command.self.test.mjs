@@ -1,0 +1,141 @@
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { bundleLaunched } from './command/bundle.mjs';
+
+const PACKAGES = new URL('../../packages/', import.meta.url);
+
+let directory;
+
+beforeEach(() => {
+  directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'seaworthy-command-')));
+});
+
+afterEach(() => fs.rmSync(directory, { recursive: true, force: true }));
+
+function write(name, text) {
+  const path = join(directory, name);
+  fs.mkdirSync(dirname(path), { recursive: true });
+  fs.writeFileSync(path, text);
+  return path;
+}
+
+function run(args, env = {}) {
+  const options = { cwd: directory, env: { HOME: directory, ...env }, encoding: 'utf8' };
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
+  return { status, stdout, stderr };
+}
+
+describe('a launched bundle', () => {
+  const printing = (word) => ({ status: 0, stdout: `${word}\n`, stderr: '' });
+  const launch = (env) => run(['packages/tool/dist/command/launch.cjs'], env);
+  const caches = () => {
+    const cache = join(directory, '.cache/seaworthy');
+    return fs.existsSync(cache) ? fs.readdirSync(cache).map((name) => join(cache, name)) : [];
+  };
+
+  function compile(code) {
+    write('packages/tool/package.json', '{ "version": "1.0.0", "type": "module" }');
+    write('packages/tool/dist/cli.js', code);
+    write('packages/tool/dist/.tsbuildinfo', code);
+  }
+
+  async function build(code = `console.log('old');`) {
+    compile(code);
+    await bundleLaunched(join(directory, 'packages/tool'), join(directory, 'packages/tool/dist/command'));
+  }
+
+  it('gives way to modules that were compiled later', async () => {
+    await build();
+    compile(`console.log('new');`);
+    expect(launch()).toEqual(printing('new'));
+  });
+
+  it('keeps its cache, but does not take it for that of another program of the same length', async () => {
+    await build();
+    launch();
+    const { ino } = fs.statSync(caches()[0]);
+    expect(launch()).toEqual(printing('old'));
+    expect(fs.statSync(caches()[0]).ino).toBe(ino);
+    await build(`console.log('new');`);
+    expect(launch()).toEqual(printing('new'));
+  });
+
+  it.each([
+    [
+      'is damaged',
+      (file) => fs.writeFileSync(file, fs.readFileSync(file, 'latin1').replace('old', 'odd'), 'latin1'),
+    ],
+    ['is empty', (file) => fs.truncateSync(file)],
+    ['others may write', (file) => fs.chmodSync(file, 0o666)],
+  ])('replaces a cache that %s', async (_, change) => {
+    await build();
+    launch();
+    const [file] = caches();
+    const { ino } = fs.statSync(file);
+    change(file);
+    expect(launch()).toEqual(printing('old'));
+    expect(fs.statSync(file).ino).not.toBe(ino);
+  });
+
+  it('runs without a cache where there can be none, or none is wanted', async () => {
+    await build();
+    for (const env of [{ HOME: write('file', '') }, { HOME: '' }, { NODE_DISABLE_COMPILE_CACHE: '1' }])
+      expect(launch(env)).toEqual(printing('old'));
+    expect(caches()).toEqual([]);
+  });
+
+  it.skipIf(process.geteuid?.() !== 0)('leaves nothing in the home of another user', async () => {
+    await build();
+    fs.chownSync(directory, 12345, 12345);
+    expect(launch()).toEqual(printing('old'));
+    expect(fs.existsSync(join(directory, '.cache'))).toBe(false);
+  });
+
+  it("loads one of Node's modules when it is used", async () => {
+    await build(`import { isWorker } from 'node:cluster';
+      const isLoaded = () => process.moduleLoadList.includes('NativeModule cluster');
+      console.log(isLoaded(), isWorker, isLoaded());`);
+    expect(launch()).toEqual(printing('false false true'));
+  });
+
+  it('fails as a module does, and names the function and the line', async () => {
+    await build(`function broken() { throw new Error('no'); } await null; broken();`);
+    const { status, stderr } = launch();
+    expect(status).toBe(1);
+    expect(stderr).toMatch(/at broken \(.*program\.cjs:\d+/);
+    await build('await new Promise(() => {});');
+    expect(launch().status).toBe(13);
+  });
+});
+
+describe('the bundled porcupine', () => {
+  const check = (...flags) => {
+    const events = ['a', 'b'].flatMap((key) => [
+      { process: 0, type: 'invoke', f: 'get', key },
+      { process: 0, type: 'ok', f: 'get', key, value: 'never written' },
+    ]);
+    write('history.jsonl', events.map((event) => JSON.stringify(event)).join('\n'));
+    return run([
+      fileURLToPath(new URL('porcupine/bin/porcupine.js', PACKAGES)),
+      'check',
+      'history.jsonl',
+      ...flags,
+    ]);
+  };
+
+  it('checks in threads', () => {
+    expect(check('--model', 'kv', '--workers', '2')).toMatchObject({ status: 1, stderr: '' });
+  });
+
+  it("recognizes the ILLEGAL that a user's model imports", () => {
+    const model = `import { ILLEGAL } from '${new URL('../porcupine/dist/index.js', PACKAGES)}';
+      export default { name: 'none', init: () => 0, step: () => ILLEGAL, readInput: () => 0, readOutput: () => 0 };`;
+    expect(check('--model', write('model.mjs', model))).toMatchObject({ status: 1, stderr: '' });
+  });
+});

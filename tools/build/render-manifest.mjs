@@ -1,0 +1,29 @@
+// Renders docker/kubernetes.yaml from the chart: `npx nx run tools:render-manifest`. Needs `helm`.
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+const path = (name) => fileURLToPath(new URL(`../../docker/${name}`, import.meta.url));
+
+const HEAD = `# A cluster of three nodes, with a volume each. It needs a secret that the nodes share:
+#
+#   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
+#   kubectl apply -f docker/kubernetes.yaml
+#
+# To scale, change \`replicas\`; to upgrade, \`image\`. See docs/operating/kubernetes-changes.md.
+# For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
+#
+# Rendered from docker/chart by \`npx nx run tools:render-manifest\`.
+`;
+
+/** The text of the plain manifest. */
+export function renderManifest() {
+  const args = ['template', 'seaworthy', path('chart'), '--set', 'peerSecret.existingSecret=seaworthy-peers'];
+  const rendered = execFileSync('helm', args, { encoding: 'utf8' });
+  // Versions of Helm differ in the empty lines between documents. The namespace is left to `kubectl -n`.
+  const lines = rendered.split('\n').filter((line) => !/^($|# Source: | {2}namespace: )/.test(line));
+  return `${HEAD}${lines.slice(1).join('\n')}\n`;
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  writeFileSync(path('kubernetes.yaml'), renderManifest());

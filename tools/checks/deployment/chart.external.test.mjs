@@ -1,0 +1,207 @@
+import { execFile, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+import { StatefulSet } from 'kubernetes-models/apps/v1';
+import { CronJob } from 'kubernetes-models/batch/v1';
+import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1';
+import { ConfigMap, PersistentVolumeClaim, Secret } from 'kubernetes-models/v1';
+import { describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+
+import { renderManifest } from '../../build/render-manifest.mjs';
+
+const path = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
+const hasHelm = spawnSync('helm', ['version']).status === 0;
+
+/** Resolves to all objects; rejects with what Helm says. */
+function renderAll(values) {
+  return new Promise((resolve, reject) => {
+    const args = ['template', 'shop', path('docker/chart'), '--namespace', 'space', '--values', '-'];
+    execFile('helm', args, (error, stdout, stderr) => {
+      if (error) return reject(new Error(stderr));
+      resolve(parseAllDocuments(stdout, { version: '1.1' }).map((document) => document.toJS()));
+    }).stdin.end(JSON.stringify(values));
+  });
+}
+
+/** Resolves to the objects by kind, the last of each. */
+async function render(values) {
+  return Object.fromEntries((await renderAll(values)).map((object) => [object.kind, object]));
+}
+
+const DIGEST = `sha256:${'0'.repeat(64)}`;
+
+const variablesOf = ({ spec }) =>
+  Object.fromEntries(
+    spec.template.spec.containers[0].env.map(({ name, value, valueFrom }) => [name, valueFrom ?? value]),
+  );
+
+const EVERYTHING = {
+  followReplicas: false,
+  tls: { enabled: true, certManager: { issuerRef: { name: 'ca' } } },
+  auth: { enabled: true },
+  backup: { enabled: true, keySecret: 'key' },
+  restore: {
+    volume: { persistentVolumeClaim: { claimName: 'old' } },
+    file: 'a.db',
+    keySecret: 'key',
+    endLeases: true,
+  },
+  networkPolicy: { enabled: true, clients: [] },
+  podMonitor: { enabled: true },
+  spread: { hosts: 'required', zones: 'required' },
+  options: { 'max-store-bytes': 2_000_000_000 },
+};
+
+describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
+  it('is what docker/kubernetes.yaml was rendered from (else: npx nx run tools:render-manifest)', () => {
+    expect(readFileSync(path('docker/kubernetes.yaml'), 'utf8')).toBe(renderManifest());
+  });
+
+  it('renders valid objects with everything on', async () => {
+    const objects = await render(EVERYTHING);
+    const kinds = { StatefulSet, CronJob, NetworkPolicy, ConfigMap, PersistentVolumeClaim, Secret };
+    for (const [kind, Model] of Object.entries(kinds)) new Model(objects[kind]).validate();
+    const { template } = objects.StatefulSet.spec;
+    const job = objects.CronJob.spec.jobTemplate;
+    for (const { spec } of [template, job.spec.template]) {
+      const mounts = spec.containers[0].volumeMounts
+        .map(({ name }) => name)
+        .filter((name) => name !== 'data');
+      expect(mounts).toEqual(spec.volumes.map(({ name }) => name));
+    }
+    expect(variablesOf(objects.StatefulSet).SEAWORTHY_ADVERTISE_CLIENTS).toMatch(/^https:/);
+    expect(variablesOf(objects.StatefulSet).SEAWORTHY_RESTORE_END_LEASES).toBe('true');
+    expect(variablesOf(job)).toMatchObject({
+      SEAWORTHY_ENDPOINTS: 'https://shop-seaworthy.space.svc:7400',
+      SEAWORTHY_PASSWORD: { secretKeyRef: { name: 'shop-seaworthy-root' } },
+    });
+    expect(objects.Certificate.spec.dnsNames).toEqual(
+      expect.arrayContaining(['shop-seaworthy.space.svc', '*.shop-seaworthy-peers.space.svc']),
+    );
+    expect(template.metadata.annotations['seaworthy/options']).toBe('{"max-store-bytes":2000000000}');
+    expect(template.metadata.labels).toMatchObject(objects.PodMonitor.spec.selector.matchLabels);
+    expect(job.spec.template.metadata.labels).not.toMatchObject(objects.Service.spec.selector);
+    // A rule without sources admits everything.
+    expect(objects.NetworkPolicy.spec.ingress.map(({ from }) => from.length)).toEqual([1, 1, 1]);
+  });
+
+  it.each([true, false])(
+    'replaces no pod for other replicas, with followReplicas %s',
+    async (followReplicas) => {
+      const [three, five] = await Promise.all([3, 5].map((replicas) => render({ replicas, followReplicas })));
+      expect(five.StatefulSet.spec).toEqual({ ...three.StatefulSet.spec, replicas: 5 });
+      expect(five.ConfigMap?.data).toEqual(followReplicas ? undefined : { replicas: '5' });
+    },
+  );
+
+  it.each([true, false])('names and labels every object, with followReplicas %s', async (followReplicas) => {
+    const commonLabels = { team: 'no', 'app.kubernetes.io/component': 'store' };
+    const values = { ...EVERYTHING, followReplicas, fullnameOverride: 'kv', commonLabels };
+    const objects = await renderAll(values);
+    expect(JSON.stringify(objects)).not.toContain('shop-seaworthy');
+    for (const { metadata } of objects)
+      expect(metadata).toMatchObject({
+        name: expect.stringMatching(/^kv(-|$)/),
+        namespace: 'space',
+        labels: { team: 'no', 'app.kubernetes.io/name': 'kv' },
+      });
+    const byKind = await render({ ...values, podLabels: { team: 'pods' } });
+    expect(byKind.StatefulSet.spec.template.metadata.labels).toMatchObject({ ...commonLabels, team: 'pods' });
+    expect(byKind.CronJob.spec.jobTemplate.spec.template.metadata.labels).toMatchObject(commonLabels);
+    expect(byKind.PersistentVolumeClaim.metadata.labels['app.kubernetes.io/component']).toBe('backup');
+  });
+
+  it('passes the usual values on, and changes no immutable field for them', async () => {
+    const term = { topologyKey: 'rack', labelSelector: { matchLabels: { app: 'other' } } };
+    const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: {} }] };
+    const [before, all] = await Promise.all([
+      render(EVERYTHING),
+      renderAll({
+        ...EVERYTHING,
+        commonLabels: { team: 'a' },
+        affinity: {
+          nodeAffinity,
+          podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] },
+        },
+        extraEnv: [{ name: 'TZ', value: 'UTC' }],
+        image: { digest: DIGEST },
+        service: { port: 2379 },
+      }),
+    ]);
+    const [set, job, service] = ['StatefulSet', 'CronJob', 'Service'].map((wanted) =>
+      all.find(({ kind }) => kind === wanted),
+    );
+    new StatefulSet(set).validate();
+    expect({ ...set.spec, template: null }).toEqual({ ...before.StatefulSet.spec, template: null });
+    const [pod, jobPod] = [set, job.spec.jobTemplate].map(({ spec }) => spec.template.spec);
+    expect(pod.affinity).toMatchObject({
+      nodeAffinity,
+      podAntiAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: [term, { topologyKey: 'kubernetes.io/hostname' }],
+      },
+    });
+    expect(jobPod.affinity).toEqual({ nodeAffinity });
+    for (const { containers } of [pod, jobPod])
+      expect(containers[0].image).toBe(`seaworthy-server@${DIGEST}`);
+    expect(variablesOf(set)).toMatchObject({ TZ: 'UTC', SEAWORTHY_LISTEN_HEALTH: '[::]:7480' });
+    expect(service.spec).toMatchObject({
+      ipFamilyPolicy: 'PreferDualStack',
+      ports: [{ port: 2379, targetPort: 'clients' }],
+    });
+    expect(variablesOf(job.spec.jobTemplate).SEAWORTHY_ENDPOINTS).toMatch(/\.svc:2379$/);
+  });
+
+  it('has defaults for what `--reuse-values` of an earlier chart leaves out', async () => {
+    const absent = {
+      ...{ fullnameOverride: null, commonLabels: null, affinity: null, extraEnv: null },
+      ...{ image: { digest: null }, service: { port: null, ipFamilyPolicy: null } },
+    };
+    const [usual, reused] = await Promise.all([
+      renderAll(EVERYTHING),
+      renderAll({ ...EVERYTHING, ...absent }),
+    ]);
+    const fixed = (objects) => objects.filter(({ kind }) => kind !== 'Secret');
+    expect(fixed(reused)).toEqual(fixed(usual));
+  });
+
+  it('keeps the text of a user as it is', async () => {
+    const text = 'a "b": {{ .Values }} $(POD_NAME) `c` \\ # d\n- e: \'';
+    const { StatefulSet: set } = await render({
+      restore: { volume: { nfs: { server: 'files', path: text } }, file: text },
+      podAnnotations: { [text]: text },
+      podLabels: { on: 'no' },
+      peerSecret: { existingSecret: '1e3' },
+      options: { 'audit-log': text },
+    });
+    const { metadata, spec } = set.spec.template;
+    expect(variablesOf(set).SEAWORTHY_RESTORE_FROM).toBe(`/restore/${text.split('$').join('$$')}`);
+    expect(metadata).toMatchObject({ annotations: { [text]: text }, labels: { on: 'no' } });
+    expect(JSON.parse(metadata.annotations['seaworthy/options'])).toEqual({ 'audit-log': text });
+    expect(spec.volumes[0].secret.secretName).toBe('1e3');
+    expect(spec.volumes.at(-1).nfs.path).toBe(text);
+  });
+
+  it.each([
+    [{ replicaCount: 5 }, 'replicaCount'],
+    [{ replicas: 0 }, 'replicas'],
+    [{ resources: { limits: { memory: '512m' } } }, 'memory'],
+    [{ options: { 'data-dir': '/tmp' } }, 'data-dir'],
+    [{ backup: { keep: 0 } }, 'keep'],
+    [{ backup: { schedule: 'hourly' } }, 'schedule'],
+    [{ tls: { enabled: true } }, 'tls.existingSecret'],
+    [{ tls: { existingSecret: 'mine' } }, 'tls.enabled'],
+    [{ auth: { existingSecret: 'mine' } }, 'auth.enabled'],
+    [{ restore: { file: 'a.db' } }, 'restore.volume'],
+    [{ restore: { volume: { emptyDir: {} }, file: '../data/a.db' } }, 'file'],
+    [{ fullnameOverride: 'Shop' }, 'fullnameOverride'],
+    [{ commonLabels: { 'app.kubernetes.io/name': 'other' } }, 'commonLabels'],
+    [{ extraEnv: [{ name: 'SEAWORTHY_DATA_DIR', value: '/tmp' }] }, 'extraEnv'],
+    [{ image: { tag: `1@${DIGEST}`, digest: DIGEST } }, 'image.digest'],
+    [{ service: { port: 0 } }, 'port'],
+    [{ preStopSeconds: 290 }, 'terminationGracePeriodSeconds'],
+  ])('refuses %j', async (values, named) => {
+    await expect(render(values)).rejects.toThrow(named);
+  });
+});

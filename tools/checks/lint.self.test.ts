@@ -1,0 +1,114 @@
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { ESLint } from 'eslint';
+import { afterEach, describe, expect, it } from 'vitest';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const written: string[] = [];
+
+afterEach(async () => {
+  for (const file of written.splice(0)) await rm(file, { force: true });
+});
+
+/** The rules that `code` breaks when it stands in `path`. The file must be there: the rules know its types. */
+async function broken(path: string, code: string): Promise<string[]> {
+  const file = join(root, path);
+  await mkdir(join(file, '..'), { recursive: true });
+  await writeFile(file, code);
+  written.push(file);
+  const [result] = await new ESLint({
+    cwd: root,
+    overrideConfigFile: join(root, '.config/eslint.config.js'),
+  }).lintFiles([file]);
+  return [...new Set(result?.messages.map(({ ruleId }) => ruleId ?? 'fatal'))].sort();
+}
+
+describe('lint guards the shape', () => {
+  it('the protocol knows no clock, chance, promise or port', async () => {
+    const code = `import { systemClock } from '../system/clock.ts';
+      export async function f(): Promise<number> {
+        await Promise.resolve();
+        return Date.now() + Math.random() + systemClock.wallNow();
+      }`;
+    expect(await broken('packages/core/src/raft/lint-probe.ts', code)).toEqual([
+      'no-restricted-globals',
+      'no-restricted-imports',
+      'no-restricted-properties',
+      'no-restricted-syntax',
+    ]);
+  });
+
+  it.each([
+    ['core', '@seaworthy/storage-fs'],
+    ['porcupine', '@seaworthy/core'],
+    ['transport-ws', '@seaworthy/storage-fs'],
+    ['storage-fs', '@seaworthy/client'],
+    ['replica', '@seaworthy/kv-server'],
+    ['client', '@seaworthy/core'],
+    ['kv-server', '@seaworthy/client'],
+    ['kv-server', '@seaworthy/client/bench'],
+    ['kv-server', '@seaworthy/chaos'],
+  ])('%s may not import %s', async (name, imported) => {
+    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+    expect(await broken(`packages/${name}/src/lint-probe.ts`, code)).toContain('no-restricted-imports');
+  });
+
+  it.each([
+    ['@seaworthy/kv-server', 'no-restricted-imports'],
+    ['@seaworthy/client/wire', 'no-restricted-imports'],
+    ['../../seaworthy/system/server.ts', 'seaworthy/layers'],
+  ])('the general runner of chaos may not import %s', async (imported, rule) => {
+    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+    expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
+  });
+
+  it('the client library uses nothing of Node.js', async () => {
+    const code = `import { EOL } from 'node:os';\nexport const f = (): Uint8Array => Buffer.from(EOL);\n`;
+    expect(await broken('packages/client/src/keys/lint-probe.ts', code)).toEqual([
+      '@typescript-eslint/no-restricted-imports',
+      'no-restricted-globals',
+    ]);
+  });
+
+  it('code on a node reaches time and disk through ports', async () => {
+    const code = `import { readFileSync } from 'node:fs';
+      export const f = (): string => readFileSync(String(performance.now()), 'utf8');`;
+    for (const path of [
+      'storage-fs/src/wal',
+      'core/src/node',
+      'transport-ws/src',
+      'replica/src/member',
+      'kv-server/src/admission',
+      'kv-server/src/api/shared',
+    ]) {
+      const rules = await broken(`packages/${path}/lint-probe.ts`, code);
+      expect(rules).toEqual(['no-restricted-globals', 'no-restricted-imports']);
+    }
+  });
+
+  it.each([
+    ['admission', '../service/kv-service.ts', ['seaworthy/layers']],
+    ['api/lines', '../http/http-error.ts', ['seaworthy/layers']],
+    ['service', '../admission/tick-queue.ts', []],
+  ])('a folder imports only from lower layers: %s from %s', async (folder, imported, rules) => {
+    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+    expect(await broken(`packages/kv-server/src/${folder}/lint-probe.ts`, code)).toEqual(rules);
+  });
+
+  it('no promise floats, and a switch names every case', async () => {
+    const code = `export function f(x: 'a' | 'b'): number {
+        Promise.resolve(1);
+        switch (x) {
+          case 'a':
+            return 1;
+        }
+        return 2;
+      }`;
+    expect(await broken('packages/client/src/util/lint-probe.ts', code)).toEqual([
+      '@typescript-eslint/no-floating-promises',
+      '@typescript-eslint/switch-exhaustiveness-check',
+    ]);
+  });
+});

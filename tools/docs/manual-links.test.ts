@@ -1,0 +1,140 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { codeSpans } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+
+/** The files of the repository, also those not yet committed, but nothing that is built. */
+const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+  cwd: root,
+  encoding: 'utf8',
+})
+  .split('\0')
+  .filter((file) => file !== '' && existsSync(join(root, file)));
+const pages = files.filter((file) => file.endsWith('.md'));
+const paths = new Set(
+  files.flatMap((file) => file.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/'))),
+).add('.');
+
+const OWN_URL =
+  /https:\/\/(?:github\.com\/seaworthy-kv\/seaworthy\/(?:blob|tree|raw)|raw\.githubusercontent\.com\/seaworthy-kv\/seaworthy)\/main\/?/;
+const HAS_SCHEME = /^[a-z]+:/;
+
+function withoutFences(markdown: string): string {
+  return markdown.replaceAll(/^ *(`{3,}).*\n[^]*?^ *\1$/gm, '');
+}
+
+/** The targets of inline links, images and link definitions. */
+function linksOf(page: string): string[] {
+  const prose = withoutFences(read(page)).replaceAll(/`[^`]*`/g, '');
+  return [...prose.matchAll(/\]\(<?([^)\s>]+)|^\[[^\]]+\]: +(\S+)/gm)].map(
+    ([, inline, defined]) => inline ?? defined ?? '',
+  );
+}
+
+/** The anchors that GitHub gives the headings of a page. */
+function anchorsOf(page: string): Set<string> {
+  const anchors = new Set<string>();
+  for (const [, heading = ''] of withoutFences(read(page)).matchAll(/^#+ +(.*)$/gm)) {
+    const text = heading.replaceAll(/\]\([^)]*\)/g, '').toLowerCase();
+    const slug = text.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+    let anchor = slug;
+    for (let count = 1; anchors.has(anchor); count++) anchor = `${slug}-${count}`;
+    anchors.add(anchor);
+  }
+  return anchors;
+}
+
+/** Where a link of a page leads, from the root of the repository; `null` if it leads out of the repository. */
+function resolve(page: string, link: string): string | null {
+  if (OWN_URL.test(link)) return link.replace(OWN_URL, '');
+  if (HAS_SCHEME.test(link)) return null;
+  return link.startsWith('#') ? `${page}${link}` : posix.join(posix.dirname(page), link);
+}
+
+/** @param target a path from the root of the repository, with or without an anchor. */
+function exists(target: string): boolean {
+  const [written = '', anchor] = decodeURI(target).split('#');
+  const path = posix.normalize(written).replace(/\/$/, '');
+  if (!paths.has(path)) return false;
+  if (anchor === undefined || anchor === 'readme' || /^L\d/.test(anchor)) return true;
+  const page = path.endsWith('.md') ? path : posix.join(path, 'README.md');
+  return paths.has(page) && anchorsOf(page).has(anchor);
+}
+
+/** `FILE: FINDING` for everything that `find` returns, so that a failure lists all places at once. */
+function findings(among: readonly string[], find: (file: string) => readonly string[]): string[] {
+  return among.flatMap((file) => find(file).map((found) => `${file}: ${found}`));
+}
+
+describe('the manual', () => {
+  it('has no broken links or anchors', () => {
+    const broken = (page: string): string[] =>
+      linksOf(page).filter((link) => !exists(resolve(page, link) ?? '.'));
+    expect(findings(pages, broken)).toEqual([]);
+  });
+
+  it('has only absolute links in the READMEs of packages, which npm shows too', () => {
+    const readmes = pages.filter((page) => /^packages\/[^/]+\/README\.md$/.test(page));
+    const relative = (page: string): string[] => linksOf(page).filter((link) => !HAS_SCHEME.test(link));
+    expect(readmes).not.toEqual([]);
+    expect(findings(readmes, relative)).toEqual([]);
+  });
+
+  it('never lets npx download a package that only has the name of one of our commands', () => {
+    const packages: Record<string, string> = {
+      seaworthy: 'client',
+      'seaworthy-server': 'kv-server',
+      'seaworthy-chaos': 'chaos',
+      porcupine: 'porcupine',
+    };
+    const uninstalled = (page: string): string[] =>
+      [...read(page).matchAll(/npx (porcupine|seaworthy[\w-]*)/g)].flatMap(
+        ({ 1: command = '', index, input }) => {
+          const install = new RegExp(`npm ci|npm install .*@seaworthy/${packages[command]}`);
+          return install.test(input.slice(0, index)) ? [] : [command];
+        },
+      );
+    expect(findings(pages, uninstalled)).toEqual([]);
+  });
+
+  it('has every page in its index', () => {
+    const index = 'docs/README.md';
+    const listed = new Set([index, ...linksOf(index).map((link) => resolve(index, link)?.split('#')[0])]);
+    expect(pages.filter((page) => page.startsWith('docs/') && !listed.has(page))).toEqual([]);
+  });
+
+  it('names only paths of the repository that exist', () => {
+    const isPath = /^(?:packages|tools|docs|docker|\.config|\.ci|\.github)\/[\w./-]*$/;
+    const isBuilt = /\/(?:dist|bundle|node_modules)(?:\/|$)|\.generated\./;
+    const missing = (page: string): string[] => {
+      const text = read(page);
+      const commands = [...text.matchAll(/^```(?:sh|console)\n([^]*?)^```/gm)].map(([, code = '']) => code);
+      const words = [...codeSpans(withoutFences(text)), ...commands].flatMap((code) => code.split(/\s+/));
+      return words.filter((word) => isPath.test(word) && !isBuilt.test(word) && !exists(word));
+    };
+    // Release notes may name what no longer exists.
+    expect(
+      findings(
+        pages.filter((page) => page !== 'CHANGELOG.md'),
+        missing,
+      ),
+    ).toEqual([]);
+  });
+
+  it('has the pages that source and configuration refer to', () => {
+    const sources = files.filter((file) => !/\.(?:md|png|xz|gz)$|\/testdata\//.test(file));
+    const mention = new RegExp(
+      `${OWN_URL.source}[\\w/.#-]*\\w|(?<![\\w-])docs/[\\w/-]+\\.md(?:#[\\w-]+)?`,
+      'g',
+    );
+    const broken = (file: string): string[] =>
+      (read(file).match(mention) ?? []).filter((found) => !exists(found.replace(OWN_URL, '')));
+    expect(findings(sources, broken)).toEqual([]);
+  });
+});

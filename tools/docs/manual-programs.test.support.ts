@@ -1,0 +1,120 @@
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { ManualPage, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
+
+const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
+const RUNNER = fileURLToPath(new URL('run-programs.test.support.mjs', import.meta.url));
+
+/** The compiler's settings are those that the manual recommends for Node 20 and 22. */
+const [TSCONFIG = ''] = ManualPage.read('guides/await-using.md').blocks('json');
+
+const GLOBALS = `declare const kv: import('@seaworthy/client').Client;`;
+
+/** Takes the place of the client library: the manual's addresses lead to the test's store, and a busy machine has time. */
+const CLIENT = `import * as client from '@seaworthy/client';
+export * from '@seaworthy/client';
+const here = (endpoints) => (/:740\\d\\b/.test(endpoints) ? process.env.SEAWORTHY_ENDPOINTS : endpoints);
+const redirected = (create) => (first, second) => {
+  const options = typeof first === 'string' || Array.isArray(first) ? { ...second, endpoints: first } : first;
+  return create({ timeoutMs: 60_000, ...options, endpoints: here(options.endpoints) });
+};
+export const connect = redirected(client.connect);
+export const createClient = redirected(client.createClient);`;
+
+export interface ProgramResult {
+  readonly source: string;
+  /** One entry for each call of `console.log`. */
+  readonly printed: readonly string[];
+  readonly error?: string;
+}
+
+/**
+ * The `ts` blocks of pages of the manual, as the modules of a user's project. One compiler run and one process serve all
+ * pages, because starting those takes longer than the programs do.
+ */
+export class ManualPrograms {
+  readonly #project: string;
+  readonly #diagnostics: string;
+  #runner: TestProcess | null = null;
+
+  private constructor(project: string, diagnostics: string) {
+    this.#project = project;
+    this.#diagnostics = diagnostics;
+  }
+
+  /** Checks types against the build of the packages. */
+  static async compile(pages: readonly string[]): Promise<ManualPrograms> {
+    const project = await mkdtemp(join(tmpdir(), 'seaworthy-manual-'));
+    await symlink(MODULES, join(project, 'node_modules'), 'junction');
+    await mkdir(join(project, 'src'));
+    const files = [
+      ['package.json', '{ "type": "module" }'],
+      ['tsconfig.json', TSCONFIG],
+      ['client.js', CLIENT],
+      ['src/globals.d.ts', GLOBALS],
+      ...pages.flatMap(programsOf).map(({ name, source }) => [`src/${name}.ts`, source] as const),
+    ] as const;
+    await Promise.all(files.map(([name, text]) => writeFile(join(project, name), text)));
+    const tsc = new TestProcess(join(MODULES, '.bin', 'tsc'), ['--pretty', 'false'], { cwd: project });
+    await tsc.exited();
+    return new ManualPrograms(project, tsc.output);
+  }
+
+  /** The compiler's messages about a page, and those that are about no page. */
+  typeErrors(page: string): string[] {
+    return this.#diagnostics
+      .split(/\n(?! )/)
+      .filter((message) => message.startsWith(`src/${stemOf(page)}.`) || /^(?!src\/)./.test(message));
+  }
+
+  /** Runs the programs of a page in order, on one empty store. */
+  async run(page: string): Promise<ProgramResult[]> {
+    const programs = programsOf(page);
+    const modules = await Promise.all(programs.map(({ name }) => this.#link(name)));
+    const runner = (this.#runner ??= new TestProcess(process.execPath, [...NODE_FLAGS, RUNNER], {
+      stdio: 'pipe',
+    }));
+    runner.stdout = '';
+    runner.child.stdin?.write(`${JSON.stringify(modules)}\n`);
+    try {
+      await runner.until(`the programs of ${page} to end`, ({ stdout }) => stdout.endsWith(']\n'));
+    } catch (error) {
+      this.#runner = null;
+      await runner.stop('SIGKILL');
+      throw error;
+    }
+    const results = JSON.parse(runner.stdout) as Omit<ProgramResult, 'source'>[];
+    return results.map((result, at) => ({ source: programs[at]?.source ?? '', ...result }));
+  }
+
+  /** Rejects if a program left something open that keeps the process alive, or made it fail. */
+  async close(): Promise<void> {
+    try {
+      this.#runner?.child.stdin?.end();
+      const code = (await this.#runner?.exited()) ?? 0;
+      if (code !== 0) throw new Error(`the programs ended with ${code}:\n${this.#runner?.stderr}`);
+    } finally {
+      await rm(this.#project, { recursive: true });
+    }
+  }
+
+  async #link(name: string): Promise<string> {
+    const module = join(this.#project, 'dist', `${name}.js`);
+    const code = await readFile(module, 'utf8');
+    await writeFile(module, code.replaceAll(`from '@seaworthy/client'`, `from '../client.js'`));
+    return module;
+  }
+}
+
+function programsOf(page: string): { name: string; source: string }[] {
+  return ManualPage.read(page)
+    .blocks('ts')
+    .map((source, at) => ({ name: `${stemOf(page)}.${at + 1}`, source }));
+}
+
+function stemOf(page: string): string {
+  return page.replaceAll(/^\W+|\.md$/g, '').replaceAll('/', '-');
+}

@@ -1,0 +1,162 @@
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { freePorts, ManualPage, TestProcess } from '@seaworthy/test-support';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const IDS = ['a', 'b', 'c'];
+
+const blocksOf = (guide: string): string[] => ManualPage.read(`guides/${guide}.md`).blocks('js');
+const [COUNTER = '', FAILING_TEST = ''] = blocksOf('replicate-a-service');
+const [SEATS = '', RETRY = ''] = blocksOf('state-machine-rules');
+const [MEMBER = ''] = blocksOf('run-replicas');
+const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] = blocksOf('upgrade-replicas');
+const [OLD_COUNTER = ''] = /^class [^]*?^\}\n/m.exec(COUNTER) ?? [];
+const IMPORT_SIMULATE = `import { simulate } from '@seaworthy/chaos/simulator';\n`;
+
+let project: string;
+const started: TestProcess[] = [];
+
+beforeAll(async () => {
+  project = await mkdtemp(join(tmpdir(), 'seaworthy-replicas-'));
+  await symlink(join(root, 'node_modules'), join(project, 'node_modules'), 'junction');
+});
+
+afterAll(async () => {
+  await Promise.all(started.map((program) => program.stop('SIGKILL')));
+  await rm(project, { recursive: true });
+});
+
+function node(args: readonly string[], env: NodeJS.ProcessEnv = {}): TestProcess {
+  const options = { cwd: project, env: { ...process.env, ...env }, stdio: 'pipe' } as const;
+  const program = new TestProcess(process.execPath, args, options);
+  started.push(program);
+  return program;
+}
+
+async function run(source: string): Promise<{ code: number | null; output: string }> {
+  const program = node(['--input-type=module', '--eval', source]);
+  return { code: await program.exited(), output: program.output };
+}
+
+describe.concurrent('the guides to replicas', () => {
+  it('count on three processes in 20 lines, also after a lost disk', async () => {
+    expect(COUNTER).toBe(await readFile(join(root, 'packages/replica/examples/counter.mjs'), 'utf8'));
+    expect(COUNTER.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
+    const ports = await freePorts(3);
+    const source = COUNTER.replaceAll(/760\d/g, () => String(ports.shift()));
+    await writeFile(join(project, 'counter.mjs'), source);
+    const counted = async (member: TestProcess): Promise<string | undefined> =>
+      (await member.printed(/counted (\d+)\ntotal/))[1];
+
+    const members = IDS.map((id) => node(['counter.mjs', id]));
+    expect((await Promise.all(members.map(counted))).sort()).toEqual(['1', '2', '3']);
+    await members[0]?.stop('SIGKILL');
+    await rm(join(project, 'data/a'), { recursive: true });
+    expect(await counted(node(['counter.mjs', 'a']))).toBe('4');
+  });
+
+  it('find the bug with the output that is shown, and nothing once it is mended', async () => {
+    const [shown = ''] = ManualPage.read('guides/replicate-a-service.md').blocks('text');
+    const { code, output } = await run(FAILING_TEST);
+    expect(code).toBe(1);
+    // Numbers change with the simulator, and a slow machine shrinks the run less.
+    const [finding = ''] = shown.split('The shortest run');
+    const withoutNumbers = (text: string): string => text.replaceAll(/-?\d[\d.,]*/g, 'N');
+    for (const line of finding.split('\n'))
+      expect(withoutNumbers(output)).toContain(withoutNumbers(line.trim()));
+
+    const mended = FAILING_TEST.replace('{ total: this.total }', '{ ...this }').replace(
+      'restore({ total }) {',
+      'restore({ total, highest }) { this.highest = highest;',
+    );
+    expect(await run(mended.replace('seeds: 3', 'seeds: 1'))).toMatchObject({ code: 0 });
+  });
+
+  it('show a state machine and a retry that keep the rules', async () => {
+    const simulation = `await simulate({
+      stateMachine: () => new Seats(),
+      async workload({ id, round, replica, shared }) {
+        const command = { seat: id + '.' + round, owner: 'me' };
+        const member = { propose: (...args) => replica().propose(...args) };
+        if ('heldBy' in (await proposeUntilKnown(member, command, { timeoutMs: 300 }))) throw new Error('ran twice');
+      },
+      seeds: 1,
+    });`;
+    expect(await run(IMPORT_SIMULATE + SEATS + RETRY + simulation)).toEqual({ code: 0, output: '' });
+  });
+
+  it('back up, restore and recover a counter', async () => {
+    const [backup = '', restore = '', look = '', recover = ''] = blocksOf('back-up-replicas');
+    const { code, output } = await run(`import { startReplica } from '@seaworthy/replica';
+      ${OLD_COUNTER}
+      const options = { id: 'a', cluster: 'a=127.0.0.1:0', dataDirectory: 'lost', stateMachine: () => new Counter() };
+      let replica = await startReplica(options);
+      const add = () => replica.propose(1, { timeoutMs: 60_000 });
+      await add();
+      ${backup}
+      await add();
+      await replica.stop();
+      options.dataDirectory = 'restored';
+      ${restore}
+      replica = await startReplica(options);
+      console.log(await add());
+      await replica.stop();
+      ${look}
+      ${recover}
+      replica = await startReplica(options);
+      console.log(await add(), damage.length);
+      await replica.stop();`);
+    expect({ code, output }).toEqual({ code: 0, output: '2\n3 0\n' });
+  });
+
+  it('simulate an upgrade', async () => {
+    const classes = OLD_COUNTER.replace('Counter', 'OldCounter') + NEW_COUNTER;
+    expect(await run(IMPORT_SIMULATE + classes + UPGRADE_TEST)).toEqual({ code: 0, output: '' });
+  });
+
+  it('upgrade three processes one by one, and refuse the way back', async () => {
+    // Each line of input is a call, whose result or error code is printed.
+    const calls = `const { createInterface } = await import('node:readline');
+      createInterface(process.stdin).on('line', (line) =>
+        eval(line).catch((error) => error.code).then((result) => console.log('=', result)));
+      process.stdin.unref();
+      await replica.closed;`;
+    const program = MEMBER.replace('await replica.closed;', calls);
+    await writeFile(join(project, 'old.mjs'), OLD_COUNTER + program);
+    await writeFile(join(project, 'new.mjs'), NEW_COUNTER + program);
+    const CLUSTER = (await freePorts(3)).map((port, at) => `${IDS[at]}=127.0.0.1:${port}`).join();
+    const start = (file: string, id: string): TestProcess =>
+      node([file], { MEMBER: id, DATA: id, CLUSTER, SECRET: 'sixteen bytes or more' });
+    const ready = (file: string, id: string): Promise<TestProcess> => {
+      const member = start(file, id);
+      return member.printed(/^ready$/m).then(() => member);
+    };
+    const upgrade = async (member: TestProcess, id: string): Promise<TestProcess> => {
+      expect(await member.stop()).toBe(0);
+      return await ready('new.mjs', id);
+    };
+    const call = async (member: TestProcess, code: string): Promise<string | undefined> => {
+      member.output = '';
+      member.child.stdin?.write(`${code.replace('await ', '').trim()}\n`);
+      return (await member.printed(/^= (.*)\n/m))[1];
+    };
+
+    let [a, b, c] = await Promise.all([ready('old.mjs', 'a'), ready('old.mjs', 'b'), ready('old.mjs', 'c')]);
+    a = await upgrade(a, 'a');
+    expect(await call(a, 'replica.propose(-5)')).toBe('-5');
+    b = await upgrade(b, 'b');
+    expect(await call(b, RESET)).toBe('level_not_reached');
+    c = await upgrade(c, 'c');
+    await c.printed(/^level/m);
+    expect(await call(c, 'replica.read((counter) => counter.total)')).toBe('-5');
+    expect(await call(a, RESET)).toBe('0');
+    expect(await call(c, 'replica.propose(-5)')).toBe('0');
+
+    await c.stop();
+    await start('old.mjs', 'c').printed(/start c with a newer release|release_too_old/);
+  });
+});

@@ -1,0 +1,110 @@
+import { spawnSync } from 'node:child_process';
+
+import { startTestCluster } from '@seaworthy/kv-server/testing';
+import { freePort, ManualPage, programArgs, TestProcess } from '@seaworthy/test-support';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import { ManualPrograms } from './manual-programs.test.support.ts';
+
+/**
+ * The pages whose `ts` blocks are run. Each block is a module in which only `kv`, a client of the page's store, is
+ * declared beforehand.
+ */
+const PAGES = [
+  '../README.md',
+  '../packages/client/README.md',
+  '../packages/kv-server/README.md',
+  'start.md',
+  'concepts/data-model.md',
+  'guides/typed-scopes.md',
+  'reference/client-results.md',
+  'guides/transactions.md',
+  'guides/watches.md',
+  'guides/local-copy.md',
+  'guides/browsers-and-bundlers.md',
+  'guides/leases-and-locks.md',
+  'guides/elections.md',
+  'guides/semaphores.md',
+  'guides/service-registration.md',
+  'guides/embed-the-server.md',
+  'guides/await-using.md',
+  'guides/test-an-application.md',
+  'reference/client.md',
+  'reference/client-keys.md',
+];
+
+const CLIENT = programArgs(new URL('../../packages/client/src/cli.ts', import.meta.url));
+
+/** Stand-ins for two commands: not every machine has `nc`, and `npx` would look for `seaworthy` in a registry. */
+const PRELUDE = `exec 2>&1
+nc() { node -e '
+  const socket = require("net").connect(+process.argv[1], "127.0.0.1");
+  process.stdin.pipe(socket).pipe(process.stdout);' "$3"; }
+npx() { shift; node ${CLIENT.map((word) => `'${word}'`).join(' ')} --timeout 60s "$@"; }`;
+
+/** Runs a command until it ends, or has printed as much as `expected`. */
+async function outputOf(command: string, expected: string, endpoint: string): Promise<string> {
+  const script = `${PRELUDE}\n${command.replace(/^curl /, 'exec curl -s ')}`;
+  const shell = new TestProcess('bash', ['-c', script], {
+    env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint },
+  });
+  // A watch has no end.
+  if (command.startsWith('curl -N')) {
+    await shell
+      .until('the events', ({ stdout }) => stdout.trim().length >= expected.length)
+      .finally(() => shell.stop());
+  } else await shell.exited();
+  return shell.stdout.trim();
+}
+
+/** The time that a new lease has left can be rounded down. */
+const withoutTimes = (output: string): string => output.replace(/"leftMs":\d+/, '"leftMs":…');
+
+describe('the shell sessions of the manual print what they show', () => {
+  const hasCurl = spawnSync('curl', ['--version']).status === 0;
+
+  it
+    .skipIf(!hasCurl)
+    .each([
+      'start.md',
+      'guides/transactions.md',
+      'reference/http.md',
+      'reference/lines.md',
+      'reference/errors.md',
+    ])('%s', async (path) => {
+    const port = await freePort();
+    await using cluster = await startTestCluster({ server: { listenLines: { host: '127.0.0.1', port } } });
+    const { host } = new URL(cluster.endpoints[0] ?? '');
+    const steps = ManualPage.read(path)
+      .blocks('console')
+      .flatMap((block) => block.split(/^\$ /m).slice(1));
+    expect(steps).not.toEqual([]);
+    for (const step of steps) {
+      const [command = '', ...lines] = step.split('\n');
+      const output = lines.join('\n').trim();
+      const here = command.replace('localhost:7400', host).replace('localhost 7600', `localhost ${port}`);
+      expect(withoutTimes(await outputOf(here, output, host)), command).toBe(withoutTimes(output));
+    }
+  });
+});
+
+describe('the programs of the manual compile, and print what the comments after console.log say', () => {
+  let programs: ManualPrograms;
+
+  beforeAll(async () => {
+    programs = await ManualPrograms.compile(PAGES);
+  });
+
+  afterAll(() => programs.close());
+
+  it.each(PAGES)('%s', async (page) => {
+    expect.soft(programs.typeErrors(page)).toEqual([]);
+    const results = await programs.run(page);
+    expect(results).not.toEqual([]);
+    for (const { source, printed, error } of results) {
+      expect(error, source).toBeUndefined();
+      for (const [, line] of source.matchAll(/console\.log\(.*; \/\/ (.*)/g))
+        expect(printed, source).toContain(line);
+    }
+  });
+});

@@ -1,0 +1,95 @@
+// Makes a release out of a clean checkout: builds, lints and tests it, sets the new version in every package, the image, the chart
+// and CHANGELOG.md, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { releaseVersion } from 'nx/release/index.js';
+
+import { unreleasedNotes, withRelease } from './release-notes.mjs';
+
+const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
+
+  --dry-run      does everything but write: no file, commit or tag changes
+  --skip-tests   leaves out lint and tests, for a commit that has passed them`;
+
+/** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
+const VERSIONED = {
+  'docker/Dockerfile': /^(ARG VERSION=).+$/gm,
+  'docker/chart/Chart.yaml': /^((?:version|appVersion): ).+$/gm,
+  'docker/kubernetes.yaml': /(image: "?seaworthy-server:)[\w.-]+/g,
+};
+
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
+
+try {
+  await release(options());
+} catch (cause) {
+  console.error(`release: ${cause.message}`);
+  process.exitCode = 1;
+}
+
+function options() {
+  const { values } = parseArgs({
+    options: {
+      bump: { type: 'string' },
+      'dry-run': { type: 'boolean', default: false },
+      'skip-tests': { type: 'boolean', default: false },
+      // Still accepted, for scripts that pass it.
+      since: { type: 'string' },
+    },
+  });
+  if (!/^(major|minor|patch|\d+\.\d+\.\d+(-[\w.]+)?)$/.test(values.bump ?? ''))
+    throw new Error(`which one?\n${USAGE}`);
+  if (values.since !== undefined)
+    console.warn('release: --since has no effect: the notes are the section "Unreleased" of CHANGELOG.md');
+  return values;
+}
+
+async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
+  const changed = git('status', '--porcelain');
+  if (changed !== '') throw new Error(`there are changes that are not committed:\n${changed}`);
+  const changelog = existsSync('CHANGELOG.md') ? readFileSync('CHANGELOG.md', 'utf8') : '';
+  const notes = unreleasedNotes(changelog);
+
+  show('npm', 'run', 'build');
+  if (!skipTests) {
+    show('npm', 'run', 'lint');
+    show('npm', 'run', 'test:all');
+  }
+
+  const { workspaceVersion: version } = await releaseVersion({
+    specifier: bump,
+    dryRun,
+    gitCommit: false,
+    gitTag: false,
+  });
+  if (!version) throw new Error('nx gave no version');
+  const tag = `v${version}`;
+  if (git('tag', '--list', tag) !== '') throw new Error(`there is a tag ${tag} already`);
+
+  if (dryRun) {
+    console.log(`\nThe notes:\n\n${notes}\n\nNothing was written. Without --dry-run, this becomes ${tag}.`);
+    return;
+  }
+  writeFileSync('CHANGELOG.md', withRelease(changelog, version));
+  for (const [file, pattern] of Object.entries(VERSIONED))
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(pattern, (_, before) => `${before}${version}`),
+    );
+  show('npx', 'prettier', '--write', 'CHANGELOG.md');
+  git('commit', '--all', '--message', `Release ${version}`);
+  git('tag', '--annotate', tag, '--message', `Release ${version}`);
+  console.log(`\n${tag} is committed and tagged. To publish it: git push --follow-tags`);
+}
+
+function git(...args) {
+  return execFileSync('git', args, { encoding: 'utf8', maxBuffer: 1 << 28 }).trim();
+}
+
+function show(command, ...args) {
+  console.log(`\n> ${command} ${args.join(' ')}`);
+  execFileSync(command, args, { stdio: 'inherit' });
+}

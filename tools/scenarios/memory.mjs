@@ -1,0 +1,208 @@
+// Fills clusters in containers of 512 MiB in different ways: writes must be refused, and no server may be killed for lack of memory.
+// npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { createClient } from '@seaworthy/client';
+import { freePorts, until } from '@seaworthy/test-support';
+
+import { inDirectory } from '../bench/workplace.mjs';
+import { baseImage, Containers, MIB, NODES } from './memory/containers.mjs';
+
+const BUNDLE = fileURLToPath(
+  new URL('../../packages/kv-server/bundle/seaworthy-server.mjs', import.meta.url),
+);
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string', multiple: true },
+    mebibytes: { type: 'string', default: '512' },
+    port: { type: 'string' },
+    // The bundle of an earlier release, which then writes the store that is too large.
+    old: { type: 'string' },
+  },
+});
+const MEBIBYTES = Number(options.mebibytes);
+const inMib = (bytes) => `${Math.round(bytes / MIB)} MiB`;
+
+/** Runs `write(0)`, `write(1)` and so on, `width` at a time, until `count` are done or the store is full. Resolves with their number. */
+async function repeat({ write, width }, count = Infinity) {
+  let [next, done, isOver] = [0, 0, false];
+  const work = async () => {
+    try {
+      for (; !isOver && next < count; done++) await write(next++);
+    } catch (error) {
+      isOver = true;
+      // After a change of the leader, the refusal is the cause of an unknown outcome.
+      if (![error.code, error.cause?.code].includes('quota_exceeded')) throw error;
+    }
+  };
+  await Promise.all(Array.from({ length: width }, work));
+  return done;
+}
+
+function puts(kv, valueBytes, width) {
+  const value = randomBytes(valueBytes);
+  return { write: (number) => kv.put(`k${number.toString(36)}`, value), width };
+}
+
+/** Fills the store, and does to the full store what needs the most memory. */
+async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
+  const count = await repeat(load);
+  const [used, quota] = [
+    await cluster.metric('n1', 'quota_used_bytes'),
+    await cluster.metric('n1', 'quota_bytes'),
+  ];
+  await say(`refused after ${count} writes, at ${inMib(used)} of ${inMib(quota)}`);
+  await kv.backup(join(directory, 'backup'));
+  // The answer of etcd's API is a single message, so it may be refused.
+  const everything = JSON.stringify({ key: 'AA==', range_end: 'AA==' });
+  const ranges = await Promise.all(
+    Array.from({ length: 8 }, () => cluster.request('n2', '/v3/kv/range', 'POST', everything)),
+  );
+  for (const { ok, body } of ranges) assert.ok(ok || body.includes('set a limit'), body.slice(0, 200));
+  await say(`backed up; ${ranges.filter(({ ok }) => !ok).length} of 8 ranges of all keys were refused`);
+
+  await kv.moveLeader('n1');
+  await cluster.pause('n3');
+  for (let round = 0; round < rounds; round++) {
+    // A backup that no client reads keeps the pages of its revision.
+    const { ok } = await cluster.request('n2', '/v1/backups', 'POST');
+    assert.ok(ok || round > 0, 'no backup could be begun');
+    await repeat(load, count - load.width);
+  }
+  await cluster.unpause('n3');
+  await untilCaughtUp(cluster, 'n3');
+  const isBySnapshot = (await cluster.logOf('n3')).includes('snapshot-installed');
+  await say(
+    `overwritten ${rounds} times beside open backups; n3 caught up by ${isBySnapshot ? 'a snapshot' : 'the log'}`,
+  );
+
+  await cluster.kill(NODES);
+  await cluster.start(NODES);
+  await readAndDelete(kv);
+  await say('restarted, read and deleted');
+}
+
+async function untilCaughtUp(cluster, node) {
+  const revision = await cluster.metric('n1', 'revision');
+  const check = async () => (await cluster.metric(node, 'revision')) >= revision || undefined;
+  await until(`${node} to catch up`, check, { retryOnError: true });
+}
+
+async function readAndDelete(kv) {
+  assert.notEqual(await kv.get('k0'), null);
+  // On a busy machine the leader may change meanwhile, and the outcome of an attempt is unknown then.
+  await until('a deletion', () => kv.deleteRange({ prefix: 'k' }), {
+    retryOnError: true,
+    timeoutMs: 300_000,
+  });
+  assert.equal(await kv.get('k0'), null);
+  await kv.put('k0', 'there is room again');
+}
+
+function untilQuota(cluster, what, isRight) {
+  const check = async () => {
+    const quota = await cluster.metric('n1', 'quota_bytes');
+    return isRight(quota) ? quota : undefined;
+  };
+  return until(`a quota that is ${what}`, check, { retryOnError: true });
+}
+
+const SCENARIOS = {
+  large: {
+    // So few entries would all stay in the log, and n3 would need no snapshot.
+    first: { flags: ['--keep-entries', '10'] },
+    run: (place) => fillAndUse(place, puts(place.kv, MIB, 16), 6),
+  },
+  history: {
+    first: { flags: ['--keep-entries', '10'] },
+    async run(place) {
+      const { cluster, kv, say } = place;
+      const value = randomBytes(MIB);
+      await repeat({ write: () => kv.put('hot', value), width: 8 }, MEBIBYTES / 4);
+      await say(`the history of an empty store has ${inMib(await cluster.metric('n1', 'history_bytes'))}`);
+      await fillAndUse(place, puts(kv, MIB, 16), 1);
+    },
+  },
+  medium: { run: (place) => fillAndUse(place, puts(place.kv, 4096, 2048), 4) },
+  tiny: { run: (place) => fillAndUse(place, puts(place.kv, 0, 8192), 1) },
+  leases: {
+    async run({ cluster, kv, say }) {
+      await kv.put('k0', '');
+      const then = Array.from({ length: 200 }, () => ({ grant: 3_600_000 }));
+      const count = await repeat({ write: () => kv.transaction({ then }), width: 8 });
+      await say(`refused after ${count * then.length} leases`);
+      await cluster.kill(NODES);
+      await cluster.start(NODES);
+      assert.ok((await kv.delete('k0')).existed);
+      await say('restarted and deleted');
+    },
+  },
+  members: {
+    async run({ cluster, kv, say }) {
+      const usual = await untilQuota(cluster, 'set', (quota) => quota > 0);
+      await cluster.kill(['n3']);
+      await cluster.start(['n3'], { mebibytes: MEBIBYTES * 0.75 });
+      const lower = await untilQuota(cluster, 'lower', (quota) => quota < usual);
+      await say(`the quota fell from ${inMib(usual)} to ${inMib(lower)} when n3 got less memory`);
+      await cluster.kill(NODES);
+      await cluster.start(['n1', 'n2']);
+      await repeat(puts(kv, MIB, 4));
+      assert.equal(await cluster.metric('n1', 'quota_bytes'), lower);
+      await cluster.start(['n3']);
+      await untilQuota(cluster, 'as before', (quota) => quota === usual);
+      await say('it stayed while n3 was away, and rose when n3 came back with more');
+    },
+  },
+  above: {
+    first:
+      options.old === undefined
+        ? { flags: ['--max-store-bytes', String((MEBIBYTES - 160) * MIB)] }
+        : { bundle: resolve(options.old) },
+    async run({ cluster, kv, say }) {
+      const value = randomBytes(100_000);
+      const write = (number) => kv.put(`k${number.toString(36)}`, value, { timeoutMs: 30_000 });
+      const filled = repeat({ write, width: 16 });
+      // A release without a default quota takes writes until it is killed.
+      await (options.old === undefined ? filled : assert.rejects(filled));
+      await cluster.discard(NODES);
+      await cluster.start(NODES);
+      await assert.rejects(kv.put('more', value), { code: 'quota_exceeded' });
+      await say(`started above the quota, with ${inMib(await cluster.metric('n1', 'live_bytes'))} of data`);
+      await readAndDelete(kv);
+      await say('read and deleted');
+    },
+  },
+};
+
+async function play(name, { first, run }, directory) {
+  const ports =
+    options.port === undefined ? await freePorts(3) : NODES.map((_, at) => Number(options.port) + at);
+  const cluster = new Containers(await baseImage(), ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
+  const kv = createClient({ endpoints: cluster.endpoints, timeoutMs: 90_000 });
+  const began = performance.now();
+  const say = async (text) => {
+    for (const node of NODES) await cluster.measure(node);
+    const seconds = ((performance.now() - began) / 1000).toFixed(0).padStart(4);
+    console.log(`${name.padEnd(8)}${seconds} s  peak ${inMib(cluster.peakBytes)}  ${text}`);
+  };
+  try {
+    await cluster.create(first);
+    await run({ cluster, kv, say, directory });
+  } catch (error) {
+    process.exitCode = 1;
+    const states = await Promise.all(NODES.map((node) => cluster.stateOf(node).catch(() => 'removed')));
+    console.error(`${name} failed; the servers are: ${states.join(', ')}`, error);
+  } finally {
+    cluster.remove();
+    await kv.close();
+  }
+}
+
+for (const name of options.only ?? Object.keys(SCENARIOS)) {
+  assert.ok(Object.hasOwn(SCENARIOS, name), `--only takes one of ${Object.keys(SCENARIOS).join(', ')}`);
+  await inDirectory(undefined, (directory) => play(name, SCENARIOS[name], directory));
+}

@@ -1,0 +1,93 @@
+// Replaces the nodes of an older release by those of this one, one after the other, while clients write.
+// npx nx run tools:upgrade --from ../older   (a built checkout)
+import assert from 'node:assert/strict';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { connect } from '@seaworthy/client';
+import { until } from '@seaworthy/test-support';
+
+import { startSeaworthy } from '../bench/clusters/seaworthy.mjs';
+import { stop } from '../bench/processes.mjs';
+import { inDirectory } from '../bench/workplace.mjs';
+
+const { from } = parseArgs({ options: { from: { type: 'string' } } }).values;
+if (from === undefined)
+  throw new RangeError('--from: expected the path of a built checkout of the older release');
+const HERE = fileURLToPath(new URL('../..', import.meta.url));
+const WRITERS = 4;
+const APPENDS_BETWEEN = 500;
+
+async function statusOf(endpoint) {
+  return await (await fetch(`http://${endpoint}/v1/status?hash=true`)).json();
+}
+
+/** Appends one letter after the other to a key, until it is told to stop. */
+async function write(kv, key, load) {
+  while (!load.isOver) {
+    const began = performance.now();
+    await kv.append(key, 'x').then(
+      () => load.done++,
+      (error) => load.errors.push(error),
+    );
+    load.longestMs = Math.max(load.longestMs, performance.now() - began);
+    await pause(5);
+  }
+}
+
+await inDirectory(undefined, async (directory) => {
+  const cluster = await startSeaworthy(directory, { checkout: from });
+  const { endpoints, processes } = cluster;
+  const kv = await connect({ endpoints, timeoutMs: 10_000 });
+  const load = { isOver: false, done: 0, errors: [], longestMs: 0 };
+  const keys = Array.from({ length: WRITERS }, (_, number) => `log ${number}`);
+  const writers = Promise.all(keys.map((key) => write(kv, key, load)));
+  for (const position of processes.keys()) {
+    const before = load.done;
+    await until('appends between two replacements', () => load.done >= before + APPENDS_BETWEEN);
+    await stop([processes[position]], 'SIGTERM');
+    cluster.restart(position, HERE);
+    const isReady = async () => (await fetch(`http://${endpoints[position]}/readyz`)).ok || undefined;
+    await until(`n${position + 1} to be ready`, isReady, { retryOnError: true });
+    console.log(`n${position + 1} replaced; ${load.done} appends, ${load.errors.length} failed`);
+  }
+  const { value } = await kv.increment('number', 5);
+  load.isOver = true;
+  await writers;
+  const stored = await Promise.all(keys.map(async (key) => (await kv.get(key)).value.length));
+  assert.deepEqual(load.errors, []);
+  assert.equal(
+    stored.reduce((sum, length) => sum + length, 0),
+    load.done,
+    'an append took effect twice, or not at all',
+  );
+  assert.equal(value, 5);
+  await until(
+    'all replicas to be alike',
+    async () => {
+      const found = await Promise.all(endpoints.map(statusOf));
+      return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1;
+    },
+    { retryOnError: true },
+  );
+  console.log(
+    `${load.done} appends, none failed, each once; the longest took ${load.longestMs.toFixed(0)} ms`,
+  );
+
+  await stop([processes[2]], 'SIGTERM');
+  const older = cluster.restart(2, from);
+  const hasEnded = () => older.exitCode !== null;
+  const answers = async () => hasEnded() || (await statusOf(endpoints[2]));
+  await until('the older release to answer or end', answers, { retryOnError: true });
+  // The check is that nothing happens, so there is no condition to wait for.
+  await pause(3_000);
+  await kv.increment('number');
+  assert.ok(
+    hasEnded() ? older.exitCode !== 0 : (await statusOf(endpoints[2])).leader === null,
+    'the older release takes part in a cluster that it does not understand',
+  );
+  console.log(`a node of the older release ${hasEnded() ? `exits with ${older.exitCode}` : 'is refused'}`);
+  await kv.close();
+  await cluster.stop();
+});
