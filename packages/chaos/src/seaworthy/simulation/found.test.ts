@@ -213,6 +213,20 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     51_898,
     {},
   ],
+  [
+    'the checker missed a damaged snapshot that a process had set aside before it lost its power while it started',
+    1,
+    {
+      size: 3,
+      spares: 0,
+      durationMs: 6_000,
+      faults: [
+        { type: 'snapshot', atMs: 1_500, node: 3 },
+        { type: 'bit-rot', atMs: 2_000, node: 3, where: 'snapshot' },
+        { type: 'crash', atMs: 3_010, forMs: 100, nodes: [3], survival: 1 },
+      ],
+    },
+  ],
 ];
 
 describe('the simulator no longer finds that', () => {

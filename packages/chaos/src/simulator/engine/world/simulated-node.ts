@@ -102,6 +102,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   #expectsFailure = false;
   /** Whether the server found damage at its start, and gets what it lost from its peers. */
   #isRepaired = false;
+  /** Whether a damaged snapshot was set aside since the last start that succeeded. The next process finds no damage. */
+  #hasLostSnapshot = false;
   #isPaused = false;
   /** Whether the last process ended by itself. */
   #hasEnded = false;
@@ -220,6 +222,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
         this.#state = 'up';
         if (this.#isRepaired) onRepaired();
         else if (this.#hasLostLogTail()) this.#onShorterLog();
+        else if (this.#hasLostSnapshot) onRepaired();
+        this.#hasLostSnapshot = false;
         onStep();
       },
       (error: unknown) => {
@@ -288,6 +292,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
         if (code !== 'log_damaged' && code !== 'snapshot_damaged') return;
         this.#isRepaired = true;
         this.hasRepairedLog ||= code === 'log_damaged';
+        this.#hasLostSnapshot ||= code === 'snapshot_damaged';
         if (!this.damaged)
           this.#options.onViolation(
             'false-damage',
