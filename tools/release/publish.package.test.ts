@@ -217,6 +217,7 @@ describe('all packages as one, as npm makes it when the repository is installed 
       ...PACKAGES.map((name) => `/${name}`),
       '/core/testing',
       '/client/wire',
+      '/chaos/runner',
       '/chaos/simulator',
       '/testing',
     ];

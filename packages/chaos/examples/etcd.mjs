@@ -1,5 +1,5 @@
 // etcd, through its JSON gateway: seaworthy-chaos run --system etcd [--variant serializable]
-import { defineTest } from '@seaworthy/chaos';
+import { defineTest } from '@seaworthy/chaos/runner';
 
 const url = ({ host, ports }, name) => `http://${host}:${ports[name]}`;
 const encode = (value) => btoa(String(value));

@@ -1,5 +1,5 @@
 // MariaDB's isolation levels: seaworthy-chaos run --system mariadb --isolation LEVEL [--variant snapshot]
-import { connectLines, defineTest } from '@seaworthy/chaos';
+import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
 import { load, sqlClient } from './sql-client.mjs';
 

@@ -1,5 +1,5 @@
 // A stream of NATS JetStream with three replicas: seaworthy-chaos run --system nats [--variant crash]
-import { connectLines, defineTest } from '@seaworthy/chaos';
+import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
 const STREAM_NOT_FOUND = 10059;
 const route = ({ host, ports }) => `nats://${host}:${ports.route}`;

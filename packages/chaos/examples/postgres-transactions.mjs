@@ -1,5 +1,5 @@
 // PostgreSQL's isolation levels: seaworthy-chaos run --system postgres --workload list-append --isolation LEVEL
-import { connectLines } from '@seaworthy/chaos';
+import { connectLines } from '@seaworthy/chaos/runner';
 
 import registers, { bin } from './postgres.mjs';
 import { load, sqlClient } from './sql-client.mjs';

@@ -1,7 +1,7 @@
 // PostgreSQL with an asynchronous replica: seaworthy-chaos run --system postgres [--variant replica-reads]
 import { existsSync, readdirSync } from 'node:fs';
 
-import { connectLines, defineTest } from '@seaworthy/chaos';
+import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
 // Debian keeps the server's programs off the PATH.
 const [version] = existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql').slice(-1) : [];

@@ -1,5 +1,5 @@
 // Redis with replicas and Sentinel: seaworthy-chaos run --system redis [--variant no-failover]
-import { connectLines, defineTest } from '@seaworthy/chaos';
+import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
 async function reply(lines) {
   const line = await lines.next();

@@ -10,6 +10,7 @@ import type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
 import type { FailureReport } from './seaworthy/simulation/run-seeds.ts';
 import type { ShrinkResult } from './seaworthy/simulation/shrink.ts';
 import type { SeedNote } from './seaworthy/simulation/tally.ts';
+import type { Fault as SimulatedFault } from './simulator/engine/plan.ts';
 import type { InvariantChecker } from './simulator/engine/world/world.ts';
 
 /** @deprecated Use {@link LinkTraffic}. */
@@ -26,6 +27,9 @@ export type Ending = FinalState;
 
 /** @deprecated Use {@link ProcessStatus}. */
 export type Fate = ProcessStatus;
+
+/** @deprecated Use {@link SimulatedFault}. */
+export type Fault = SimulatedFault;
 
 /** @deprecated Use {@link AnalyzeOptions}. */
 export type JudgeOptions = AnalyzeOptions;

@@ -2,53 +2,20 @@
  * Jepsen-style tests of distributed systems: start a cluster, run a workload, inject faults, record the
  * history of the clients, and check it against a model.
  *
+ * This entry point has everything: the entry point `runner`, the level of experiments and environments below it,
+ * and the tests of Seaworthy's own store. A test of another system imports `runner`, which loads much less.
+ *
  * @packageDocumentation
  */
-export { defineTest, type ChaosTest } from './runner/test-file/define-test.ts';
-export type { Duration, TestDefinition } from './runner/test-file/test-definition.ts';
-export { connectLines, type LineConnection } from './runner/clients/connect-lines.ts';
-export type { RunOptions, RunOutcome } from './runner/run/run-experiment.ts';
+export * from './runner/index.ts';
+
 export { runExperiment } from './seaworthy/system/run-experiment.ts';
 export type { Experiment } from './runner/run/experiment.ts';
-export {
-  defineSystem,
-  type SetUpActions,
-  type SystemDefinition,
-  type SystemNode,
-  type SystemStatus,
-  type Words,
-} from './runner/environment/define-system.ts';
-export type { Endpoint } from './runner/environment/endpoint.ts';
-export type { Client, Connection, ConnectionContext } from './runner/clients/connection.ts';
-export type { Json, Operation, Outcome } from './runner/history/operation.ts';
-export type { Nemesis, NemesisContext, RunParameters } from './runner/nemesis/nemesis.ts';
-export { nemesis, type NemesisOptions } from './runner/nemesis/make-nemesis.ts';
-export {
-  defineFault,
-  type FaultDefinition,
-  type ListedFault,
-  type NodeFaultState,
-  type ShortEvidence,
-} from './runner/nemesis/define-fault.ts';
-export type {
-  Fault as NemesisFault,
-  FaultContext,
-  FaultState,
-  PlanContext,
-  TargetPlan,
-} from './runner/nemesis/fault.ts';
-export * as faults from './runner/nemesis/faults/factories.ts';
-export type { JitterOptions } from './runner/nemesis/faults/jitter.ts';
-export type { LatencyOptions } from './runner/nemesis/faults/latency.ts';
-export type { LossOptions } from './runner/nemesis/faults/loss.ts';
-export type { NarrowOptions } from './runner/nemesis/faults/narrow.ts';
-export type { TrafficFaultOptions } from './runner/nemesis/traffic-fault.ts';
 export type {
   LinkShape,
   ShapedTraffic,
   TrafficControl,
 } from './runner/environment/controls/network/traffic.ts';
-export type { DamageOptions } from './runner/nemesis/disk/damage-fault.ts';
 export type {
   DamagedFile,
   DataFile,
@@ -65,7 +32,6 @@ export {
   type ShrinkFaultsOptions,
   type ShrunkFaults,
 } from './runner/run/shrink-faults.ts';
-export type { Evidence, Measured } from './runner/nemesis/injection.ts';
 export { analyzeRun, type AnalyzeOptions } from './runner/run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/run-folder.ts';
 export { EXIT, exitCodeOf } from './runner/run/exit-codes.ts';
@@ -141,33 +107,8 @@ export { HttpClient } from './seaworthy/system/http-client.ts';
 export { LibraryClient } from './seaworthy/system/library-client.ts';
 export { SeaworthyClient } from './seaworthy/system/seaworthy-client.ts';
 export { WORKLOAD_NAMES } from './runner/workloads/workload-names.ts';
-export {
-  defineWorkload,
-  type BuiltInWorkloadName,
-  type FinalOperations,
-  type Workload,
-  type WorkloadName,
-} from './runner/workloads/workload.ts';
-export { workloads } from './runner/workloads/workloads.ts';
-export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './runner/workloads/options.ts';
-export type { BankOptions } from './runner/workloads/bank/bank-workload.ts';
-export type { TransactionOptions } from './runner/workloads/transactions/transaction-workload.ts';
 export type { TransactionShape } from './runner/generators/transaction-generator.ts';
-export type { QueueOptions } from './runner/workloads/queue/queue-workload.ts';
-export type { LockOptions } from './runner/workloads/lock/lock-workload.ts';
-export { gen } from './runner/generators/gen.ts';
-export type {
-  GeneratorContext,
-  GeneratorSetting,
-  OperationGenerator,
-  OperationSource,
-  StatefulGenerator,
-  Wait,
-} from './runner/generators/generator.ts';
-export type { PerKeyOptions } from './runner/generators/per-key.ts';
 export type { IsolationFindings, ReportedResult, ReportedViolation } from './runner/checkers/checker.ts';
-export type { CheckerFunction, Checkers } from './runner/checkers/checkers-of.ts';
-export type { CompletedOperation } from './runner/history/completed-operation.ts';
 
 export type {
   EventType,
@@ -204,8 +145,6 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './runner/verdict/linearizability.ts';
-export { linearizable, type LinearizableOptions } from './runner/checkers/linearizable.ts';
-export { isolation, type IsolationOptions } from './runner/checkers/isolation.ts';
 export {
   checkKeys,
   type KeysCheckInput,
@@ -259,7 +198,7 @@ export {
   type SafetyProperty,
 } from './simulator/engine/safety/safety-checker.ts';
 export type {
-  Fault,
+  Fault as SimulatedFault,
   LinkQuality,
   Observation,
   Target as FaultTarget,
@@ -267,10 +206,9 @@ export type {
 } from './simulator/engine/plan.ts';
 export type { Exercised, Plan, RunResult } from './seaworthy/simulation/plan.ts';
 
-export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
+export { HistoryFormatError } from './errors.ts';
 
 export * from './deprecated.ts';
-export { programClient } from './runner/clients/program-client.ts';
 export {
   createComposeEnvironment,
   type ComposeOptions,
@@ -279,7 +217,6 @@ export {
   createSshEnvironment,
   type SshEnvironmentOptions,
 } from './runner/environment/ssh/ssh-environment.ts';
-export type { SshOptions } from './runner/environment/ssh/ssh-options.ts';
 export type { CpuControl } from './runner/environment/controls/cpu/node-cpus.ts';
 export type { CpuThrottling } from './runner/environment/controls/cpu/cgroup.ts';
 export type { MonotonicControl } from './runner/environment/controls/clock/time-namespaces.ts';

@@ -56,4 +56,5 @@ export { InvariantError } from './raft/invariant.ts';
 export { stillLost } from './raft/lost-entries.ts';
 export { systemClock } from './system/clock.ts';
 export { systemRandom } from './system/random.ts';
+export { SeededRandom } from './system/seeded-random.ts';
 export { warningListener } from './system/warnings.ts';

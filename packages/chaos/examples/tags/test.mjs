@@ -1,7 +1,7 @@
 // @ts-check
 import { fileURLToPath } from 'node:url';
 
-import { defineTest, gen } from '@seaworthy/chaos';
+import { defineTest, gen } from '@seaworthy/chaos/runner';
 
 const program = fileURLToPath(new URL('store.mjs', import.meta.url));
 

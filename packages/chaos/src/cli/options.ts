@@ -14,6 +14,9 @@ export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] 
 export const SYSTEM_NAMES = ['seaworthy', 'naive', ...EXAMPLE_SYSTEMS] as const;
 export const API_NAMES = ['own', 'etcd'] as const;
 
+/** Flags that only the simulation has. */
+export const SIM_FLAGS = ['seeds', 'duration', 'workers', 'json', 'trace', 'steer'] as const;
+
 function oneOf<const Names extends readonly [string, ...string[]]>(
   names: Names,
 ): z.ZodEnum<{ [K in Names[number]]: K }> {

@@ -1,3 +1,5 @@
+// The command line: it declares the commands, parses the arguments, and turns verdicts and errors into exit codes.
+// A command imports its modules only when it runs, so that a test of another system loads nothing of the store or the simulator.
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
@@ -21,9 +23,8 @@ import { findPath, startFolder } from './files.ts';
 import type { HostileFlags } from './hostile-command.ts';
 import { initCommand } from './init-command.ts';
 import type { LiveOptions } from './live-command.ts';
-import { flagOf, FLAGS, readSettings } from './options.ts';
+import { flagOf, FLAGS, readSettings, SIM_FLAGS } from './options.ts';
 import { addRun } from './run-flags.ts';
-import { SIM_FLAGS } from './sim-options.ts';
 
 export interface CliIo {
   readonly output: Output;
@@ -64,7 +65,6 @@ function describeCrash(error: unknown): string {
   return `crashed: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`;
 }
 
-/** The large commands import their modules when they run: the server and the simulator take long to load. */
 function makeProgram({ output, printError }: CliIo, exit: (code: number) => void): Command {
   const print = (text: string): void => output.write(`${text}\n`);
   const program = new Command('seaworthy-chaos')

@@ -10,16 +10,15 @@ import { listenForInterrupts } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/progress.ts';
 import { readFaultPlan } from '../runner/run/read-fault-plan.ts';
 import { repeatTest } from '../runner/run/repeat-test.ts';
-import type { RunOptions, RunOutcome } from '../runner/run/run-experiment.ts';
+import { executeExperiment, type RunOptions, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
 import { shrinkFaults } from '../runner/run/shrink-faults.ts';
 import { summarize } from '../runner/run/summary.ts';
-import { runExperiment } from '../seaworthy/system/run-experiment.ts';
 import { isTestFile } from '../runner/test-file/load-test.ts';
+import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { findPath, readJsonFile, startFolder } from './files.ts';
 import { commandOf, FLAGS, readSettings, refuseSettings, type RunSettings } from './options.ts';
-import { seaworthyExperiment } from './seaworthy-experiment.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
 /** Runs a test from a file, from flags, or from both (flags win); returns the exit code. */
@@ -36,9 +35,10 @@ export async function runCommand(
   const stored = await planOf(settings);
   const test = await testOfSettings(testFile, settings);
   const isExample = test !== undefined && settings.system !== undefined;
+  const makeExperiment = await chooseExperiment(test, settings);
+  const runExperiment = await chooseRunner(test);
   const experimentOf = (seed: number, plan = stored): Experiment => {
-    const experiment =
-      test === undefined ? seaworthyExperiment(settings, seed, plan) : toExperiment(test, seed, plan);
+    const experiment = makeExperiment(seed, plan);
     return plan === undefined ? experiment : following(plan, experiment);
   };
   const {
@@ -91,6 +91,24 @@ export async function runCommand(
   } finally {
     interrupt.dispose();
   }
+}
+
+/** Without a test, the system is Seaworthy, whose modules are loaded only then. */
+async function chooseExperiment(
+  test: TestDefinition | undefined,
+  settings: RunSettings,
+): Promise<(seed: number, plan?: FaultPlan) => Experiment> {
+  if (test !== undefined) return (seed, plan) => toExperiment(test, seed, plan);
+  const { seaworthyExperiment } = await import('./seaworthy-experiment.ts');
+  return (seed, plan) => seaworthyExperiment(settings, seed, plan);
+}
+
+/** A run of Seaworthy, also one from a test file, records the feed of the live page as well. */
+async function chooseRunner(
+  test: TestDefinition | undefined,
+): Promise<(experiment: Experiment, options: RunOptions) => Promise<RunOutcome>> {
+  if (test !== undefined && !('look' in (test.system ?? {}))) return executeExperiment;
+  return (await import('../seaworthy/system/run-experiment.ts')).runExperiment;
 }
 
 /** The settings that concern a series of runs, not a single one. */

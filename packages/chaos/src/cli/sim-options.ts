@@ -4,10 +4,7 @@ import { ChaosError } from '../errors.ts';
 import { runName, whole } from '../runner/run/settings.ts';
 import { parseSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
 import { parseDuration } from '../util/temporal.ts';
-import { flagOf } from './options.ts';
-
-/** Flags that only the simulation has. */
-export const SIM_FLAGS = ['seeds', 'duration', 'workers', 'json', 'trace', 'steer'] as const;
+import { flagOf, SIM_FLAGS } from './options.ts';
 
 /** Flags of `run` that the simulation shares with other environments. */
 const SHARED = ['env', 'nodes', 'seed', 'store', 'name', 'plan', 'shrinkRuns'] as const;

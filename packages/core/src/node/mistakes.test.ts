@@ -7,7 +7,7 @@ import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { TextMachine } from '../testing/running-cluster.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { capture } from './capture.ts';
 import { startNode } from './start-node.ts';

@@ -7,7 +7,7 @@ import { logIndex, nodeId, term, type Entry, type NodeId } from '../raft/types.t
 import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';
 import type { LogStore } from '../ports/log-store.ts';
 import type { RaftNode } from './raft-node.ts';

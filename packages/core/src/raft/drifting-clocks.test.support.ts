@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../testing/seeded-random.ts';
+import type { SeededRandom } from '../system/seeded-random.ts';
 import type { NodeId } from './types.ts';
 
 interface DriftingClock {

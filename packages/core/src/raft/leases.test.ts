@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { leaseMs } from '../node/settings.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { ScriptedNode } from '../testing/scripted-node.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { DriftingClocks } from './drifting-clocks.test.support.ts';
 import type { NodeId } from './types.ts';
 

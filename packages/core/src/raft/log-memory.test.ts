@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 import { beat, ledByN1, peerOf } from '../testing/stage.ts';
 import { stabilizeWithout, textsOf } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { InvariantError } from './invariant.ts';
 import { RaftLog } from './log.ts';
 import { logIndex, term, type Entry, type LogPosition, type OmittedEntries } from './types.ts';

@@ -8,7 +8,7 @@ import { NO_NUMBERS, samples, spoiled } from '../testing/absurd.ts';
 import { RandomWalk } from '../testing/random-walk.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import { damagedDiskOf } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import type { Raw } from '../testing/stage.ts';
 
 const impossible = (message: object, own = 9): boolean => isImpossible(message as unknown as Message, own);

@@ -8,7 +8,7 @@ import type { NodeId } from './types.ts';
 import { leaseMs } from '../node/settings.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { ScriptedNode } from '../testing/scripted-node.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { describeEffect } from '../testing/describe.ts';
 
 const SEEDS = Number(process.env['SEAWORTHY_SEEDS'] ?? share(500));

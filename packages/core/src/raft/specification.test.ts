@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 
 import { RandomWalk } from '../testing/random-walk.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import {
   PROPERTY_NAMES,
   SPECIFICATION,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { TermRuns } from './term-runs.ts';
 import { logIndex, term } from './types.ts';
 

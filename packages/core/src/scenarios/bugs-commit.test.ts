@@ -23,7 +23,7 @@ import {
   termsOf,
   textsOf,
 } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 
 function accepted(match: number, ofTerm = 1): AppendAccepted {
   return { type: 'append-accepted', term: term(ofTerm), match: logIndex(match), round: 0 };

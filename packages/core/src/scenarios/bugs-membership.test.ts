@@ -17,7 +17,7 @@ import {
   stabilizeWithout,
   textsOf,
 } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 
 /** Nothing that stands in the log behind `index` reaches any node. */
 function stabilizeUpTo(cluster: ScriptedCluster, index: number): void {

@@ -20,7 +20,7 @@ import {
   termsOf,
   textsOf,
 } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 
 function peer(cluster: ScriptedCluster, leader: string, id: string): PeerView | undefined {
   return cluster.node(leader).view.peers.find((candidate) => candidate.id === id);

@@ -12,7 +12,7 @@ import type { Clock } from '../ports/clock.ts';
 import type { StateMachine } from '../ports/state-machine.ts';
 import { nodeId, type LogIndex, type NodeId } from '../raft/types.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { SlowLogStore } from '../testing/slow-log-store.ts';
 import { UnreliableHub } from '../testing/unreliable-hub.ts';
 import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';

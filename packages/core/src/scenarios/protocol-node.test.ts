@@ -9,7 +9,7 @@ import { nodeId, type Entry } from '../raft/types.ts';
 import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 
 /** Remembers in which batches its commands came. */

@@ -6,7 +6,7 @@ import { Raft } from '../raft/raft.ts';
 import { BLANK } from '../raft/state.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import { names } from '../testing/scripting.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { hearRaw, ledByN1, tickUntil } from '../testing/stage.ts';
 
 describe('election timeouts', () => {

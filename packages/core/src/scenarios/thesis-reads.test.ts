@@ -6,7 +6,7 @@ import { VirtualClock } from '../testing/virtual-clock.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { MemoryHub } from '../testing/memory-hub.ts';
-import { SeededRandom } from '../testing/seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { raftConfigOf, tickMsOf } from '../node/settings.ts';
 import { nodeId } from '../raft/types.ts';
 import {

@@ -8,7 +8,7 @@ import { nodeId, type Entry, type NodeId } from '../raft/types.ts';
 import { MemoryHub } from './memory-hub.ts';
 import { MemoryLogStore } from './memory-log-store.ts';
 import { MemorySnapshotStore } from './memory-snapshot-store.ts';
-import { SeededRandom } from './seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /** A state machine that is the text of all commands, one after the other; its snapshots come in chunks of a few bytes. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { Message } from '../raft/message.ts';
 import { nodeId, term } from '../raft/types.ts';
-import { SeededRandom } from './seeded-random.ts';
+import { SeededRandom } from '../system/seeded-random.ts';
 import { LATE, ROUGH, UnreliableHub } from './unreliable-hub.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

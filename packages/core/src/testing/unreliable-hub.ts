@@ -4,7 +4,7 @@ import type { Message } from '../raft/message.ts';
 import type { NodeId } from '../raft/types.ts';
 import { HubSnapshot } from './hub-snapshot.ts';
 import { HubTransport, type HubPort } from './hub-transport.ts';
-import type { SeededRandom } from './seeded-random.ts';
+import type { SeededRandom } from '../system/seeded-random.ts';
 
 /** How a network treats what is sent over it. Chances are from 0 to 1, times in milliseconds. */
 export interface Weather {

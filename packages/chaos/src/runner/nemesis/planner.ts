@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core/testing';
+import { SeededRandom } from '@seaworthy/core';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Random } from '../../util/random.ts';

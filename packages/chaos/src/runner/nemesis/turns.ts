@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core/testing';
+import { SeededRandom } from '@seaworthy/core';
 
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Target } from './fault.ts';

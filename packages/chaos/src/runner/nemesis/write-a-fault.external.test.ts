@@ -8,6 +8,7 @@ import { ManualPage, TestProcess } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 const HAS_REDIS = ['redis-server', 'redis-cli'].every((name) => spawnSync(name, ['--version']).status === 0);
+const CLI = fileURLToPath(new URL('../../../bin/seaworthy-chaos.js', import.meta.url));
 const RUN_MS = 300_000;
 
 it.skipIf(!HAS_REDIS)(
@@ -23,7 +24,7 @@ it.skipIf(!HAS_REDIS)(
       join(cwd, 'sample.mjs'),
       ManualPage.read('guides/write-a-fault.md').blocks('js')[0] ?? '',
     );
-    const run = new TestProcess(process.execPath, ['sample.mjs'], { cwd });
+    const run = new TestProcess(process.execPath, [CLI, 'run', 'sample.mjs', '--store', 'store'], { cwd });
     await run.exited({ timeoutMs: RUN_MS });
     expect(run.stdout, run.stderr).toMatch(/installed \((\d+ )?out-of-memory\)/);
     expect(await readFile(join(cwd, 'store/latest/results.json'), 'utf8')).toMatch(

@@ -4,6 +4,7 @@ import { extname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import type { EntryPoints } from './resolve-hook.ts';
 import type { TestDefinition } from './test-definition.ts';
 
 const EXTENSION = extname(import.meta.url);
@@ -55,7 +56,10 @@ function providePackage(file: string): void {
   try {
     modules.createRequire(file).resolve('@seaworthy/chaos/package.json');
   } catch {
-    const data = new URL(`../index${EXTENSION}`, import.meta.url).href;
+    const data: EntryPoints = new Map([
+      ['@seaworthy/chaos', new URL(`../../index${EXTENSION}`, import.meta.url).href],
+      ['@seaworthy/chaos/runner', new URL(`../index${EXTENSION}`, import.meta.url).href],
+    ]);
     modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });
   }
 }

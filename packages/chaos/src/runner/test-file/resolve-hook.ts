@@ -1,11 +1,14 @@
 import type { InitializeHook, ResolveHook } from 'node:module';
 
-let entry = '';
+/** The URL of each entry point of this package, by its specifier. */
+export type EntryPoints = ReadonlyMap<string, string>;
 
-export const initialize: InitializeHook<string> = (url) => {
-  entry = url;
+let entryPoints: EntryPoints = new Map();
+
+export const initialize: InitializeHook<EntryPoints> = (given) => {
+  entryPoints = given;
 };
 
 /** Lets a test file import this package where it is not installed, as under `npx`. */
 export const resolve: ResolveHook = (specifier, context, nextResolve) =>
-  nextResolve(specifier === '@seaworthy/chaos' ? entry : specifier, context);
+  nextResolve(entryPoints.get(specifier) ?? specifier, context);

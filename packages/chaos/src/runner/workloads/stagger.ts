@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core/testing';
+import { SeededRandom } from '@seaworthy/core';
 
 /**
  * Schedules the operations of one process: open loop, with gaps from zero to twice the mean (Jepsen's

@@ -50,7 +50,7 @@ export class CheckedLoad {
   /** For each process, when its current operation began and which checker it belongs to. */
   readonly #begun = new Map<number, { readonly at: number; readonly checker: StreamChecker }>();
   /** Whether clients use serializable reads, which may be stale. */
-  readsCopies = false;
+  usesStaleReads = false;
   /** When operations succeeded, and how long they took. */
   #done: { readonly at: number; readonly ms: number }[] = [];
 
@@ -72,7 +72,7 @@ export class CheckedLoad {
       },
       concurrency: PROCESSES,
       recorder: this.#recorder,
-      makeClient: () => new StaleReadClient(() => this.readsCopies),
+      makeClient: () => new StaleReadClient(() => this.usesStaleReads),
       ratePerSecond,
       operationTimeoutMs: TIMEOUT_MS,
       seed,

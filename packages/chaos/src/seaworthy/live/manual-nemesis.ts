@@ -33,14 +33,14 @@ export interface FaultState {
   /** Nodes with a slow or a full disk; null if the environment has no disk faults. */
   readonly disks: readonly string[] | null;
   /** Whether clients use serializable reads. */
-  readonly readsCopies: boolean;
+  readonly usesStaleReads: boolean;
   /** Whether random faults are on. */
-  readonly blows: boolean;
+  readonly hasRandomFaults: boolean;
 }
 
 export interface ManualNemesisOptions {
   readonly environment: Environment;
-  readonly load: Pick<CheckedLoad, 'readsCopies' | 'resetVerdict'>;
+  readonly load: Pick<CheckedLoad, 'usesStaleReads' | 'resetVerdict'>;
   readonly clock: Clock;
   readonly random: Random;
   /** Called with a description of each applied command, and the faults after it. */
@@ -82,8 +82,8 @@ export class ManualNemesis {
       cut: this.#cut,
       clocks: [...this.#clocks].sort(),
       disks: this.#environment.setDisk === undefined ? null : [...this.#disks].sort(),
-      readsCopies: this.#options.load.readsCopies,
-      blows: this.#cancel !== null,
+      usesStaleReads: this.#options.load.usesStaleReads,
+      hasRandomFaults: this.#cancel !== null,
     };
   }
 
@@ -147,7 +147,7 @@ export class ManualNemesis {
         this.#disks.add(wanted.node);
         return;
       case 'read-copies':
-        this.#options.load.readsCopies = wanted.on;
+        this.#options.load.usesStaleReads = wanted.on;
         return;
       case 'heal':
         return await this.#heal();
@@ -201,7 +201,7 @@ export class ManualNemesis {
   }
 
   async #heal(): Promise<void> {
-    this.#options.load.readsCopies = false;
+    this.#options.load.usesStaleReads = false;
     await this.#cutLinks([]);
     for (const each of [...this.#paused]) await this.#resume(each);
     for (const each of [...this.#stopped]) await this.#apply({ do: 'start', node: each });

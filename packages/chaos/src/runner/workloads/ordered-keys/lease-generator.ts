@@ -1,4 +1,4 @@
-import type { SeededRandom } from '@seaworthy/core/testing';
+import type { SeededRandom } from '@seaworthy/core';
 
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysFunction } from '../../history/event.ts';

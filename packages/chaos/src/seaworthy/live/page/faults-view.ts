@@ -59,7 +59,7 @@ function controlsCard(frame: Frame, status: FaultStatus): VNode {
   const names = [...frame.nodes.keys()].sort();
   const { leader } = summaryOf(frame);
   const minority = names.filter((name) => name !== leader).slice(0, Math.floor((names.length - 1) / 2));
-  const { blows, readsCopies } = status;
+  const { hasRandomFaults, usesStaleReads } = status;
   return card(
     {
       title: 'Inject faults',
@@ -77,11 +77,13 @@ function controlsCard(frame: Frame, status: FaultStatus): VNode {
       minority.length === 0
         ? null
         : button(`Isolate ${minority.join(', ')}`, inject({ do: 'cut-off', nodes: minority })),
-      button('Random faults', inject({ do: 'blow', on: !blows }), { isPressed: blows }),
+      button('Random faults', inject({ do: 'blow', on: !hasRandomFaults }), { isPressed: hasRandomFaults }),
       h(
         'span',
         { title: 'Clients read the local state of one node, which may be stale' },
-        button('Stale reads', inject({ do: 'read-copies', on: !readsCopies }), { isPressed: readsCopies }),
+        button('Stale reads', inject({ do: 'read-copies', on: !usesStaleReads }), {
+          isPressed: usesStaleReads,
+        }),
       ),
     ),
     ...names.map((name) =>
@@ -143,7 +145,10 @@ export function faultCommands(): readonly Command[] {
   return [
     act('Heal all', { do: 'heal' }),
     ...(leader === null ? [] : [act('Isolate the leader', { do: 'cut-off', nodes: [leader] })]),
-    act(now.blows ? 'Stop random faults' : 'Start random faults', { do: 'blow', on: !now.blows }),
+    act(now.hasRandomFaults ? 'Stop random faults' : 'Start random faults', {
+      do: 'blow',
+      on: !now.hasRandomFaults,
+    }),
     ...[...frame.nodes.keys()].sort().flatMap((node) => {
       const [isStopped, isFrozen] = [now.stopped.includes(node), now.frozen.includes(node)];
       return [

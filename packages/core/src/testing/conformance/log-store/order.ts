@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import type { LogStore } from '../../../ports/log-store.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { LogStoreCase, LogStoreHarness } from './harness.ts';
 import {
   after,

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../../seeded-random.ts';
+import type { SeededRandom } from '../../../system/seeded-random.ts';
 import { append, compact, entry, remember, reset, vote, type Call, type LogModel } from './model.ts';
 
 /** Any call that a node might make on this log. */

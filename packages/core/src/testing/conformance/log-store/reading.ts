@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import type { LogStore, StoredLog } from '../../../ports/log-store.ts';
 import { logIndex, type Entry, type Term } from '../../../raft/types.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { LogStoreCase, LogStoreFaultCase, LogStoreFaultHarness, LogStoreHarness } from './harness.ts';
 import {
   after,

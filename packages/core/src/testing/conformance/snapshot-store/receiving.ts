@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { SnapshotStoreCase, SnapshotStoreHarness } from './harness.ts';
 import {
   assertNewest,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import { applyCommands } from '../../../node/apply-commands.ts';
 import { logIndex, term, type Entry } from '../../../raft/types.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import { withStrangeSurroundings } from './surroundings.ts';
 import type { StateMachineCase, StateMachineHarness } from './harness.ts';
 import { assertSame, assertSameState, describeState, logOf, machineOf } from './support.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { capture } from '../../../node/capture.ts';
 import { restore } from '../../../node/restore.ts';
 import type { StateMachine } from '../../../ports/state-machine.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { StateMachineCase, StateMachineHarness } from './harness.ts';
 import {
   assertSame,

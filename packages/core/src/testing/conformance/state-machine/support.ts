@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { checkedChunks } from '../../../node/capture.ts';
 import type { SnapshotBytes, StateMachine } from '../../../ports/state-machine.ts';
 import { logIndex, term, type Entry } from '../../../raft/types.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { StateMachineHarness } from './harness.ts';
 
 /** A log as a machine gets to see it: other kinds of entries lie between the commands, and terms change. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 import type { AppendRequest } from '../../../raft/message.ts';
 import { logIndex, nodeId, term, type Entry } from '../../../raft/types.ts';
-import { SeededRandom } from '../../seeded-random.ts';
+import { SeededRandom } from '../../../system/seeded-random.ts';
 import { everyMessage, plain } from './every-message.ts';
 import type { TransportCase, TransportHarness } from './harness.ts';
 import { A, B, C, connected, connectedPair, heartbeat, started } from './support.ts';

@@ -1,0 +1,11 @@
+// With `node --import`, appends the URL of every module that the process loads to the file `MODULE_LIST`.
+import { appendFileSync } from 'node:fs';
+import { register } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+
+if (isMainThread) register(import.meta.url);
+
+export function load(url, context, nextLoad) {
+  appendFileSync(process.env.MODULE_LIST, `${url}\n`);
+  return nextLoad(url, context);
+}

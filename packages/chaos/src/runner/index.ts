@@ -1,0 +1,80 @@
+/**
+ * Tests a distributed system of your own. `defineTest` combines a system, a client, a workload and faults into a test,
+ * which `seaworthy-chaos run` or any test runner can run. Nothing of Seaworthy's store or simulator is loaded.
+ *
+ * @packageDocumentation
+ */
+export { defineTest, type ChaosTest } from './test-file/define-test.ts';
+export type { Duration, TestDefinition } from './test-file/test-definition.ts';
+export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
+export { ChaosError, type ChaosErrorCode } from '../errors.ts';
+
+export {
+  defineSystem,
+  type SetUpActions,
+  type SystemDefinition,
+  type SystemNode,
+  type SystemStatus,
+  type Words,
+} from './environment/define-system.ts';
+export type { Endpoint } from './environment/endpoint.ts';
+export type { SshOptions } from './environment/ssh/ssh-options.ts';
+
+export { connectLines, type LineConnection } from './clients/connect-lines.ts';
+export { programClient } from './clients/program-client.ts';
+export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
+export type { Json, Operation, Outcome } from './history/operation.ts';
+
+export type { Nemesis, NemesisContext, RunParameters } from './nemesis/nemesis.ts';
+export { nemesis, type NemesisOptions } from './nemesis/make-nemesis.ts';
+export {
+  defineFault,
+  type FaultDefinition,
+  type ListedFault,
+  type NodeFaultState,
+  type ShortEvidence,
+} from './nemesis/define-fault.ts';
+export type {
+  Fault as NemesisFault,
+  FaultContext,
+  FaultState,
+  PlanContext,
+  TargetPlan,
+} from './nemesis/fault.ts';
+export * as faults from './nemesis/faults/factories.ts';
+export type { JitterOptions } from './nemesis/faults/jitter.ts';
+export type { LatencyOptions } from './nemesis/faults/latency.ts';
+export type { LossOptions } from './nemesis/faults/loss.ts';
+export type { NarrowOptions } from './nemesis/faults/narrow.ts';
+export type { TrafficFaultOptions } from './nemesis/traffic-fault.ts';
+export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
+export type { Evidence, Measured } from './nemesis/injection.ts';
+
+export { workloads } from './workloads/workloads.ts';
+export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './workloads/options.ts';
+export type { BankOptions } from './workloads/bank/bank-workload.ts';
+export type { TransactionOptions } from './workloads/transactions/transaction-workload.ts';
+export type { QueueOptions } from './workloads/queue/queue-workload.ts';
+export type { LockOptions } from './workloads/lock/lock-workload.ts';
+export { gen } from './generators/gen.ts';
+export type {
+  GeneratorContext,
+  GeneratorSetting,
+  OperationGenerator,
+  OperationSource,
+  StatefulGenerator,
+  Wait,
+} from './generators/generator.ts';
+export type { PerKeyOptions } from './generators/per-key.ts';
+export {
+  defineWorkload,
+  type BuiltInWorkloadName,
+  type FinalOperations,
+  type Workload,
+  type WorkloadName,
+} from './workloads/workload.ts';
+
+export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
+export type { CompletedOperation } from './history/completed-operation.ts';
+export { linearizable, type LinearizableOptions } from './checkers/linearizable.ts';
+export { isolation, type IsolationOptions } from './checkers/isolation.ts';
