@@ -1,9 +1,11 @@
 // Makes the package `seaworthy` of all others: the four commands, and every package as an entry point. npm runs this as `prepare`
 // when it installs the repository from git, and when it packs it. An ordinary install of a checkout is not made to wait for it.
 import { execSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+
+import { publishedFiles } from './build/published-files.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const TARGET = join(ROOT, 'dist');
@@ -30,23 +32,15 @@ function makePackage() {
   rmSync(TARGET, { recursive: true, force: true });
   for (const name of PACKAGES) {
     const [from, to] = [join(ROOT, 'packages', name), join(TARGET, name)];
-    mkdirSync(to, { recursive: true });
-    for (const part of ['package.json', 'bin', 'dist', 'src', 'bundle', 'examples'])
-      if (existsSync(join(from, part)))
-        cpSync(join(from, part), join(to, part), { recursive: true, filter: isWanted });
+    for (const path of ['package.json', ...publishedFiles(from).filter(isWanted)])
+      cpSync(join(from, path), join(to, path));
     rename(to);
   }
 }
 
 /** Sources are compiled; what else is among them is read as it is. */
 function isWanted(path) {
-  const name = basename(path);
-  const isSource = /\.ts$/.test(name) && !name.endsWith('.d.ts');
-  // The `testing` folders of the libraries are entry points; that of the server is for its own tests.
-  const isTestSupport = /kv-server[\\/](?:src|dist)[\\/]testing$/.test(path);
-  // The example application is TypeScript, which is not packed.
-  const isApplication = /kv-server[\\/]examples$/.test(path);
-  return !isSource && !isTestSupport && !isApplication && !/\.test\.|\.map$|\.tsbuildinfo$/.test(name);
+  return path.endsWith('.d.ts') || !/\.(?:ts|map)$/.test(path);
 }
 
 /** In one package, `@seaworthy/core` is `seaworthy/core`. */

@@ -5,7 +5,7 @@ import {
   describeMessage,
 } from '../testing/describe.ts';
 import { ScriptedCluster, type Envelope } from '../testing/scripted-cluster.ts';
-import { diskOf, forgetLeader } from '../testing/scripting.ts';
+import { diskOf, forgetLeader } from '../testing/internal/scripting.ts';
 import { DEFAULT_LIMITS, type RaftLimits } from '../raft/config.ts';
 import { invariant } from '../raft/invariant.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';

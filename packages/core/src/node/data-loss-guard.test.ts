@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { logIndex, type LogPosition } from '../raft/types.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
-import { RunningCluster, type RunningMember } from '../testing/running-cluster.ts';
+import { RunningCluster, type RunningMember } from '../testing/internal/running-cluster.ts';
 import type { NodeEvent, NodeOptions } from './types.ts';
 
 /** Only the leader and `holder` have the acknowledged write "w"; `late` is cut off. */

@@ -6,7 +6,7 @@ import { nodeId } from '../raft/types.ts';
 import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { TextMachine } from '../testing/running-cluster.ts';
+import { TextMachine } from '../testing/internal/running-cluster.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { capture } from './capture.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { commandAt } from '../testing/scripting.ts';
+import { commandAt } from '../testing/internal/scripting.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 
 const MIB = new Uint8Array(1_048_576);

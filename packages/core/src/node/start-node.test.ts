@@ -6,7 +6,7 @@ import { logIndex, nodeId, term, type NodeId } from '../raft/types.ts';
 import { MemoryHub } from '../testing/memory-hub.ts';
 import { MemoryLogStore } from '../testing/memory-log-store.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { commandAt } from '../testing/scripting.ts';
+import { commandAt } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 import { checkedChunks } from './capture.ts';

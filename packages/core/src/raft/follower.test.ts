@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
-import { picture } from '../testing/absurd.ts';
+import { picture } from '../testing/internal/absurd.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { at } from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1 } from '../testing/stage.ts';
+import { at } from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1 } from '../testing/internal/stage.ts';
 import { configuration } from './configuration.ts';
 import type { Effect } from './effect.ts';
 import { OPEN_TERMS } from './message-check.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 
 import { describe, expect, it } from 'vitest';
 
-import { beat, ledByN1, peerOf } from '../testing/stage.ts';
-import { stabilizeWithout, textsOf } from '../testing/scripting.ts';
+import { beat, ledByN1, peerOf } from '../testing/internal/stage.ts';
+import { stabilizeWithout, textsOf } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { InvariantError } from './invariant.ts';
 import { RaftLog } from './log.ts';

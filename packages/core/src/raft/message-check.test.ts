@@ -4,12 +4,12 @@ import { configuration, encodeConfiguration } from './configuration.ts';
 import { isImpossible, isImpossibleOffer, MAX_TERM_LEAP, OPEN_TERMS } from './message-check.ts';
 import type { Message } from './message.ts';
 import { logIndex, nodeId, term, type SnapshotMeta } from './types.ts';
-import { NO_NUMBERS, samples, spoiled } from '../testing/absurd.ts';
-import { RandomWalk } from '../testing/random-walk.ts';
+import { NO_NUMBERS, samples, spoiled } from '../testing/internal/absurd.ts';
+import { RandomWalk } from '../testing/internal/random-walk.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { damagedDiskOf } from '../testing/scripting.ts';
+import { damagedDiskOf } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
-import type { Raw } from '../testing/stage.ts';
+import type { Raw } from '../testing/internal/stage.ts';
 
 const impossible = (message: object, own = 9): boolean => isImpossible(message as unknown as Message, own);
 const sample = (type: Raw['type']): Raw => samples().find((message) => message.type === type) as Raw;

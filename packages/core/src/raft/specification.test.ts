@@ -1,7 +1,7 @@
 import { share } from '@seaworthy/test-support';
 import { beforeAll, describe, expect, it } from 'vitest';
 
-import { RandomWalk } from '../testing/random-walk.ts';
+import { RandomWalk } from '../testing/internal/random-walk.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import {
@@ -11,7 +11,7 @@ import {
   type Member,
   type PropertyName,
   type Scene,
-} from '../testing/specification.ts';
+} from '../testing/internal/specification.ts';
 import { term, type NodeId, type Role } from './types.ts';
 
 const RUNS = share(40);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { picture } from '../testing/absurd.ts';
-import { flush } from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, type Raw } from '../testing/stage.ts';
+import { picture } from '../testing/internal/absurd.ts';
+import { flush } from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, type Raw } from '../testing/internal/stage.ts';
 import { sample, entry, expectIgnored, expectGoesOn } from './bad-input.test.support.ts';
 
 describe('a second leader of a term', () => {

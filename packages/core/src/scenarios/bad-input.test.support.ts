@@ -2,10 +2,10 @@ import { expect } from 'vitest';
 
 import type { IgnoredReason } from '../raft/effect.ts';
 import type { Role } from '../raft/types.ts';
-import { picture, samples } from '../testing/absurd.ts';
+import { picture, samples } from '../testing/internal/absurd.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { diskOf, forgetLeader } from '../testing/scripting.ts';
-import { beat, hearRaw, withN1As, type Raw } from '../testing/stage.ts';
+import { diskOf, forgetLeader } from '../testing/internal/scripting.ts';
+import { beat, hearRaw, withN1As, type Raw } from '../testing/internal/stage.ts';
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 
 import type { MembershipRefusal } from '../raft/effect.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
-import { picture } from '../testing/absurd.ts';
+import { picture } from '../testing/internal/absurd.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { change, flush, hold, only, release } from '../testing/scripting.ts';
-import { beat, ledByN1 } from '../testing/stage.ts';
+import { change, flush, hold, only, release } from '../testing/internal/scripting.ts';
+import { beat, ledByN1 } from '../testing/internal/stage.ts';
 
 /** Three voters, a learner n4, and n5 that waits. */
 function cluster(): ScriptedCluster {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { configuration, encodeConfiguration } from '../raft/configuration.ts';
-import { NO_NUMBERS, picture, samples, spoiled } from '../testing/absurd.ts';
-import { hearRaw, ledByN1, ROLES, type Raw } from '../testing/stage.ts';
+import { NO_NUMBERS, picture, samples, spoiled } from '../testing/internal/absurd.ts';
+import { hearRaw, ledByN1, ROLES, type Raw } from '../testing/internal/stage.ts';
 import { bytes, sample, entry, n1As, expectIgnored, expectGoesOn } from './bad-input.test.support.ts';
 
 const append = (...entries: readonly object[]): Raw => ({ ...sample('append-request'), entries });

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { change, diskOf, forgetLeader } from '../testing/scripting.ts';
-import { ledByN1, QUICK, ROLES, withN1As } from '../testing/stage.ts';
+import { change, diskOf, forgetLeader } from '../testing/internal/scripting.ts';
+import { ledByN1, QUICK, ROLES, withN1As } from '../testing/internal/stage.ts';
 import { Nonsense, receive } from './nonsense-heard.test.support.ts';
 import { act } from './nonsense-said.test.support.ts';
 

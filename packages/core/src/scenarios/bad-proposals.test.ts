@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { picture } from '../testing/absurd.ts';
-import { flush, hold, only, release } from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, sentIn } from '../testing/stage.ts';
+import { picture } from '../testing/internal/absurd.ts';
+import { flush, hold, only, release } from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, sentIn } from '../testing/internal/stage.ts';
 
 const LIMIT = 100;
 const of = (...lengths: readonly number[]): Uint8Array[] => lengths.map((length) => new Uint8Array(length));

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 
 import type { Message } from '../raft/message.ts';
 import { ScriptedCluster, type Envelope } from '../testing/scripted-cluster.ts';
-import { change, forgetLeader, stabilizeWithout } from '../testing/scripting.ts';
+import { change, forgetLeader, stabilizeWithout } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
-import { beat, QUICK } from '../testing/stage.ts';
+import { beat, QUICK } from '../testing/internal/stage.ts';
 
 /** Everything that was ever sent in a run with elections, a divergent log, a snapshot and changes of the members. */
 function eventful(): { cluster: ScriptedCluster; sent: Envelope[] } {

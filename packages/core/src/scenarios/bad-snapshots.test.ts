@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { configuration } from '../raft/configuration.ts';
-import { NO_NUMBERS, picture, spoiled } from '../testing/absurd.ts';
-import { names } from '../testing/scripting.ts';
+import { NO_NUMBERS, picture, spoiled } from '../testing/internal/absurd.ts';
+import { names } from '../testing/internal/scripting.ts';
 import { n1As } from './bad-input.test.support.ts';
 
 describe('a snapshot', () => {

@@ -22,7 +22,7 @@ import {
   stabilizeWithout,
   termsOf,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 
 function accepted(match: number, ofTerm = 1): AppendAccepted {

@@ -16,7 +16,7 @@ import {
   names,
   only,
   stabilizeWithout,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 function voteRequest(ofTerm: number, lastIndex: number, lastTerm: number): VoteRequest {
   return { type: 'vote-request', term: term(ofTerm), last: at(lastIndex, lastTerm), transfer: false };

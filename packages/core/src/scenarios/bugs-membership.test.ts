@@ -16,7 +16,7 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 
 /** Nothing that stands in the log behind `index` reaches any node. */

@@ -19,7 +19,7 @@ import {
   stabilizeWithout,
   termsOf,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 
 function peer(cluster: ScriptedCluster, leader: string, id: string): PeerView | undefined {

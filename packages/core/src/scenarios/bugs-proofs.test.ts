@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import { configuration, isJoint } from '../raft/configuration.ts';
 import { logIndex, nodeId } from '../raft/types.ts';
-import { RunningCluster } from '../testing/running-cluster.ts';
+import { RunningCluster } from '../testing/internal/running-cluster.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import {
   change,
@@ -19,7 +19,7 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 describe('what proofs found in etcd-io/raft', () => {
   it('etcd-io/raft#551: nobody is asked to vote for entries that a crash can still take from the candidate', () => {

@@ -15,7 +15,7 @@ import {
   release,
   stabilizeAmong,
   stabilizeWithout,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 function ask(cluster: ScriptedCluster, name: string, id: number, now?: number): Effect[] {
   return cluster.step(name, { type: 'read', id, ...(now === undefined ? {} : { now }) });

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { configuration } from '../raft/configuration.ts';
 import { logIndex, term, type SnapshotMeta } from '../raft/types.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { RunningCluster } from '../testing/running-cluster.ts';
+import { RunningCluster } from '../testing/internal/running-cluster.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import {
   at,
@@ -16,7 +16,7 @@ import {
   stabilizeWithout,
   termsOf,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 import { settlePromises } from '../testing/virtual-clock.ts';
 
 const COMPACT = { keepEntries: 0, keepEntriesForSlow: 0 };

@@ -1,7 +1,15 @@
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { at, commandAt, damagedDiskOf, diskOf, hear, termsOf, textsOf } from '../testing/scripting.ts';
+import {
+  at,
+  commandAt,
+  damagedDiskOf,
+  diskOf,
+  hear,
+  termsOf,
+  textsOf,
+} from '../testing/internal/scripting.ts';
 import type { Restored } from '../raft/state.ts';
 import { logIndex, nodeId, term, type LogPosition } from '../raft/types.ts';
 

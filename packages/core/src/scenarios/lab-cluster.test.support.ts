@@ -13,8 +13,8 @@ import type { StateMachine } from '../ports/state-machine.ts';
 import { nodeId, type LogIndex, type NodeId } from '../raft/types.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
-import { SlowLogStore } from '../testing/slow-log-store.ts';
-import { UnreliableHub } from '../testing/unreliable-hub.ts';
+import { SlowLogStore } from '../testing/internal/slow-log-store.ts';
+import { UnreliableHub } from '../testing/internal/unreliable-hub.ts';
 import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';
 
 /** One server: what it runs, what it stores, and what it told. */

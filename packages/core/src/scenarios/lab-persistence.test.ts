@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { FAIR } from '../testing/unreliable-hub.ts';
+import { FAIR } from '../testing/internal/unreliable-hub.ts';
 import type { Member } from './lab-cluster.test.support.ts';
 import { ledgers, one, type Ledger, type LedgerCluster } from './lab-ledger.test.support.ts';
 

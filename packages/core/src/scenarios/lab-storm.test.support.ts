@@ -1,4 +1,4 @@
-import { FAIR, ROUGH } from '../testing/unreliable-hub.ts';
+import { FAIR, ROUGH } from '../testing/internal/unreliable-hub.ts';
 import { StoreCluster, type Clerk, type StoreMember } from './lab-clerk.test.support.ts';
 
 /** What clients and servers go through. */

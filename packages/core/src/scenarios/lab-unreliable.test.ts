@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { LATE, ROUGH } from '../testing/unreliable-hub.ts';
+import { LATE, ROUGH } from '../testing/internal/unreliable-hub.ts';
 import { ledgers, one, type LedgerCluster } from './lab-ledger.test.support.ts';
 
 let cluster: LedgerCluster;

@@ -6,8 +6,8 @@ import type { Message } from '../raft/message.ts';
 import type { Entry, NodeId, SnapshotMeta, Term } from '../raft/types.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { ScriptedNode } from '../testing/scripted-node.ts';
-import { change, names } from '../testing/scripting.ts';
-import type { Raw } from '../testing/stage.ts';
+import { change, names } from '../testing/internal/scripting.ts';
+import type { Raw } from '../testing/internal/stage.ts';
 import type { Act, Count } from './nonsense-said.test.support.ts';
 
 /** Says something to n1. */

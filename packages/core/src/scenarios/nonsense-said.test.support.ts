@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 
 import { configuration, encodeConfiguration } from '../raft/configuration.ts';
-import { NO_NUMBERS } from '../testing/absurd.ts';
-import { names } from '../testing/scripting.ts';
+import { NO_NUMBERS } from '../testing/internal/absurd.ts';
+import { names } from '../testing/internal/scripting.ts';
 
 /** A number, as it is relative to the node that hears it. */
 export interface Count {

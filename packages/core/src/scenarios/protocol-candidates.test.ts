@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { deliver, flush, forgetLeader, stabilizeAmong, termsOf } from '../testing/scripting.ts';
-import { hearRaw, ledByN1, QUICK, ROLES, withN1As, type Raw } from '../testing/stage.ts';
+import { deliver, flush, forgetLeader, stabilizeAmong, termsOf } from '../testing/internal/scripting.ts';
+import { hearRaw, ledByN1, QUICK, ROLES, withN1As, type Raw } from '../testing/internal/stage.ts';
 
 describe('a candidate', () => {
   const APPEND = {

@@ -11,8 +11,8 @@ import {
   only,
   release,
   stabilizeAmong,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, QUICK, tickUntil } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, QUICK, tickUntil } from '../testing/internal/stage.ts';
 
 describe('a leader', () => {
   it('stays as long as a majority answers', () => {

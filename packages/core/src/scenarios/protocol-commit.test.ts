@@ -10,8 +10,8 @@ import {
   only,
   stabilizeAmong,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, commits, hearRaw, ledByN1, sentIn } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, commits, hearRaw, ledByN1, sentIn } from '../testing/internal/stage.ts';
 
 function accept(cluster: ScriptedCluster, peer: string, match: number): void {
   hearRaw(cluster, 'n1', peer, {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { deliver, diskOf, fits, flush, forgetLeader, only, termsOf } from '../testing/scripting.ts';
-import { hearRaw, QUICK, ROLES, sentIn, tickUntil, withN1As, type Raw } from '../testing/stage.ts';
+import { deliver, diskOf, fits, flush, forgetLeader, only, termsOf } from '../testing/internal/scripting.ts';
+import { hearRaw, QUICK, ROLES, sentIn, tickUntil, withN1As, type Raw } from '../testing/internal/stage.ts';
 
 describe('a node', () => {
   it('starts as a follower of the term it stored, also one that led', () => {

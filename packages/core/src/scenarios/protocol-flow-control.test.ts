@@ -12,8 +12,8 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, peerOf } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, peerOf } from '../testing/internal/stage.ts';
 
 /** What n1 has on its way to n2, by the indices of the entries. */
 function onTheWay(cluster: ScriptedCluster): number[][] {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { at, commandAt, diskOf, flush, only, termsOf } from '../testing/scripting.ts';
-import { hearRaw, sentIn, withN1As } from '../testing/stage.ts';
+import { at, commandAt, diskOf, flush, only, termsOf } from '../testing/internal/scripting.ts';
+import { hearRaw, sentIn, withN1As } from '../testing/internal/stage.ts';
 
 const append = (term: number, previous: ReturnType<typeof at>, entries: readonly object[] = [], commit = 0) =>
   ({ type: 'append-request', term, previous, entries, commit, round: 0 }) as const;

@@ -11,8 +11,8 @@ import {
   stabilizeWithout,
   termsOf,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, sentIn } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, sentIn } from '../testing/internal/stage.ts';
 
 describe('a proposal', () => {
   it('becomes an entry of the leader’s term, is stored, and is sent to everybody at once with what precedes it', () => {

@@ -5,8 +5,8 @@ import { DEFAULT_LIMITS } from '../raft/config.ts';
 import { Raft } from '../raft/raft.ts';
 import { nodeId } from '../raft/types.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { at, change, diskOf, fits, forgetLeader, names } from '../testing/scripting.ts';
-import { beat, ledByN1, peerOf, tickUntil } from '../testing/stage.ts';
+import { at, change, diskOf, fits, forgetLeader, names } from '../testing/internal/scripting.ts';
+import { beat, ledByN1, peerOf, tickUntil } from '../testing/internal/stage.ts';
 
 function members(cluster: ScriptedCluster, name = 'n1'): readonly (readonly string[])[] {
   const { voters, outgoing, learners } = cluster.node(name).view.configuration;

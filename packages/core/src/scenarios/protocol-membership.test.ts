@@ -14,8 +14,8 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, ledByN1 } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, ledByN1 } from '../testing/internal/stage.ts';
 
 function members(cluster: ScriptedCluster, name = 'n1'): readonly (readonly string[])[] {
   const { voters, outgoing, learners } = cluster.node(name).view.configuration;

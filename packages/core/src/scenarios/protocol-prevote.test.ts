@@ -11,8 +11,17 @@ import {
   only,
   stabilizeAmong,
   termsOf,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, QUICK, ROLES, sentIn, tickUntil, withN1As } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import {
+  beat,
+  hearRaw,
+  ledByN1,
+  QUICK,
+  ROLES,
+  sentIn,
+  tickUntil,
+  withN1As,
+} from '../testing/internal/stage.ts';
 
 /** Lets time pass until `name` asks for pre-votes, once more if it has asked before. */
 function preCampaign(cluster: ScriptedCluster, name: string): void {

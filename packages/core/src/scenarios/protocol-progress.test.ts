@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { at, diskOf, fits, stabilizeAmong, termsOf } from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, peerOf, sentIn } from '../testing/stage.ts';
+import { at, diskOf, fits, stabilizeAmong, termsOf } from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, peerOf, sentIn } from '../testing/internal/stage.ts';
 
 describe('where two logs agree', () => {
   /** Elects n1 with this log, against n2 with that one, and counts how often n2 says no. */

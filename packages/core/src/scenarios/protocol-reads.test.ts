@@ -11,8 +11,8 @@ import {
   only,
   release,
   stabilizeAmong,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, QUICK } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, QUICK } from '../testing/internal/stage.ts';
 
 function ask(
   cluster: ScriptedCluster,

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { configuration } from '../raft/configuration.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { Configuration, Entry, SnapshotMeta } from '../raft/types.ts';
-import { at, commandAt, diskOf, flush, forgetLeader, names, termsOf } from '../testing/scripting.ts';
-import { hearRaw, QUICK } from '../testing/stage.ts';
+import { at, commandAt, diskOf, flush, forgetLeader, names, termsOf } from '../testing/internal/scripting.ts';
+import { hearRaw, QUICK } from '../testing/internal/stage.ts';
 
 const MEMBERS = configuration(names('n1', 'n2', 'n3'));
 

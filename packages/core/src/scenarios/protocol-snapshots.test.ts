@@ -15,8 +15,8 @@ import {
   only,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, peerOf } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, peerOf } from '../testing/internal/stage.ts';
 
 /** n3 was down while n1 wrote, took a snapshot and compacted; n3 is back, and n1 has heard from it. */
 function behind(): ScriptedCluster {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { InvariantError } from '../raft/invariant.ts';
 import { RaftLog } from '../raft/log.ts';
 import { logIndex } from '../raft/types.ts';
-import { at, commandAt } from '../testing/scripting.ts';
+import { at, commandAt } from '../testing/internal/scripting.ts';
 
 /** 3/3 is compacted away; 4/4, 5/5 and 6/6 are there, of three bytes each. */
 function log(): RaftLog {

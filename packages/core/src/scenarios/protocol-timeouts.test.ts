@@ -5,9 +5,9 @@ import { configuration } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
 import { BLANK } from '../raft/state.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { names } from '../testing/scripting.ts';
+import { names } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
-import { hearRaw, ledByN1, tickUntil } from '../testing/stage.ts';
+import { hearRaw, ledByN1, tickUntil } from '../testing/internal/stage.ts';
 
 describe('election timeouts', () => {
   const CLUSTERS = 200;

@@ -14,8 +14,8 @@ import {
   release,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
-import { beat, hearRaw, ledByN1, sentIn } from '../testing/stage.ts';
+} from '../testing/internal/scripting.ts';
+import { beat, hearRaw, ledByN1, sentIn } from '../testing/internal/stage.ts';
 
 function transfer(cluster: ScriptedCluster, to: string): ReturnType<ScriptedCluster['step']> {
   return cluster.step('n1', { type: 'transfer', to: names(to)[0] as never });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { at, diskOf, fits, flush, only } from '../testing/scripting.ts';
-import { hearRaw, QUICK, ROLES, sentIn, withN1As } from '../testing/stage.ts';
+import { at, diskOf, fits, flush, only } from '../testing/internal/scripting.ts';
+import { hearRaw, QUICK, ROLES, sentIn, withN1As } from '../testing/internal/stage.ts';
 
 describe('a vote', () => {
   const VOTES: readonly (readonly [votedFor: string | undefined, candidate: string, granted: boolean])[] = [

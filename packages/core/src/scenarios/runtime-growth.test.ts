@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { nodeId } from '../raft/types.ts';
-import { ROUGH, type Weather } from '../testing/unreliable-hub.ts';
+import { ROUGH, type Weather } from '../testing/internal/unreliable-hub.ts';
 import { StoreCluster, type Clerk } from './lab-clerk.test.support.ts';
 
 let cluster: StoreCluster;

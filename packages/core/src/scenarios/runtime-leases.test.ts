@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 
 import type { Cancel, Clock } from '../ports/clock.ts';
 import type { NodeId } from '../raft/types.ts';
-import { SkewedClock } from '../testing/skewed-clock.ts';
+import { SkewedClock } from '../testing/internal/skewed-clock.ts';
 import type { Member } from './lab-cluster.test.support.ts';
 import { ledgers, one, type Ledger, type LedgerCluster } from './lab-ledger.test.support.ts';
 

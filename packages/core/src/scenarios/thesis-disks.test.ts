@@ -11,7 +11,7 @@ import {
   release,
   stabilizeAmong,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 const LIMITS = { electionTicks: 10, heartbeatTicks: 2, keepEntries: 0, keepEntriesForSlow: 0 };
 

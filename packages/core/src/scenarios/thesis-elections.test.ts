@@ -16,7 +16,7 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 const LIMITS = { electionTicks: 10, heartbeatTicks: 2 };
 

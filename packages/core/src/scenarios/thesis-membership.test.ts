@@ -14,7 +14,7 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 const LIMITS = { electionTicks: 10, heartbeatTicks: 2, keepEntries: 0, keepEntriesForSlow: 0 };
 

@@ -19,7 +19,7 @@ import {
   stabilizeAmong,
   stabilizeWithout,
   textsOf,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 /** Ticks of a millisecond, an election timeout of at least 10 of them, and leases one shorter. */
 const LEASES = { electionTicks: 10, heartbeatTicks: 1, leaseMs: 9 };

@@ -11,7 +11,7 @@ import {
   only,
   stabilizeAmong,
   stabilizeWithout,
-} from '../testing/scripting.ts';
+} from '../testing/internal/scripting.ts';
 
 /**
  * Thesis §4.1 as it was corrected on raft-dev in July 2015. n1 begins a change that hardly any node hears of. n2, elected

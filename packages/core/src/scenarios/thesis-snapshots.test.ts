@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 
 import type { SnapshotMeta } from '../raft/types.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
-import { RunningCluster, type RunningMember } from '../testing/running-cluster.ts';
+import { RunningCluster, type RunningMember } from '../testing/internal/running-cluster.ts';
 
 const OPTIONS = { keepEntries: 0, keepEntriesForSlow: 0 };
 const CHUNK_BYTES = 3;

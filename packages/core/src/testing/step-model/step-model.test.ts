@@ -8,7 +8,7 @@ import type { Message } from '../../raft/message.ts';
 import { Raft } from '../../raft/raft.ts';
 import { logIndex, nodeId, term } from '../../raft/types.ts';
 import type { RaftView } from '../../raft/view.ts';
-import { at, commandAt, diskOf, names } from '../scripting.ts';
+import { at, commandAt, diskOf, names } from '../internal/scripting.ts';
 import { StepModel } from './index.ts';
 
 const [N1, N2, N3] = names('n1', 'n2', 'n3') as [RaftView['id'], RaftView['id'], RaftView['id']];

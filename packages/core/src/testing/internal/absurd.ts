@@ -1,5 +1,5 @@
-import { configuration, encodeConfiguration } from '../raft/configuration.ts';
-import type { ScriptedCluster } from './scripted-cluster.ts';
+import { configuration, encodeConfiguration } from '../../raft/configuration.ts';
+import type { ScriptedCluster } from '../scripted-cluster.ts';
 import { names } from './scripting.ts';
 import type { Raw } from './stage.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 
-import type { Message } from '../raft/message.ts';
-import { nodeId, term } from '../raft/types.ts';
-import { SeededRandom } from '../system/seeded-random.ts';
+import type { Message } from '../../raft/message.ts';
+import { nodeId, term } from '../../raft/types.ts';
+import { SeededRandom } from '../../system/seeded-random.ts';
 import { LATE, ROUGH, UnreliableHub } from './unreliable-hub.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 const [a, b, c] = [nodeId('a'), nodeId('b'), nodeId('c')];
 const COUNT = 2_000;

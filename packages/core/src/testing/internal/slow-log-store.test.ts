@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 
-import type { LogStore } from '../ports/log-store.ts';
-import { logIndex, term, type Entry } from '../raft/types.ts';
-import { systemClock } from '../system/clock.ts';
-import { logStoreConformance, type LogStoreHarness } from './conformance/log-store/index.ts';
+import type { LogStore } from '../../ports/log-store.ts';
+import { logIndex, term, type Entry } from '../../raft/types.ts';
+import { systemClock } from '../../system/clock.ts';
+import { logStoreConformance, type LogStoreHarness } from '../conformance/log-store/index.ts';
 import { SlowLogStore } from './slow-log-store.ts';
-import { settlePromises, VirtualClock } from './virtual-clock.ts';
+import { settlePromises, VirtualClock } from '../virtual-clock.ts';
 
 class Harness implements LogStoreHarness {
   #store = new SlowLogStore(systemClock);

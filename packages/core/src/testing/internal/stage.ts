@@ -1,9 +1,9 @@
-import type { RaftLimits } from '../raft/config.ts';
-import type { Effect } from '../raft/effect.ts';
-import type { Message } from '../raft/message.ts';
-import { nodeId, type Role } from '../raft/types.ts';
-import type { RaftView } from '../raft/view.ts';
-import { ScriptedCluster, type ScriptedClusterOptions } from './scripted-cluster.ts';
+import type { RaftLimits } from '../../raft/config.ts';
+import type { Effect } from '../../raft/effect.ts';
+import type { Message } from '../../raft/message.ts';
+import { nodeId, type Role } from '../../raft/types.ts';
+import type { RaftView } from '../../raft/view.ts';
+import { ScriptedCluster, type ScriptedClusterOptions } from '../scripted-cluster.ts';
 import { flush, stabilizeAmong } from './scripting.ts';
 
 /** Short timeouts: heartbeats at every tick, elections after 10 to 19. */

@@ -1,7 +1,7 @@
-import type { Clock } from '../ports/clock.ts';
-import type { LogStore, LogWrite, StoredLog } from '../ports/log-store.ts';
-import type { Entry, LogIndex, LogPosition } from '../raft/types.ts';
-import { MemoryLogStore } from './memory-log-store.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { LogStore, LogWrite, StoredLog } from '../../ports/log-store.ts';
+import type { Entry, LogIndex, LogPosition } from '../../raft/types.ts';
+import { MemoryLogStore } from '../memory-log-store.ts';
 
 interface Waiting {
   readonly take: () => Promise<void>;

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '../ports/clock.ts';
+import type { Cancel, Clock } from '../../ports/clock.ts';
 
 /** A clock that runs `rate` times as fast as another one, which stands for real time. */
 export class SkewedClock implements Clock {

@@ -1,10 +1,10 @@
-import type { Clock } from '../ports/clock.ts';
-import type { PeerFacts, ReadSnapshot, SnapshotOffer, Transport } from '../ports/transport.ts';
-import type { Message } from '../raft/message.ts';
-import type { NodeId } from '../raft/types.ts';
-import { HubSnapshot } from './hub-snapshot.ts';
-import { HubTransport, type HubPort } from './hub-transport.ts';
-import type { SeededRandom } from '../system/seeded-random.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { PeerFacts, ReadSnapshot, SnapshotOffer, Transport } from '../../ports/transport.ts';
+import type { Message } from '../../raft/message.ts';
+import type { NodeId } from '../../raft/types.ts';
+import { HubSnapshot } from '../hub-snapshot.ts';
+import { HubTransport, type HubPort } from '../hub-transport.ts';
+import type { SeededRandom } from '../../system/seeded-random.ts';
 
 /** How a network treats what is sent over it. Chances are from 0 to 1, times in milliseconds. */
 export interface Weather {

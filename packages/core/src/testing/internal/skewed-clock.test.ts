@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { SkewedClock } from './skewed-clock.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 it('counts its own time, and fires its timers by it', () => {
   const real = new VirtualClock();

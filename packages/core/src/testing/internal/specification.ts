@@ -1,9 +1,9 @@
-import { isVoter } from '../raft/configuration.ts';
-import { isQuorum } from '../raft/quorum.ts';
-import type { NodeId } from '../raft/types.ts';
-import type { RaftView } from '../raft/view.ts';
-import type { ScriptedCluster } from './scripted-cluster.ts';
-import type { ScriptedNode } from './scripted-node.ts';
+import { isVoter } from '../../raft/configuration.ts';
+import { isQuorum } from '../../raft/quorum.ts';
+import type { NodeId } from '../../raft/types.ts';
+import type { RaftView } from '../../raft/view.ts';
+import type { ScriptedCluster } from '../scripted-cluster.ts';
+import type { ScriptedNode } from '../scripted-node.ts';
 
 /** The terms of a log's entries, from the first one that ever was, compacted or not. */
 export type Terms = readonly number[];

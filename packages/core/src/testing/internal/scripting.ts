@@ -1,9 +1,9 @@
-import type { Effect } from '../raft/effect.ts';
-import { encodeConfiguration } from '../raft/configuration.ts';
-import { invariant } from '../raft/invariant.ts';
-import type { MembershipChange } from '../raft/membership-change.ts';
-import type { Message } from '../raft/message.ts';
-import { BLANK, type Restored } from '../raft/state.ts';
+import type { Effect } from '../../raft/effect.ts';
+import { encodeConfiguration } from '../../raft/configuration.ts';
+import { invariant } from '../../raft/invariant.ts';
+import type { MembershipChange } from '../../raft/membership-change.ts';
+import type { Message } from '../../raft/message.ts';
+import { BLANK, type Restored } from '../../raft/state.ts';
 import {
   logIndex,
   nodeId,
@@ -12,9 +12,9 @@ import {
   type Entry,
   type LogPosition,
   type NodeId,
-} from '../raft/types.ts';
-import type { Envelope, ScriptedCluster } from './scripted-cluster.ts';
-import type { ScriptedNode } from './scripted-node.ts';
+} from '../../raft/types.ts';
+import type { Envelope, ScriptedCluster } from '../scripted-cluster.ts';
+import type { ScriptedNode } from '../scripted-node.ts';
 
 /** The position of the entry with this index and this term. */
 export function at(index: number, ofTerm: number): LogPosition {

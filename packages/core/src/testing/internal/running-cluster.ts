@@ -1,15 +1,15 @@
-import type { RaftNode } from '../node/raft-node.ts';
-import { startNode } from '../node/start-node.ts';
-import type { NodeOptions, ProposalOutcome, ReadOutcome } from '../node/types.ts';
-import type { StateMachine } from '../ports/state-machine.ts';
-import type { Transport } from '../ports/transport.ts';
-import { invariant } from '../raft/invariant.ts';
-import { nodeId, type Entry, type NodeId } from '../raft/types.ts';
-import { MemoryHub } from './memory-hub.ts';
-import { MemoryLogStore } from './memory-log-store.ts';
-import { MemorySnapshotStore } from './memory-snapshot-store.ts';
-import { SeededRandom } from '../system/seeded-random.ts';
-import { VirtualClock } from './virtual-clock.ts';
+import type { RaftNode } from '../../node/raft-node.ts';
+import { startNode } from '../../node/start-node.ts';
+import type { NodeOptions, ProposalOutcome, ReadOutcome } from '../../node/types.ts';
+import type { StateMachine } from '../../ports/state-machine.ts';
+import type { Transport } from '../../ports/transport.ts';
+import { invariant } from '../../raft/invariant.ts';
+import { nodeId, type Entry, type NodeId } from '../../raft/types.ts';
+import { MemoryHub } from '../memory-hub.ts';
+import { MemoryLogStore } from '../memory-log-store.ts';
+import { MemorySnapshotStore } from '../memory-snapshot-store.ts';
+import { SeededRandom } from '../../system/seeded-random.ts';
+import { VirtualClock } from '../virtual-clock.ts';
 
 /** A state machine that is the text of all commands, one after the other; its snapshots come in chunks of a few bytes. */
 export class TextMachine implements StateMachine<string> {

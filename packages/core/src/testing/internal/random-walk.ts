@@ -1,8 +1,8 @@
-import type { MembershipChange } from '../raft/membership-change.ts';
-import type { NodeId } from '../raft/types.ts';
-import type { ScriptedCluster } from './scripted-cluster.ts';
-import type { ScriptedNode } from './scripted-node.ts';
-import type { SeededRandom } from '../system/seeded-random.ts';
+import type { MembershipChange } from '../../raft/membership-change.ts';
+import type { NodeId } from '../../raft/types.ts';
+import type { ScriptedCluster } from '../scripted-cluster.ts';
+import type { ScriptedNode } from '../scripted-node.ts';
+import type { SeededRandom } from '../../system/seeded-random.ts';
 
 /** Lets things happen to a cluster by chance: loss, duplication, partitions, crashes and changes of the members among them. */
 export class RandomWalk {
