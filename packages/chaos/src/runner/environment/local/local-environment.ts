@@ -50,7 +50,9 @@ import { NodeFolders } from './node-folders.ts';
 import type { NodeHook } from './node-hook.ts';
 import { replaceFile } from './replace-file.ts';
 
-const DISK_SHIM = fileURLToPath(new URL('./disk-faults.cjs', import.meta.url));
+const DISK_SHIM = fileURLToPath(
+  new URL('../../../../src/runner/environment/local/disk-faults.cjs', import.meta.url),
+);
 const CLOCK_MS = 1000;
 /** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
 const LISTEN_MS = 10_000;

@@ -14,8 +14,12 @@ import { replaceFile } from './replace-file.ts';
 import { findListeners, type SocketRow } from './socket-table.ts';
 
 const HOST = '127.0.0.1';
-const PEER_ROUTES = fileURLToPath(new URL('./peer-routes.cjs', import.meta.url));
-const CONNECTION_LOG = fileURLToPath(new URL('./connection-log.cjs', import.meta.url));
+const PEER_ROUTES = fileURLToPath(
+  new URL('../../../../src/runner/environment/local/peer-routes.cjs', import.meta.url),
+);
+const CONNECTION_LOG = fileURLToPath(
+  new URL('../../../../src/runner/environment/local/connection-log.cjs', import.meta.url),
+);
 
 /** Nodes on ports of the loopback, with a proxy in every TCP link between them. */
 export class ProxiedNetwork implements LocalNetwork {

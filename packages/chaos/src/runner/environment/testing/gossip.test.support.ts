@@ -7,7 +7,10 @@ import { text } from 'node:stream/consumers';
 import { defineSystem, type SystemDefinition } from '../define-system.ts';
 import type { SystemUnderTest } from '../system.ts';
 
-const PROGRAM = readFileSync(new URL('./gossip.test.support.mjs', import.meta.url), 'utf8');
+const PROGRAM = readFileSync(
+  new URL('../../../../src/runner/environment/testing/gossip.test.support.mjs', import.meta.url),
+  'utf8',
+);
 
 export interface GossipStatus {
   readonly id: string;

@@ -5,7 +5,7 @@ import type { NodeAddress } from '../environment.ts';
 import type { NodeContext, SystemUnderTest } from '../system.ts';
 
 export const STAND_IN_PROGRAM: string = fileURLToPath(
-  new URL('./stand-in.test.support.mjs', import.meta.url),
+  new URL('../../../../src/runner/environment/testing/stand-in.test.support.mjs', import.meta.url),
 );
 
 /** The flags that {@link STAND_IN_PROGRAM} reads. */

@@ -3,7 +3,9 @@ import { fileURLToPath } from 'node:url';
 import { prepareImage } from '../docker/image.ts';
 
 /** `src` is published beside `dist`, and holds the only copy. */
-const FOLDER = fileURLToPath(new URL('./helper', import.meta.url));
+const FOLDER = fileURLToPath(
+  new URL('../../../../../src/runner/environment/containers/compose/helper', import.meta.url),
+);
 
 let built: string | undefined;
 

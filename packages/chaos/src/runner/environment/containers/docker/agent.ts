@@ -7,7 +7,10 @@ import { z } from 'zod';
 import { ChaosError } from '../../../../errors.ts';
 import type { ProcessCount } from '../../environment.ts';
 
-const PROGRAM = readFileSync(new URL('./agent-program.cjs', import.meta.url), 'utf8');
+const PROGRAM = readFileSync(
+  new URL('../../../../../src/runner/environment/containers/docker/agent-program.cjs', import.meta.url),
+  'utf8',
+);
 /** Long, as `docker exec` and the start of Node.js take many seconds on a busy computer. */
 const RESPONSE_TIMEOUT_MS = 30_000;
 

@@ -6,7 +6,9 @@ import type { ClockReading, ClockSetting, NodeAddress } from '../../environment.
 import type { SystemUnderTest } from '../../system.ts';
 
 /** The module that is preloaded into a node; it is plain JavaScript, and the same file in `src` for a built package. */
-export const CLOCK_SHIM: string = fileURLToPath(new URL('./clock-shim.cjs', import.meta.url));
+export const CLOCK_SHIM: string = fileURLToPath(
+  new URL('../../../../../src/runner/environment/controls/clock/clock-shim.cjs', import.meta.url),
+);
 
 /** Both clocks as the host's. */
 export const HOST_CLOCK: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall-and-monotonic' };

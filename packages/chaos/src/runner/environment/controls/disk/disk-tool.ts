@@ -7,6 +7,9 @@ export type DiskPlace = `disk:${string}` | `plain:${string}`;
 
 /** A command of `disk-tool.pl`. The program is among the arguments, so that no machine needs a copy of it. */
 export function diskTool(command: string, place: DiskPlace, ...args: readonly (string | number)[]): string[] {
-  program ??= readFileSync(new URL('./disk-tool.pl', import.meta.url), 'utf8');
+  program ??= readFileSync(
+    new URL('../../../../../src/runner/environment/controls/disk/disk-tool.pl', import.meta.url),
+    'utf8',
+  );
   return ['perl', '-e', program, '--', command, place, ...args.map(String)];
 }

@@ -5,7 +5,10 @@ import { END_OF_ANSWER, LineSession } from './line-session.ts';
 import type { CombinedShape } from './link-shape.ts';
 import { QUEUE_NUMBER } from './packet-filter.ts';
 
-const PROGRAM = new URL('./delay-line.pl', import.meta.url);
+const PROGRAM = new URL(
+  '../../../../../src/runner/environment/controls/network/delay-line.pl',
+  import.meta.url,
+);
 
 /** The packets from one address, since the delay line started. */
 export interface DelayCount {

@@ -5,7 +5,12 @@ import { fileURLToPath } from 'node:url';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
 import { LineSession } from './line-session.ts';
 
-const ECHO_NODE = fileURLToPath(new URL('./echo-node.test.support.mjs', import.meta.url));
+const ECHO_NODE = fileURLToPath(
+  new URL(
+    '../../../../../src/runner/environment/controls/network/echo-node.test.support.mjs',
+    import.meta.url,
+  ),
+);
 const PATH = `${process.env['PATH']}:/usr/sbin:/sbin`;
 
 export const HAS_NAMESPACES =
