@@ -2,6 +2,7 @@
  * What `@seaworthy/kv-server` and the simulator share with this package. Not for other programs: it may change in any
  * release.
  *
+ * @internal
  * @packageDocumentation
  */
 export { DigestMonitor, withDigests } from './digest/digest-monitor.ts';
@@ -19,20 +20,13 @@ export {
   type Orchestration,
 } from './member/member-options.ts';
 export { Member, type MemberProgram } from './member/member.ts';
-export { PreloadedLogStore } from './member/preloaded-log-store.ts';
 export { Scrubber } from './member/scrubber.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
-export { laterId, nameOf, randomId, roleOfUnstarted, uniquePart, unstartedId } from './members/member-id.ts';
+export { laterId, nameOf, roleOfUnstarted, uniquePart, unstartedId } from './members/member-id.ts';
 export type { MemberList, MemberStatus } from './members/member-list.ts';
 export { membersOf } from './members/member-reconciler.ts';
 export type { Note } from './members/member-record-store.ts';
-export {
-  decodeRecord,
-  encodeRecord,
-  isHalfRecovered,
-  newRecord,
-  type MemberIdentity,
-} from './members/member-record.ts';
+export { decodeRecord, encodeRecord, newRecord, type MemberIdentity } from './members/member-record.ts';
 export { Membership } from './members/membership.ts';
 export type { Departure } from './members/orchestration/departure.ts';
 export type { ObsoleteData } from './members/orchestration/judge-data.ts';
@@ -65,5 +59,5 @@ export { LevelMonitor } from './level/level-monitor.ts';
 export { deduplicate } from './sessions/deduplicate.ts';
 export { Session, type AnswerFormat } from './sessions/session.ts';
 export { Sessions } from './sessions/sessions.ts';
-export { openReplica, type LocalReplica } from './replica/local-replica.ts';
-export { CLUSTER_ID_PREFIX, memberOptionsOf, type ReplicaSettings } from './replica/settings.ts';
+export { openReplica } from './replica/local-replica.ts';
+export { CLUSTER_ID_PREFIX, memberOptionsOf } from './replica/settings.ts';

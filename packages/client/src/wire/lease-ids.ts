@@ -4,6 +4,8 @@ import { FIRST_LONG_LEASE } from './limits.ts';
  * @internal Maps a valid etcd lease id to this store's lease number. Ids that are negative or not
  * safe integers are hashed. All servers must agree, so the mapping must never change. Two random long ids
  * collide less often than once in 10^15.
+ *
+ * @internal
  */
 export function numberOfLease(id: number | bigint): number {
   if (typeof id === 'number' && id >= 0) return id;
@@ -20,6 +22,8 @@ export function numberOfLease(id: number | bigint): number {
  * @internal Whether a key holds a lock or waits for it, judging by its suffix after the lock's name. The
  * suffix is the id of its lease: this client writes 14 hexadecimal digits, etcd's Go library and
  * Lock service write no leading zeros, and the elections of npm's `etcd3` write decimal.
+ *
+ * @internal
  */
 export function isInQueue(suffix: string, lease: number): boolean {
   if (lease === 0) return false;

@@ -1,10 +1,12 @@
 /**
  * The WebSocket of a browser shows nothing of a message before its end, so a page cannot tell a slow link from a dead
  * server. A client that offers this further sub-protocol gets long frames in parts. The server never selects it.
+ *
+ * @internal
  */
 export const PARTS_PROTOCOL = 'seaworthy.parts';
 
-/** The next bytes of a frame. Without any, it says that a message of the client is still arriving. */
+/** @internal The next bytes of a frame. Without any, it says that a message of the client is still arriving. */
 export const FRAME_PART = 0x83;
 const FRAME_LAST_PART = 0x84;
 /** At 1 Mbit/s, a part takes 66 ms. */
