@@ -1,9 +1,44 @@
+// The package's deadline. `awaitWithin` bounds the wait for a promise and leaves no timer behind.
+// `withDeadline` is built on it, for work that takes a signal and should stop when its time is up.
 import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
 /** After the abort, `act` has this long to settle with its own result or error. */
 export const GRACE_MS = 100;
 /** A timer of Node.js that is set to more fires at once. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
+
+export interface Deadline<Fallback> {
+  /** Capped at {@link MAX_TIMER_MS}. Default: only `signal` ends the wait. */
+  readonly timeoutMs?: number;
+  /** Ends the wait `graceMs` after it is aborted. */
+  readonly signal?: AbortSignal | undefined;
+  /** Default: {@link GRACE_MS}. */
+  readonly graceMs?: number;
+  /** Called if the wait ends before the work does. What it returns or throws is the outcome. */
+  readonly onExpiry: (reason: 'timeout' | 'abort') => Fallback;
+  readonly clock?: Pick<Clock, 'schedule'>;
+}
+
+/** Settles as `work` does, unless the deadline expires first. The work itself is not stopped. */
+export async function awaitWithin<Result, Fallback>(
+  work: Promise<Result>,
+  { timeoutMs, signal, graceMs = GRACE_MS, onExpiry, clock = systemClock }: Deadline<Fallback>,
+): Promise<Result | Fallback> {
+  const timers: Cancel[] = [];
+  let expire: (reason: 'timeout' | 'abort') => void;
+  const expired = new Promise<'timeout' | 'abort'>((resolve) => (expire = resolve));
+  const onAbort = (): void => void timers.push(clock.schedule(graceMs, () => expire('abort')));
+  if (timeoutMs !== undefined)
+    timers.push(clock.schedule(Math.min(timeoutMs, MAX_TIMER_MS), () => expire('timeout')));
+  if (signal?.aborted === true) onAbort();
+  else signal?.addEventListener('abort', onAbort, { once: true });
+  try {
+    return await Promise.race([work, expired.then(onExpiry)]);
+  } finally {
+    for (const cancel of timers) cancel();
+    signal?.removeEventListener('abort', onAbort);
+  }
+}
 
 /**
  * Gives `act` a signal that is aborted after `milliseconds`, or when `signal` is, and waits no
@@ -12,30 +47,27 @@ export const MAX_TIMER_MS: number = 2 ** 31 - 1;
  */
 export async function withDeadline<Result>(
   milliseconds: number,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   act: (signal: AbortSignal) => Promise<Result>,
   clock: Pick<Clock, 'schedule'> = systemClock,
 ): Promise<Result> {
   const controller = new AbortController();
-  const onAbort = (): void => controller.abort(signal.reason);
-  const cancel = clock.schedule(milliseconds, () =>
+  const onAbort = (): void => controller.abort(signal?.reason);
+  const cancel = clock.schedule(Math.min(milliseconds, MAX_TIMER_MS), () =>
     controller.abort(new DOMException(`no answer within ${milliseconds} ms`, 'TimeoutError')),
   );
-  if (signal.aborted) onAbort();
-  else signal.addEventListener('abort', onAbort, { once: true });
-  let cancelGrace: Cancel | undefined;
-  const late = new Promise<never>((_, reject) => {
-    const giveUp = (): void => {
-      cancelGrace = clock.schedule(GRACE_MS, () => reject(controller.signal.reason as Error));
-    };
-    if (controller.signal.aborted) giveUp();
-    else controller.signal.addEventListener('abort', giveUp, { once: true });
-  });
+  if (signal?.aborted === true) onAbort();
+  else signal?.addEventListener('abort', onAbort, { once: true });
   try {
-    return await Promise.race([act(controller.signal), late]);
+    return await awaitWithin(act(controller.signal), {
+      signal: controller.signal,
+      clock,
+      onExpiry: (): never => {
+        throw controller.signal.reason as Error;
+      },
+    });
   } finally {
     cancel();
-    cancelGrace?.();
-    signal.removeEventListener('abort', onAbort);
+    signal?.removeEventListener('abort', onAbort);
   }
 }
