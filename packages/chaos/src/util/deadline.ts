@@ -1,11 +1,19 @@
 // The package's deadline. `awaitWithin` bounds the wait for a promise and leaves no timer behind.
 // `withDeadline` is built on it, for work that takes a signal and should stop when its time is up.
-import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
+import type { Cancel, Clock } from '@seaworthy/core';
 
 /** After the abort, `act` has this long to settle with its own result or error. */
 export const GRACE_MS = 100;
 /** A timer of Node.js that is set to more fires at once. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
+
+/** Not the `systemClock` of core, because the watchdog process loads this file and must start quickly. */
+const REAL_TIME: Pick<Clock, 'schedule'> = {
+  schedule(delayMs, run) {
+    const timer = setTimeout(run, delayMs);
+    return () => clearTimeout(timer);
+  },
+};
 
 export interface Deadline<Fallback> {
   /** Capped at {@link MAX_TIMER_MS}. Default: only `signal` ends the wait. */
@@ -22,7 +30,7 @@ export interface Deadline<Fallback> {
 /** Settles as `work` does, unless the deadline expires first. The work itself is not stopped. */
 export async function awaitWithin<Result, Fallback>(
   work: Promise<Result>,
-  { timeoutMs, signal, graceMs = GRACE_MS, onExpiry, clock = systemClock }: Deadline<Fallback>,
+  { timeoutMs, signal, graceMs = GRACE_MS, onExpiry, clock = REAL_TIME }: Deadline<Fallback>,
 ): Promise<Result | Fallback> {
   const timers: Cancel[] = [];
   let expire: (reason: 'timeout' | 'abort') => void;
@@ -49,7 +57,7 @@ export async function withDeadline<Result>(
   milliseconds: number,
   signal: AbortSignal | undefined,
   act: (signal: AbortSignal) => Promise<Result>,
-  clock: Pick<Clock, 'schedule'> = systemClock,
+  clock: Pick<Clock, 'schedule'> = REAL_TIME,
 ): Promise<Result> {
   const controller = new AbortController();
   const onAbort = (): void => controller.abort(signal?.reason);

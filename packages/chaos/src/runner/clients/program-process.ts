@@ -1,6 +1,6 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
 
+import { poll } from '../../util/retry.ts';
 import { removeAtExit } from '../environment/process/cleanup/remove-at-exit.ts';
 import { newMarker, withMarker } from '../environment/process/marker.ts';
 import { isBusy } from '../environment/process/process-table.ts';
@@ -75,12 +75,13 @@ export class ProgramProcess {
 
   /** Resolves when it first waits for something, so that its start does not count against the timeout of an operation. */
   async started(): Promise<void> {
-    const end = performance.now() + START_MS;
-    // One look may fall between two steps of the start.
-    for (let idle = 0; idle < 2 && !this.hasExited && performance.now() < end;) {
-      await delay(START_POLL_MS);
-      idle = isBusy(this.#child.pid ?? 0) ? 0 : idle + 1;
-    }
+    let idleLooks = 0;
+    const isWaiting = (attempt: number): boolean => {
+      // The first look comes before it has run at all, and one look may fall between two steps of the start.
+      idleLooks = attempt === 1 || isBusy(this.#child.pid ?? 0) ? 0 : idleLooks + 1;
+      return idleLooks === 2 || this.hasExited;
+    };
+    await poll(isWaiting, { timeoutMs: START_MS, intervalMs: START_POLL_MS });
   }
 
   writeLine(line: string): void {

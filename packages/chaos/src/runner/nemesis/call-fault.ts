@@ -1,6 +1,6 @@
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
-import { MAX_TIMER_MS } from '../../util/deadline.ts';
+import { awaitWithin } from '../../util/deadline.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import type { Fault } from './fault.ts';
 
@@ -13,17 +13,12 @@ export async function callFault<Result>(
   callTimeoutMs: number | undefined,
   act: () => Result | Promise<Result>,
 ): Promise<Result> {
-  const timeoutMs = Math.min(fault.timeoutMs ?? callTimeoutMs ?? CALL_TIMEOUT_MS, MAX_TIMER_MS);
-  const text = `the fault ${fault.name}: ${name}() did not return within ${formatDuration(timeoutMs)}`;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new ChaosError('bad_test', text)), timeoutMs);
-  });
-  try {
-    return await Promise.race([act(), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const timeoutMs = fault.timeoutMs ?? callTimeoutMs ?? CALL_TIMEOUT_MS;
+  const onExpiry = (): never => {
+    const text = `the fault ${fault.name}: ${name}() did not return within ${formatDuration(timeoutMs)}`;
+    throw new ChaosError('bad_test', text);
+  };
+  return await awaitWithin(Promise.resolve(act()), { timeoutMs, onExpiry });
 }
 
 /** The faults that cannot be injected here, by name, each with the reason. */

@@ -1,14 +1,13 @@
+import { poll } from '../../util/retry.ts';
 import type { Environment, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import { pauseFor } from '../../util/pause-for.ts';
 
 const POLL_MS = 100;
 const LIST_MS = 2000;
 /** The cluster may wait for another change to finish, and for a new node to respond. */
 const CHANGE_MS = 15_000;
-const NEVER = new AbortController().signal;
 /** Error codes of a legitimate rejection, which indicate no fault of the cluster or the caller. */
 export const REJECTION_CODES: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
 
@@ -44,7 +43,7 @@ export class MemberAdmin {
   }
 
   async list(): Promise<readonly ClusterMember[]> {
-    return await withDeadline(LIST_MS, NEVER, (end) => this.#members.list(this.#urls, end));
+    return await withDeadline(LIST_MS, undefined, (end) => this.#members.list(this.#urls, end));
   }
 
   /** Fails with `fault_refused` if the cluster rejects the change. */
@@ -60,12 +59,12 @@ export class MemberAdmin {
 
   /** Polls `probe`, at least once, until it returns a value; undefined on timeout or abort. */
   async until<Found>(withinMs: number, probe: () => Promise<Found | undefined>): Promise<Found | undefined> {
-    const end = performance.now() + withinMs;
-    for (;;) {
+    // The value is boxed, because `poll` would take `false` for no answer.
+    const look = async (): Promise<{ readonly found: Found } | undefined> => {
       const found = await probe().catch(() => undefined);
-      if (found !== undefined || this.#signal.aborted || performance.now() > end) return found;
-      await pauseFor(POLL_MS, this.#signal);
-    }
+      return found === undefined ? undefined : { found };
+    };
+    return (await poll(look, { timeoutMs: withinMs, intervalMs: POLL_MS, signal: this.#signal }))?.found;
   }
 
   get #urls(): readonly string[] {
@@ -75,7 +74,7 @@ export class MemberAdmin {
   async #change(request: (end: AbortSignal) => Promise<void>): Promise<void> {
     try {
       // Not aborted with the nemesis: the outcome of a cancelled change would be unknown.
-      await withDeadline(CHANGE_MS, NEVER, request);
+      await withDeadline(CHANGE_MS, undefined, request);
     } catch (cause) {
       const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
       if (!REJECTION_CODES.includes(code)) throw cause;

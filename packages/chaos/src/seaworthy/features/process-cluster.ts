@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
@@ -9,6 +8,7 @@ import { createClient } from '@seaworthy/client';
 import { freePorts } from '../../runner/environment/free-ports.ts';
 import { NodeProcess } from '../../runner/environment/process/node-process.ts';
 import type { NodeCommand } from '../../runner/environment/system.ts';
+import { poll } from '../../util/retry.ts';
 import { attempt } from '../simulation/features/host.ts';
 import type { Rebuilds } from '../simulation/features/operator.ts';
 import type { RunContext } from '../simulation/features/run-context.ts';
@@ -17,6 +17,7 @@ import { packagedServer } from '../system/server.ts';
 const NAMES = ['n1', 'n2', 'n3'] as const;
 const BACKUP_MS = 20_000;
 const COMMAND_MS = 60_000;
+const POLL_MS = 200;
 
 interface Node {
   readonly name: string;
@@ -118,13 +119,11 @@ export class ProcessCluster {
    */
   async #untilAllVote(address: string, token: string | null): Promise<void> {
     await using client = createClient({ endpoints: address, token: token ?? undefined });
-    const endsAt = performance.now() + COMMAND_MS;
-    while (performance.now() < endsAt) {
+    const allVote = async (): Promise<boolean> => {
       const list = await attempt(client.members.list());
-      if ('members' in list && list.members.filter(({ role }) => role === 'voter').length === NAMES.length)
-        return;
-      await delay(200);
-    }
+      return 'members' in list && list.members.filter(({ role }) => role === 'voter').length === NAMES.length;
+    };
+    if (await poll(allVote, { timeoutMs: COMMAND_MS, intervalMs: POLL_MS })) return;
     throw new Error(`not all nodes were voters within ${COMMAND_MS} ms`);
   }
 

@@ -1,11 +1,11 @@
 import { createWriteStream } from 'node:fs';
 import { Agent } from 'node:http';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { systemClock, type Clock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 
+import { poll } from '../../util/retry.ts';
 import { Host } from '../simulation/features/host.ts';
 import type { RunContext } from '../simulation/features/run-context.ts';
 import { Scenario } from '../simulation/features/scenario.ts';
@@ -92,11 +92,8 @@ export async function runFeatures({
     },
   };
   const waitFor = async (limitMs: number, condition: () => boolean): Promise<boolean> => {
-    const untilMs = nowMs() + limitMs;
-    while (violation === null && !condition() && nowMs() < untilMs) {
-      signal.throwIfAborted();
-      await delay(POLL_MS);
-    }
+    const isSettled = (): boolean => violation !== null || condition();
+    if (!(await poll(isSettled, { timeoutMs: limitMs, intervalMs: POLL_MS, signal }))) signal.throwIfAborted();
     return condition();
   };
   const cluster = await ProcessCluster.create(run, directory);

@@ -12,6 +12,7 @@ import type { NodeCommand, NodeContext, SystemUnderTest } from '../../runner/env
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Nemesis, NemesisContext } from '../../runner/nemesis/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { retry } from '../../util/retry.ts';
 import { findBackupProblem } from './backup-check.ts';
 import { Balancer } from './balancer.ts';
 import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';
@@ -348,13 +349,5 @@ async function replaceIn(environment: Environment, node: string): Promise<void> 
 
 /** Retries an action that a fault may have made fail. */
 async function retryUntilDeadline<Result>(act: () => Promise<Result>): Promise<Result> {
-  const end = performance.now() + TIMEOUT_MS;
-  for (;;) {
-    try {
-      return await act();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-      await delay(POLL_MS);
-    }
-  }
+  return await retry(act, { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS });
 }

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../errors.ts';
-import { pauseFor } from '../../../util/pause-for.ts';
+import { poll } from '../../../util/retry.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import {
   askClock,
@@ -316,12 +316,11 @@ class LocalEnvironment implements Environment, NodePool {
   async #awaitListening(node: string): Promise<void> {
     const { signal } = this.#stopped;
     const { process } = this.#node(node);
-    const deadline = performance.now() + LISTEN_MS;
-    while (process.running && performance.now() < deadline && !signal.aborted) {
+    await poll(
       // A node that listens at the wrong address is reported by the run.
-      if (await this.#network.listens(node, 'any port').catch(() => true)) return;
-      await pauseFor(LISTEN_POLL_MS, signal);
-    }
+      () => !process.running || this.#network.listens(node, 'any port').catch(() => true),
+      { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal },
+    );
   }
 
   #node(id: string): LocalNode {

@@ -1,5 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
+import { poll } from '../../../util/retry.ts';
 import { hasMarker } from './marker.ts';
 import { isStopped, readEntry, readProcessTable, type ProcessEntry } from './process-table.ts';
 
@@ -74,7 +73,7 @@ export class ProcessTree {
 
   /** SIGSTOP; resolves when all members are stopped, or after `timeoutMs`. */
   async pause(timeoutMs: number): Promise<void> {
-    await poll(timeoutMs, () => {
+    await waitFor(timeoutMs, () => {
       const signalled = this.#stopAll();
       // A member may fork until it has stopped, so the list counts only if it is the same afterwards.
       return signalled.every(isStopped) && this.members().length === signalled.length;
@@ -101,12 +100,12 @@ export class ProcessTree {
 
   /** SIGKILL; resolves with whether all members were gone within `timeoutMs`. */
   async kill(timeoutMs: number): Promise<boolean> {
-    return await poll(timeoutMs, () => !this.killNow());
+    return await waitFor(timeoutMs, () => !this.killNow());
   }
 
   /** Resolves with whether all members ended within `timeoutMs`. */
   async ended(timeoutMs: number): Promise<boolean> {
-    return await poll(timeoutMs, () => this.members().length === 0);
+    return await waitFor(timeoutMs, () => this.members().length === 0);
   }
 
   /** Repeats until no new member appears, since members may fork while they are signalled. */
@@ -124,13 +123,8 @@ export class ProcessTree {
   }
 }
 
-async function poll(timeoutMs: number, isDone: () => boolean): Promise<boolean> {
-  const deadline = performance.now() + timeoutMs;
-  for (let waitMs = POLL_MS; !isDone(); waitMs = Math.min(2 * waitMs, 10 * POLL_MS)) {
-    if (performance.now() > deadline) return false;
-    await delay(waitMs);
-  }
-  return true;
+async function waitFor(timeoutMs: number, isDone: () => boolean): Promise<boolean> {
+  return (await poll(isDone, { timeoutMs, intervalMs: POLL_MS, maxIntervalMs: 10 * POLL_MS })) ?? false;
 }
 
 /** Returns false if the process has ended or belongs to another user. Callers read the effect from the kernel. */

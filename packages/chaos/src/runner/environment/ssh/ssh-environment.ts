@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { pauseFor } from '../../../util/pause-for.ts';
+import { poll } from '../../../util/retry.ts';
 import { temporaryFolder, type TemporaryFolder } from '../process/cleanup/temporary-folder.ts';
 import { askClock, HOST_CLOCK } from '../controls/clock/clock-control.ts';
 import { NativeClocks } from '../controls/clock/native-clocks.ts';
@@ -296,11 +297,12 @@ class SshEnvironment implements Environment {
     await setUpNode(this.system, this.#contextOf(node), node.actions);
     await this.restart(node.id);
     if (node === this.#nodes.at(-1)) return;
-    const deadline = performance.now() + LISTEN_MS;
-    while (performance.now() < deadline && !signal.aborted && (await this.fate(node.id)).runs) {
-      for (const spec of portsOf(this.system)) if (await this.#network.listens(node.id, spec)) return;
-      await pauseFor(LISTEN_POLL_MS, signal);
-    }
+    const hasSettled = async (): Promise<boolean> => {
+      if (signal.aborted || !(await this.fate(node.id)).runs) return true;
+      for (const spec of portsOf(this.system)) if (await this.#network.listens(node.id, spec)) return true;
+      return false;
+    };
+    await poll(hasSettled, { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal });
   }
 
   async #fetchLogsUntilStopped(): Promise<void> {

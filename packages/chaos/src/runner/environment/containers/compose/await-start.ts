@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError } from '../../../../errors.ts';
-import { pauseFor } from '../../../../util/pause-for.ts';
+import { poll } from '../../../../util/retry.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
 import type { ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
@@ -27,21 +27,21 @@ export async function awaitStart(
   signal: AbortSignal,
 ): Promise<void> {
   const end = performance.now() + LISTEN_MS;
-  for (;;) {
+  const hasStarted = async (): Promise<boolean> => {
     signal.throwIfAborted();
     const state = await node.refresh();
     if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container, state))))
       throw new ChaosError('environment_failed', await describeExit(node.id, node.container, state));
-    if (!hasHealthCheck || state.health !== 'starting' || state.isRestarting) {
-      if (await node.listens()) return;
-      if (performance.now() > end)
-        throw new ChaosError(
-          'environment_failed',
-          `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port`,
-        );
-    }
-    await pauseFor(POLL_MS, signal);
-  }
+    // The compose file sets the time that a health check may take.
+    if (hasHealthCheck && state.health === 'starting' && !state.isRestarting) return false;
+    if (await node.listens()) return true;
+    if (performance.now() <= end) return false;
+    throw new ChaosError(
+      'environment_failed',
+      `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port`,
+    );
+  };
+  await poll(hasStarted, { timeoutMs: Infinity, intervalMs: POLL_MS });
 }
 
 /** A sentence about the first of the containers that has failed for good. */

@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError } from '../../../../errors.ts';
+import { poll } from '../../../../util/retry.ts';
 import { checkPorts, FORWARD_MS, mountObstacle } from '../docker/check-engine.ts';
 import { docker } from '../docker/docker-cli.ts';
 import { labelFlags } from '../docker/labels.ts';
@@ -29,13 +29,11 @@ async function probe(image: string, runId: string): Promise<boolean> {
     ...['run', '--detach', '--name', name, ...labelFlags(runId), '--no-healthcheck', '--stop-signal', 'KILL'],
     ...['--network', name, '--publish', `127.0.0.1:${port}:${port}`, '--entrypoint', 'sleep', image, '600'],
   ]);
-  const deadline = performance.now() + FORWARD_MS;
-  do {
+  const isReached = async (): Promise<boolean> => {
     await text(connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(FORWARD_MS) })).catch(() => '');
-    if (HAS_RECEIVED.test(await docker(['exec', name, 'cat', '/proc/net/snmp']))) return true;
-    await delay(RETRY_MS);
-  } while (performance.now() < deadline);
-  return false;
+    return HAS_RECEIVED.test(await docker(['exec', name, 'cat', '/proc/net/snmp']));
+  };
+  return (await poll(isReached, { timeoutMs: FORWARD_MS, intervalMs: RETRY_MS })) ?? false;
 }
 
 /** Throws `environment_unavailable` unless the engine sees what the services mount. Compose would mount empty folders instead. */

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
+import { poll } from '../../../../util/retry.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { docker } from './docker-cli.ts';
 import { labelFlags, removeRun } from './labels.ts';
@@ -89,11 +89,9 @@ async function probe(runId: string, image: string, hostPort: number): Promise<bo
 }
 
 async function answers(port: number, expected: string, withinMs: number): Promise<boolean> {
-  const deadline = performance.now() + withinMs;
-  do {
+  const isAnswered = async (): Promise<boolean> => {
     const socket = connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(withinMs) });
-    if ((await text(socket).catch(() => '')) === expected) return true;
-    await delay(RETRY_MS);
-  } while (performance.now() < deadline);
-  return false;
+    return (await text(socket).catch(() => '')) === expected;
+  };
+  return (await poll(isAnswered, { timeoutMs: withinMs, intervalMs: RETRY_MS })) ?? false;
 }

@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../../errors.ts';
 import { withDeadline } from '../../../../util/deadline.ts';
+import { poll } from '../../../../util/retry.ts';
 import type { ClockReading, ClockSetting, NodeAddress } from '../../environment.ts';
 import type { SystemUnderTest } from '../../system.ts';
 
@@ -14,6 +15,7 @@ export const CLOCK_SHIM: string = fileURLToPath(
 export const HOST_CLOCK: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall-and-monotonic' };
 
 const RATES = { slowest: 0.01, fastest: 100 };
+const POLL_MS = 15;
 
 /** Throws `fault_unsupported` unless the setting means something. */
 export function checkClockSetting(setting: ClockSetting): void {
@@ -45,9 +47,7 @@ export async function readNodeClock(
   clientUrl: string,
   timeoutMs = 2000,
 ): Promise<ClockReading> {
-  return await withDeadline(timeoutMs, new AbortController().signal, (signal) =>
-    bestReading(system, clientUrl, signal),
-  );
+  return await withDeadline(timeoutMs, undefined, (signal) => bestReading(system, clientUrl, signal));
 }
 
 /** As {@link readNodeClock}, for a system whose `status` may need all ports of the node. */
@@ -101,10 +101,9 @@ export async function awaitSetting(
   sinceMs: number,
   timeoutMs: number,
 ): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (performance.now() < deadline) {
+  const isSettled = async (): Promise<boolean> => {
     const reading = await read().catch(() => undefined);
-    if (reading === undefined || showsSetting(reading, setting, sinceMs)) return;
-    await new Promise((resolve) => setTimeout(resolve, 15));
-  }
+    return reading === undefined || showsSetting(reading, setting, sinceMs);
+  };
+  await poll(isSettled, { timeoutMs, intervalMs: POLL_MS });
 }

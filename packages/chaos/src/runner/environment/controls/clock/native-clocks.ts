@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
+import { poll } from '../../../../util/retry.ts';
 import type { Capability, ClockReading, ClockSetting, EnvironmentOptions } from '../../environment.ts';
 import { runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
@@ -78,9 +79,8 @@ export class NativeClocks {
 
   /** Finds out whether the library reaches the nodes, and starts those without it that do not come up with it. */
   async verify(): Promise<void> {
-    const deadline = performance.now() + START_MS;
     const verifyNode = async (node: string): Promise<void> => {
-      if (await this.#comesUp(node, deadline)) {
+      if (await this.#comesUp(node)) {
         const obstacle = await processObstacle(this.#access.host(node));
         this.#obstacle ??= obstacle;
         return;
@@ -107,8 +107,8 @@ export class NativeClocks {
       void drift(clock.file, () => offsetMs + (rate - 1) * (performance.now() - since), clock.drift.signal);
     } else if (offsetMs === 0) await delay(FAKETIME_CACHE_MS);
     else {
-      const deadline = performance.now() + FAKETIME_CACHE_MS;
-      while ((await clock.file.takenMs()) !== offsetMs && performance.now() < deadline) await delay(POLL_MS);
+      const isTaken = async (): Promise<boolean> => (await clock.file.takenMs()) === offsetMs;
+      await poll(isTaken, { timeoutMs: FAKETIME_CACHE_MS, intervalMs: POLL_MS });
     }
   }
 
@@ -154,12 +154,12 @@ export class NativeClocks {
     return undefined;
   }
 
-  async #comesUp(node: string, deadline: number): Promise<boolean> {
-    while (!(await this.#access.listens(node))) {
-      if (performance.now() > deadline || (await this.#access.host(node).pids()).length === 0) return false;
-      await delay(POLL_MS);
-    }
-    return true;
+  async #comesUp(node: string): Promise<boolean> {
+    const look = async (): Promise<'listens' | 'ended' | undefined> => {
+      if (await this.#access.listens(node)) return 'listens';
+      return (await this.#access.host(node).pids()).length === 0 ? 'ended' : undefined;
+    };
+    return (await poll(look, { timeoutMs: START_MS, intervalMs: POLL_MS })) === 'listens';
   }
 
   #clock(node: string): NodeClock {

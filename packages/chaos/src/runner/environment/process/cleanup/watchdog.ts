@@ -3,6 +3,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { poll } from '../../../../util/retry.ts';
 import { removeNow, type Resource } from './resource.ts';
 
 const GIVE_UP_MS = 60_000;
@@ -26,9 +27,12 @@ for await (const line of createInterface({ input: process.stdin })) {
   }
 }
 
-const deadline = performance.now() + GIVE_UP_MS;
 const quietMs = resources.some(({ kind }) => kind === 'containers') ? ENGINE_MS : RETRY_MS;
-do {
-  while (removeNow(resources, owner) && performance.now() < deadline) await delay(RETRY_MS);
-  await delay(quietMs);
-} while (removeNow(resources, owner) && performance.now() < deadline);
+await poll(
+  async () => {
+    if (removeNow(resources, owner)) return false;
+    await delay(quietMs);
+    return !removeNow(resources, owner);
+  },
+  { timeoutMs: GIVE_UP_MS, intervalMs: RETRY_MS },
+);
