@@ -69,6 +69,32 @@ const generalSimulator = {
   rules: boundaries('chaos', ['core', 'transport-ws', 'storage-fs', 'replica', 'porcupine']),
 };
 
+/** Chaos starts every process through two files, so that deadlines, sessions and error messages are alike. */
+const oneWayToRunACommand = {
+  files: ['packages/chaos/src/**/*.ts'],
+  ignores: [
+    ...TESTS,
+    // `Child`, which starts every process that runs beside the runner.
+    'packages/chaos/src/runner/environment/process/child.ts',
+    // `runCommandSync`, for a process that is about to exit and cannot wait for a `Child`.
+    'packages/chaos/src/runner/environment/process/run-command.ts',
+  ],
+  rules: {
+    // The rule of typescript-eslint, so that it adds to the boundaries between packages.
+    '@typescript-eslint/no-restricted-imports': [
+      'error',
+      {
+        patterns: [
+          {
+            regex: '^(node:)?child_process$',
+            message: 'use runCommand or Child of runner/environment/process',
+          },
+        ],
+      },
+    ],
+  },
+};
+
 const folders = Object.entries({ ...PAGE_MAY_IMPORT, ...TESTING_MAY_IMPORT }).flatMap(([folder, allowed]) => {
   const files = [`packages/${folder}/**/*.ts`];
   return [
@@ -192,6 +218,7 @@ export default tseslint.config(
   ...perPackage,
   generalRunner,
   generalSimulator,
+  oneWayToRunACommand,
   {
     // Tests of the client library against real servers.
     files: ['packages/kv-server/src/e2e/client/**/*.ts'],

@@ -64,6 +64,13 @@ describe('lint guards the shape', () => {
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
+  it('chaos starts processes in one place', async () => {
+    const code = `export { spawn } from 'node:child_process';\n`;
+    expect(await broken('packages/chaos/src/seaworthy/system/lint-probe.ts', code)).toEqual([
+      '@typescript-eslint/no-restricted-imports',
+    ]);
+  });
+
   it('the client library uses nothing of Node.js', async () => {
     const code = `import { EOL } from 'node:os';\nexport const f = (): Uint8Array => Buffer.from(EOL);\n`;
     expect(await broken('packages/client/src/keys/lint-probe.ts', code)).toEqual([

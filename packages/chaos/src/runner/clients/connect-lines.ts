@@ -1,8 +1,9 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+
+import { Child } from '../environment/process/child.ts';
 
 /** A conversation in lines of text. */
 export interface LineConnection {
@@ -60,17 +61,9 @@ async function openSocket(
 }
 
 async function startProgram(argv: readonly string[], signal: AbortSignal | undefined): Promise<Transport> {
-  const [program = '', ...args] = argv;
-  const child = spawn(program, args, { killSignal: 'SIGKILL', ...(signal && { signal }) });
-  let stderr = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-500)));
-  // `ended` reports why a write failed.
-  child.stdin.on('error', () => undefined);
-  const ended = new Promise<Error>((resolve) => {
-    child
-      .on('error', resolve)
-      .once('close', () => resolve(new Error(stderr.trim() || `${program} has ended`)));
-  });
-  await once(child, 'spawn');
-  return { input: child.stdout, output: child.stdin, ended, close: () => void child.kill('SIGKILL') };
+  const child = new Child(argv, { signal, detached: false, stderrLength: 500 });
+  const ended = child.ended.then(({ error }) => error ?? new Error(child.stderr || `${argv[0]} has ended`));
+  await once(child.process, 'spawn');
+  const { stdout, stdin } = child.process;
+  return { input: stdout as Readable, output: stdin as Writable, ended, close: () => child.kill() };
 }

@@ -1,6 +1,6 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-
+import { awaitWithin } from '../../util/deadline.ts';
 import { poll } from '../../util/retry.ts';
+import { Child } from '../environment/process/child.ts';
 import { removeAtExit } from '../environment/process/cleanup/remove-at-exit.ts';
 import { newMarker, withMarker } from '../environment/process/marker.ts';
 import { isBusy } from '../environment/process/process-table.ts';
@@ -27,32 +27,27 @@ export interface ProgramListener {
 export class ProgramProcess {
   /** Resolves, with a phrase such as "exited with code 1", when all processes are gone and all output is read. */
   readonly ended: Promise<string>;
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: Child;
   readonly #listener: ProgramListener;
   readonly #tree: ProcessTree | undefined;
   #partialLine = '';
-  #stderr = '';
 
   constructor(argv: readonly string[], env: NodeJS.ProcessEnv, listener: ProgramListener) {
     const marker = newMarker();
     const launch = withMarker({ program: argv[0] ?? '', args: argv.slice(1), env }, marker);
     // Before the spawn, since the runner may be killed right after it.
     const cancelRemoval = removeAtExit({ kind: 'processes', tree: { marker, since: 0, members: [] } });
-    // In a session of its own, so that Ctrl-C in a terminal reaches the run and not its clients.
-    const detached = process.platform !== 'win32';
-    const child = spawn(launch.program, launch.args, { env: launch.env, detached, windowsHide: true });
+    const child = new Child([launch.program, ...launch.args], {
+      env: launch.env,
+      stderrLength: STDERR_CHARACTERS,
+    });
     this.#child = child;
     this.#listener = listener;
     this.#tree = child.pid === undefined ? undefined : ProcessTree.of(child.pid, marker);
     // Without `/proc` the marker cannot be read.
     const cancelRoot = this.#tree && removeAtExit({ kind: 'processes', tree: this.#tree.record });
-    // A program may end without reading its input.
-    child.stdin.on('error', () => undefined);
-    child.stdout.setEncoding('utf8').on('data', (text: string) => this.#read(text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#stderr = (this.#stderr + text).slice(-STDERR_CHARACTERS);
-      listener.onStderr(text);
-    });
+    child.onOutput((text) => this.#read(text));
+    child.process.stderr?.on('data', (text: string) => listener.onStderr(text));
     this.ended = this.#awaitEnd().finally(() => {
       cancelRoot?.();
       cancelRemoval();
@@ -60,7 +55,7 @@ export class ProgramProcess {
   }
 
   get hasExited(): boolean {
-    return this.#child.exitCode !== null || this.#child.signalCode !== null;
+    return this.#child.hasExited;
   }
 
   /** What it printed after its last newline. */
@@ -70,7 +65,7 @@ export class ProgramProcess {
 
   /** The end of its standard error. */
   get stderr(): string {
-    return this.#stderr.trim();
+    return this.#child.stderr;
   }
 
   /** Resolves when it first waits for something, so that its start does not count against the timeout of an operation. */
@@ -85,15 +80,13 @@ export class ProgramProcess {
   }
 
   writeLine(line: string): void {
-    this.#child.stdin.write(`${line}\n`);
+    this.#child.write(`${line}\n`);
   }
 
   /** Closes its input, and kills it unless it exits within `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#child.stdin.end();
-    const timer = setTimeout(() => this.kill(), graceMs);
+    await awaitWithin(this.#child.close(), { timeoutMs: graceMs, onExpiry: () => this.kill() });
     await this.ended;
-    clearTimeout(timer);
   }
 
   kill(): void {
@@ -102,18 +95,15 @@ export class ProgramProcess {
 
   async #awaitEnd(): Promise<string> {
     const child = this.#child;
-    const closed = new Promise((resolve) => child.once('close', resolve));
     const how = await new Promise<string>((resolve) => {
-      child.once('error', (error) => resolve(`could not be started (${error.message})`));
-      child.once('exit', (code, signal) => {
+      child.process.once('error', (error) => resolve(`could not be started (${error.message})`));
+      child.process.once('exit', (code, signal) => {
         this.#tree?.rootEnded(child.pid as number);
         resolve(signal === null ? `exited with code ${code}` : `was ended by ${signal}`);
       });
     });
     if (this.#tree?.record.members.length) await this.#tree.kill(KILL_MS);
-    const timer = setTimeout(() => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy()), DRAIN_MS);
-    await closed;
-    clearTimeout(timer);
+    await awaitWithin(child.ended, { timeoutMs: DRAIN_MS, onExpiry: () => child.dropOutput() });
     return how;
   }
 

@@ -1,6 +1,5 @@
-import { spawn } from 'node:child_process';
-
 import { ChaosError } from '../../errors.ts';
+import { runCommand } from './process/run-command.ts';
 
 /**
  * A place where programs run: this computer, a namespace, a container, another machine. It turns a command into
@@ -31,42 +30,22 @@ export interface RunProgramOptions {
   readonly timeoutMs?: number;
 }
 
-function whyNotStarted(program: string, { code, message }: NodeJS.ErrnoException): string {
-  if (
-    code !== 'ENOENT' ||
-    process.platform !== 'win32' ||
-    !['sh', 'env', 'cat', 'perl', 'unshare'].includes(program)
-  )
-    return message;
-  return `this needs Unix tools, which Windows lacks; ${WINDOWS_REMEDY}`;
-}
+const UNIX_TOOLS = ['sh', 'env', 'cat', 'perl', 'unshare'];
 
 /** Resolves with the standard output. Fails with `environment_failed` and the standard error unless it exits with 0. */
-export function runIn(
+export async function runIn(
   shell: Shell,
   argv: readonly string[],
   options: RunProgramOptions = {},
 ): Promise<string> {
-  const { input = '', timeoutMs = 60_000 } = options;
-  const [program = '', ...args] = shell(argv);
-  return new Promise((resolve, reject) => {
-    const fail = (why: string): void => reject(new ChaosError('environment_failed', `${argv[0]}: ${why}`));
-    // In a session of its own, so that Ctrl-C in a terminal does not end it while it undoes a fault.
-    const child = spawn(program, args, { detached: process.platform !== 'win32', windowsHide: true });
-    const timer = setTimeout(() => {
-      child.kill('SIGKILL');
-      fail(`it did not end within ${timeoutMs} ms`);
-    }, timeoutMs);
-    let [stdout, stderr] = ['', ''];
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-2000)));
-    // A program may end without reading its input.
-    child.stdin.on('error', () => undefined).end(input);
-    child.once('error', (error) => fail(whyNotStarted(program, error)));
-    child.once('close', (code, signal) => {
-      clearTimeout(timer);
-      if (code === 0) resolve(stdout);
-      else fail(stderr.trim() || `it ended with ${signal ?? `exit code ${code}`}`);
-    });
+  const command = shell(argv);
+  const { stdout, failure, error } = await runCommand(command, {
+    input: options.input,
+    timeoutMs: options.timeoutMs,
   });
+  if (failure === undefined) return stdout;
+  const lacksUnix =
+    process.platform === 'win32' && error?.code === 'ENOENT' && UNIX_TOOLS.includes(command[0] ?? '');
+  const why = lacksUnix ? `this needs Unix tools, which Windows lacks; ${WINDOWS_REMEDY}` : failure;
+  throw new ChaosError('environment_failed', `${argv[0]}: ${why}`);
 }

@@ -1,7 +1,5 @@
-import { execFile } from 'node:child_process';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
 
@@ -12,11 +10,11 @@ import { poll } from '../../util/retry.ts';
 import { attempt } from '../simulation/features/host.ts';
 import type { Rebuilds } from '../simulation/features/operator.ts';
 import type { RunContext } from '../simulation/features/run-context.ts';
-import { packagedServer } from '../system/server.ts';
+import { packagedServer, runServerCommand } from '../system/server.ts';
 
 const NAMES = ['n1', 'n2', 'n3'] as const;
 const BACKUP_MS = 20_000;
-const COMMAND_MS = 60_000;
+const VOTERS_MS = 60_000;
 const POLL_MS = 200;
 
 interface Node {
@@ -101,14 +99,14 @@ export class ProcessCluster {
       restore: ({ node }) =>
         rebuild(node, async ({ name, data }) => {
           await remove(data);
-          await serverCommand('restore', backup, '--node-id', name, '--data-dir', data);
+          await runServerCommand('restore', backup, '--node-id', name, '--data-dir', data);
         }),
       recover: ({ node, isRepeated }) =>
         rebuild(node, async ({ data }) => {
           const [from, to] = isRepeated ? [copy, data] : [data, copy];
           await remove(to);
           await cp(from, to, { recursive: true });
-          await serverCommand('recover', data, '--yes');
+          await runServerCommand('recover', data, '--yes');
         }),
     };
   }
@@ -123,8 +121,8 @@ export class ProcessCluster {
       const list = await attempt(client.members.list());
       return 'members' in list && list.members.filter(({ role }) => role === 'voter').length === NAMES.length;
     };
-    if (await poll(allVote, { timeoutMs: COMMAND_MS, intervalMs: POLL_MS })) return;
-    throw new Error(`not all nodes were voters within ${COMMAND_MS} ms`);
+    if (await poll(allVote, { timeoutMs: VOTERS_MS, intervalMs: POLL_MS })) return;
+    throw new Error(`not all nodes were voters within ${VOTERS_MS} ms`);
   }
 
   async #killAll(): Promise<void> {
@@ -151,10 +149,6 @@ export class ProcessCluster {
       ],
     };
   }
-}
-
-async function serverCommand(...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(process.execPath, [packagedServer(), ...args], { timeout: COMMAND_MS });
 }
 
 async function remove(path: string): Promise<void> {

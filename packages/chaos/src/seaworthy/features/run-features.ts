@@ -93,7 +93,8 @@ export async function runFeatures({
   };
   const waitFor = async (limitMs: number, condition: () => boolean): Promise<boolean> => {
     const isSettled = (): boolean => violation !== null || condition();
-    if (!(await poll(isSettled, { timeoutMs: limitMs, intervalMs: POLL_MS, signal }))) signal.throwIfAborted();
+    if (!(await poll(isSettled, { timeoutMs: limitMs, intervalMs: POLL_MS, signal })))
+      signal.throwIfAborted();
     return condition();
   };
   const cluster = await ProcessCluster.create(run, directory);

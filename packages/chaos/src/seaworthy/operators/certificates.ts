@@ -1,18 +1,14 @@
-import { execFile } from 'node:child_process';
 import { chmod, mkdir, readFile, rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { promisify } from 'node:util';
 
-import { packagedServer } from '../system/server.ts';
+import { runServerCommand } from '../system/server.ts';
 
 const RESPONSE_TIMEOUT_MS = 1000;
 /** A name in every node's certificate, by which peers verify the node at any address. */
 export const PEER_NAME = 'nodes.seaworthy';
 /** The user of the client certificate that has all permissions. */
 export const ADMIN = 'admin';
-
-const run = promisify(execFile);
 
 /** The certificates of a cluster, as `seaworthy-server certs` makes them. */
 export class Certificates {
@@ -29,7 +25,7 @@ export class Certificates {
    */
   async make(nodes: readonly string[], others: readonly string[] = []): Promise<void> {
     const names = nodes.map((node) => `${node}=${PEER_NAME}`);
-    await run(process.execPath, [packagedServer(), 'certs', this.#at('made'), ...names, ...others]);
+    await runServerCommand('certs', this.#at('made'), ...names, ...others);
     const version = `version-${++this.#versions}`;
     await mkdir(this.#at(version));
     for (const node of nodes) {

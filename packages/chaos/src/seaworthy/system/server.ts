@@ -1,10 +1,11 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
 import type { NodeReport } from '@seaworthy/kv-server';
 
+import { runCommandSync } from '../../runner/environment/process/run-command.ts';
+import { LOCAL_SHELL, runIn } from '../../runner/environment/shell.ts';
 import type { NodeContext, SystemUnderTest } from '../../runner/environment/system.ts';
 import { ChaosError } from '../../errors.ts';
 import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
@@ -22,6 +23,8 @@ declare module '../../runner/environment/system.ts' {
     look?(clientUrl: string, since: number, signal: AbortSignal): Promise<NodeReport>;
   }
 }
+
+const BUNDLE_MS = 600_000;
 
 export interface SeaworthyServerOptions {
   /** Default 500. */
@@ -117,10 +120,15 @@ export function packagedServer(): string {
   throw new ChaosError('environment_unavailable', `expected the server at ${programs.join(' or ')}`);
 }
 
+/** Runs a subcommand of the packaged server, such as `certs`. Fails with `environment_failed` unless it succeeds. */
+export async function runServerCommand(...args: readonly string[]): Promise<void> {
+  await runIn(LOCAL_SHELL, [process.execPath, packagedServer(), ...args]);
+}
+
 /** Returns whether the bundle is current. Bundling here takes seconds; within the image it takes minutes, and a registry. */
 function renewBundle(root: string, repository: string): boolean {
   if (!hasOutdatedBundle(repository)) return true;
-  return spawnSync(process.execPath, [join(root, 'bundle.mjs')], { stdio: 'ignore' }).status === 0;
+  return runCommandSync([process.execPath, join(root, 'bundle.mjs')], { timeoutMs: BUNDLE_MS }).code === 0;
 }
 
 /** The image is built of the bundled server, or, in a checkout without a current one, of the whole repository. */

@@ -1,9 +1,9 @@
-import { execFile } from 'node:child_process';
 import { readdir, readlink } from 'node:fs/promises';
 
 import { ChaosError } from '../../../errors.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
 import { readProcFile } from '../process/process-table.ts';
+import { runCommand } from '../process/run-command.ts';
 import type { PortSpec } from '../system.ts';
 import { readSocketTable, type SocketRow } from './socket-table.ts';
 
@@ -40,19 +40,16 @@ export async function listByLsof(pidsByNode: PidsByNode): Promise<NodeSocket[] |
     [...pidsByNode].flatMap(([node, pids]) => pids.map((pid) => [String(pid), node] as const)),
   );
   if (nodes.size === 0) return [];
-  const output = await new Promise<string>((resolve, reject) => {
-    const args = ['-nPw', '-a', '-i', '-p', [...nodes.keys()].join(), '-F', 'pPn'];
-    execFile(lsof, args, { timeout: LSOF_MS, maxBuffer: Infinity }, (error, stdout, stderr) => {
-      // It exits with 1 if one of the processes has no socket, or has ended.
-      if (error === null || (error.code === 1 && stderr === '')) resolve(stdout);
-      else reject(new ChaosError('environment_failed', `lsof failed: ${stderr.trim() || error.message}`));
-    });
-  });
+  const argv = [lsof, '-nPw', '-a', '-i', '-p', [...nodes.keys()].join(), '-F', 'pPn'];
+  const { code, stdout, stderr, failure } = await runCommand(argv, { timeoutMs: LSOF_MS });
+  // It exits with 1 if one of the processes has no socket, or has ended.
+  if (failure !== undefined && (code !== 1 || stderr !== ''))
+    throw new ChaosError('environment_failed', `lsof failed: ${failure}`);
   const sockets: NodeSocket[] = [];
   let node: string | undefined;
   let protocol = '';
   // Each line is one field, named by its first letter; the name of a socket comes last.
-  for (const line of output.split('\n')) {
+  for (const line of stdout.split('\n')) {
     if (line.startsWith('p')) node = nodes.get(line.slice(1));
     if (line.startsWith('P')) protocol = line.slice(1).toLowerCase();
     const [, local, remote = 0] = /^n[^>]*:(\d+)(?:->.*:(\d+))?$/.exec(line) ?? [];

@@ -3,13 +3,13 @@
 // - the environment, which Redis and nginx overwrite;
 // - the limit of file locks, which Linux has not enforced since 2.4.25, and which `su -` resets along with the environment;
 // - the name of a deleted file that is open as descriptor 3, which many daemons close.
-import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { openSync, readlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { findProgram } from '../find-program.ts';
 import { HAS_PROC, readProcFile } from './process-table.ts';
+import { runCommandSync } from './run-command.ts';
 
 export const MARKER_VARIABLE = 'CHAOS_NODE_MARKER';
 const PRLIMIT = '/usr/bin/prlimit';
@@ -35,7 +35,7 @@ export function markerAssignment(marker: number): string {
 export function withMarker({ program, args, env }: Launch, marker: number): Launch {
   const marked = { ...env, [MARKER_VARIABLE]: String(marker) };
   const limit = `--locks=${marker}:`;
-  hasPrlimit ??= HAS_PROC && spawnSync(PRLIMIT, [limit, 'true'], { stdio: 'ignore' }).status === 0;
+  hasPrlimit ??= HAS_PROC && runCommandSync([PRLIMIT, limit, 'true']).code === 0;
   // A missing program is spawned directly, because only then `spawn` reports it.
   if (!hasPrlimit || findProgram(program, env['PATH'] ?? '') === undefined)
     return { program, args, env: marked };

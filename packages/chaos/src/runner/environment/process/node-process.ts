@@ -1,10 +1,10 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
+import { Child } from './child.ts';
 import { removeAtExit } from './cleanup/remove-at-exit.ts';
 import type { NodeExit, ProcessCount } from '../environment.ts';
 import { LOCAL_SHELL, type Shell } from '../shell.ts';
@@ -34,7 +34,7 @@ export interface NodeLaunch extends NodeCommand {
 /** One start of a node. */
 interface Started {
   /** What the command started; it may end and leave a daemon. */
-  readonly child: ChildProcess;
+  readonly child: Child;
   readonly exited: Promise<void>;
   readonly tree: ProcessTree;
   /** Set once the runner has signalled a command that still ran. */
@@ -84,8 +84,7 @@ export class NodeProcess {
 
   /** Whether the process that the command started exists. */
   get commandRuns(): boolean {
-    const child = this.#started?.child;
-    return child?.exitCode === null && child.signalCode === null;
+    return this.#started?.child.hasExited === false;
   }
 
   get paused(): boolean {
@@ -128,7 +127,7 @@ export class NodeProcess {
       const [program = '', ...args] = wrap(argv);
       const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker, cwd);
       if (child.pid !== undefined) this.#follow(child, child.pid, marker);
-      await once(child, 'spawn');
+      await once(child.process, 'spawn');
     } catch (cause) {
       this.#forget();
       throw new ChaosError('environment_failed', `${this.#id} did not start: ${messageOf(cause)}`, { cause });
@@ -191,31 +190,24 @@ export class NodeProcess {
     }
   }
 
-  #spawn(launch: Launch, marker: number, cwd: string | undefined): ChildProcess {
+  #spawn(launch: Launch, marker: number, cwd: string | undefined): Child {
     const { program, args, env } = withMarker(launch, marker);
     const log = openSync(this.#logFile, 'a');
     let markerFile: number | undefined;
     try {
       markerFile = openMarkerFile(dirname(this.#logFile), marker);
-      return spawn(program, args, {
-        stdio: ['ignore', log, log, markerFile],
-        env,
-        cwd,
-        // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
-        detached: process.platform !== 'win32',
-        windowsHide: true,
-      });
+      return new Child([program, ...args], { stdio: ['ignore', log, log, markerFile], env, cwd });
     } finally {
       closeSync(log);
       if (markerFile !== undefined) closeSync(markerFile);
     }
   }
 
-  #follow(child: ChildProcess, pid: number, marker: number): void {
+  #follow(child: Child, pid: number, marker: number): void {
     const tree = ProcessTree.of(pid, marker);
     const startMs = performance.now();
     const exited = new Promise<void>((resolve) => {
-      child.once('exit', (code, signal) => {
+      child.process.once('exit', (code, signal) => {
         tree.rootEnded(pid);
         // The code of a launcher says nothing about the daemon that it left.
         if (tree.record.members.length === 0 || code !== 0) this.#exitCode = code ?? undefined;

@@ -1,5 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+
+import { runCommandSync } from './run-command.ts';
 
 /** A process as the kernel lists it. Its id may be reused after its end; together with `started` it is unique. */
 export interface ProcessEntry {
@@ -70,8 +71,8 @@ function runPs(): readonly ProcessEntry[] | undefined {
   if (process.platform === 'win32') return undefined;
   const columns = ['pid', 'ppid', 'pgid', 'state', 'lstart'].flatMap((name) => ['-o', `${name}=`]);
   const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
-  const { status, stdout } = spawnSync('ps', ['-A', ...columns], { encoding: 'utf8', env, timeout: 10_000 });
-  return status === 0 ? parsePs(stdout) : undefined;
+  const { code, stdout } = runCommandSync(['ps', '-A', ...columns], { env, timeoutMs: 10_000 });
+  return code === 0 ? parsePs(stdout) : undefined;
 }
 
 /** Undefined if the process has ended, and without `/proc`. */

@@ -1,6 +1,6 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-
 import { ChaosError } from '../../../errors.ts';
+import { awaitWithin } from '../../../util/deadline.ts';
+import { Child } from '../process/child.ts';
 import type { Shell } from '../shell.ts';
 import { explainSshFailure } from './explain-ssh-failure.ts';
 import { LOGIN, SESSION } from './remote-scripts.ts';
@@ -36,11 +36,10 @@ const ABANDON_MS = 2000;
  */
 export class SshConnection {
   readonly #plan: ConnectionPlan;
-  #master: ChildProcessWithoutNullStreams | undefined;
-  #closed: Promise<number | null> = Promise.resolve(0);
+  #master: Child | undefined;
   #login: Login | undefined;
-  #complaint = '';
-  #hasEnded = false;
+  /** Why the connection has ended, once it has. */
+  #endReason: string | undefined;
   #isClosed = false;
 
   constructor(plan: ConnectionPlan) {
@@ -48,7 +47,7 @@ export class SshConnection {
   }
 
   get isOpen(): boolean {
-    return this.#login !== undefined && !this.#hasEnded;
+    return this.#login !== undefined && this.#endReason === undefined;
   }
 
   get login(): Login {
@@ -59,7 +58,7 @@ export class SshConnection {
   /** Throws `environment_failed` unless the connection is open. */
   checkOpen(): void {
     if (this.isOpen) return;
-    const why = this.#hasEnded ? `was lost: ${explainSshFailure(this.#complaint)}` : 'is not open';
+    const why = this.#endReason === undefined ? 'is not open' : `was lost: ${this.#endReason}`;
     throw new ChaosError('environment_failed', `the connection to ${this.#plan.host} ${why}`);
   }
 
@@ -78,16 +77,11 @@ export class SshConnection {
     const timeoutMs = timeoutOf(ssh);
     const session = ['sh', '-c', SESSION, 'sh', String(timeoutMs / 1000), markers.join(' ')];
     const command = `${quote(['sh', '-c', LOGIN, 'sh', ...session])} "$PPID"`;
-    // In a session of its own, so that Ctrl-C in a terminal does not end it before the faults are undone.
-    const master = spawn('ssh', this.#arguments('yes', command), { detached: true });
+    const master = new Child(['ssh', ...this.#arguments('yes', command)], { stderrLength: 4000 });
     this.#master = master;
-    master.stdin.on('error', () => undefined);
-    master.stderr.setEncoding('utf8').on('data', (text: string) => this.#complain(text));
-    master.once('error', (error) => this.#complain(error.message));
-    const heartbeat = setInterval(() => master.stdin.write('\n'), timeoutMs / HEARTBEATS_PER_TIMEOUT).unref();
-    this.#closed = new Promise((resolve) => master.once('close', resolve));
-    void this.#closed.then(() => {
-      this.#hasEnded = true;
+    const heartbeat = setInterval(() => master.write('\n'), timeoutMs / HEARTBEATS_PER_TIMEOUT).unref();
+    void master.ended.then(({ error }) => {
+      this.#endReason = explainSshFailure(error?.message ?? master.stderr);
       clearInterval(heartbeat);
     });
     const login = await this.#readLogin(master);
@@ -102,27 +96,22 @@ export class SshConnection {
     this.#isClosed = true;
     if (master === undefined) return;
     const { host, ssh } = this.#plan;
-    master.stdin.end();
     // A login that hangs has made nothing yet; if it goes on, it finds its input ended.
-    if (this.#login === undefined) setTimeout(() => master.kill('SIGKILL'), ABANDON_MS).unref();
-    const timer = setTimeout(() => master.kill('SIGKILL'), timeoutOf(ssh));
-    const code = await this.#closed;
-    clearTimeout(timer);
+    const end = await master.closeWithin(this.#login === undefined ? ABANDON_MS : timeoutOf(ssh));
+    const { code } = end ?? (await master.ended);
     if (code === 0 || this.#login === undefined) return;
     const what =
       code === 255 || code === null ? `the connection to ${host} was lost` : `${host} was not cleaned up`;
-    throw new ChaosError('environment_failed', `${what}: ${explainSshFailure(this.#complaint)}`);
+    throw new ChaosError('environment_failed', `${what}: ${this.#endReason}`);
   }
 
   /** Resolves with the reason if the login fails. */
-  async #readLogin(master: ChildProcessWithoutNullStreams): Promise<Login | string> {
+  async #readLogin(master: Child): Promise<Login | string> {
     const timeoutMs = timeoutOf(this.#plan.ssh);
-    let timer: NodeJS.Timeout | undefined;
     let printed = '';
-    const login = await new Promise<Login | string>((resolve) => {
-      timer = setTimeout(() => resolve(`the login did not end within ${timeoutMs} ms`), timeoutMs);
-      void this.#closed.then(() => resolve(explainSshFailure(this.#complaint)));
-      master.stdout.setEncoding('utf8').on('data', (text: string) => {
+    const login = new Promise<Login | string>((resolve) => {
+      void master.ended.then(() => resolve(this.#endReason ?? ''));
+      master.onOutput((text) => {
         printed += text;
         const [, uid, address = '', port, path = '', folder] = GREETING.exec(printed) ?? [];
         if (folder !== undefined) resolve({ isRoot: uid === '0', address, port: Number(port), path, folder });
@@ -131,18 +120,16 @@ export class SshConnection {
           resolve(`its login shell prints text of its own (${printed.trim().split('\n')[0]})`);
       });
     });
-    clearTimeout(timer);
-    return login;
+    return await awaitWithin(login, {
+      timeoutMs,
+      onExpiry: () => `the login did not end within ${timeoutMs} ms`,
+    });
   }
 
   #arguments(isMaster: 'yes' | 'no', command: string): string[] {
     const { host, ssh, socket } = this.#plan;
     const shared = ['-o', `ControlMaster=${isMaster}`, '-S', socket.replaceAll('%', '%%')];
     return [...shared, ...sshFlags(ssh), '--', host, `exec ${command}`];
-  }
-
-  #complain(text: string): void {
-    this.#complaint = (this.#complaint + text).slice(-4000);
   }
 }
 

@@ -1,14 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
-import { promisify } from 'node:util';
 
 import { ChaosError } from '../../../errors.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import type { ProcessCount } from '../environment.ts';
 import { nodeActions } from '../node-actions.ts';
 import { markerAssignment, newMarker } from '../process/marker.ts';
+import { runCommand } from '../process/run-command.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
 import { asUser, lookUpUser, type SystemUser } from '../system-user.ts';
 import type { NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
@@ -159,9 +158,10 @@ export class SshNode {
     const file = openSync(this.logFile, 'a');
     try {
       const tail = ['tail', '-c', `+${fstatSync(file).size + 1}`, this.remoteLog];
-      const [program = '', ...args] = this.connection.shell(tail);
-      const child = spawn(program, args, { stdio: ['ignore', file, 'ignore'], detached: true });
-      await new Promise((resolve, reject) => child.once('close', resolve).once('error', reject));
+      await runCommand(this.connection.shell(tail), {
+        stdio: ['ignore', file, 'ignore'],
+        timeoutMs: Infinity,
+      });
     } finally {
       closeSync(file);
     }
@@ -188,7 +188,7 @@ function marked(marker: number, argv: readonly string[]): readonly string[] {
  */
 async function resolveHost(host: string, ssh: SshOptions): Promise<string | undefined> {
   try {
-    const { stdout } = await promisify(execFile)('ssh', ['-G', ...sshFlags(ssh), '--', host]);
+    const stdout = await runIn(LOCAL_SHELL, ['ssh', '-G', ...sshFlags(ssh), '--', host]);
     if (/^proxy(jump|command) /m.test(stdout)) return undefined;
     const { address } = await lookup(/^hostname (.+)$/m.exec(stdout)?.[1] ?? host, { family: 4 });
     return address.startsWith('127.') ? undefined : address;

@@ -1,6 +1,6 @@
-import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
+import { Child } from '../../../runner/environment/process/child.ts';
 import { removeAtExit } from '../../../runner/environment/process/cleanup/remove-at-exit.ts';
 import { ProcessTree } from '../../../runner/environment/process/process-tree.ts';
 import { PROGRESS } from './serve-jobs.ts';
@@ -33,8 +33,7 @@ interface OpenJob<Answer> {
 
 /** One child process that does jobs, see `serve-jobs.ts`. */
 export class WorkerProcess<Job extends object, Answer> {
-  readonly #child: ChildProcess;
-  #stderrTail = '';
+  readonly #child: Child;
   #open: OpenJob<Answer> | null = null;
   #ended = false;
 
@@ -43,38 +42,38 @@ export class WorkerProcess<Job extends object, Answer> {
    * still exits with this process.
    */
   constructor(program: string, heapMib: number = HEAP_MIB, detached = false) {
-    this.#child = fork(program, [], {
+    const flags = [
+      `--max-old-space-size=${heapMib}`,
+      // Most objects of a run are short-lived.
+      '--max-semi-space-size=32',
+      // Short-lived buffers would trigger full collections, which also flush bytecode that the next run
+      // needs.
+      '--heap-growing-percent=400',
+      '--no-flush-bytecode',
+      // There are as many workers as cores, so GC threads would only compete with them.
+      '--single-threaded-gc',
+      ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),
+    ];
+    this.#child = new Child([process.execPath, ...flags, program], {
       // `--import tsx` is looked up from here.
       cwd: PACKAGE,
       detached,
-      execArgv: [
-        `--max-old-space-size=${heapMib}`,
-        // Most objects of a run are short-lived.
-        '--max-semi-space-size=32',
-        // Short-lived buffers would trigger full collections, which also flush bytecode that the next run
-        // needs.
-        '--heap-growing-percent=400',
-        '--no-flush-bytecode',
-        // There are as many workers as cores, so GC threads would only compete with them.
-        '--single-threaded-gc',
-        ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),
-      ],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      stderrLength: STDERR_TAIL_LENGTH,
     });
     // A worker notices the end of its parent only between two steps, and never if it is stuck in one.
     const { pid } = this.#child;
     if (pid !== undefined)
-      this.#child.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));
-    this.#child.stderr?.on('data', (chunk: Buffer) => {
-      this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-STDERR_TAIL_LENGTH);
-    });
-    this.#child.on('message', (message: Answer | typeof PROGRESS) => {
+      this.#child.process.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));
+    this.#child.process.on('message', (message: Answer | typeof PROGRESS) => {
       if (message === PROGRESS) this.#open?.timer.refresh();
       else this.#settle()?.resolve(message);
     });
-    this.#child.on('error', (error) => this.#lose(error.message));
-    this.#child.on('close', (code, signal) =>
-      this.#lose(signal === null ? `ended with exit code ${code ?? '?'}` : `was ended by ${signal}`),
+    void this.#child.ended.then(({ code, signal, error }) =>
+      this.#lose(
+        error?.message ??
+          (signal === null ? `ended with exit code ${code ?? '?'}` : `was ended by ${signal}`),
+      ),
     );
   }
 
@@ -87,7 +86,7 @@ export class WorkerProcess<Job extends object, Answer> {
   async do(job: Job, limitMs: number): Promise<Answer> {
     const timer = setTimeout(() => this.end(`made no progress for ${Math.round(limitMs / 1000)} s`), limitMs);
     const answered = new Promise<Answer>((resolve, reject) => (this.#open = { resolve, reject, timer }));
-    this.#child.send(job, (error) => {
+    this.#child.process.send(job, (error) => {
       if (error !== null) this.end(`could not be sent its job: ${error.message}`);
     });
     try {
@@ -98,13 +97,13 @@ export class WorkerProcess<Job extends object, Answer> {
   }
 
   end(reason: string): void {
-    this.#child.kill('SIGKILL');
+    this.#child.kill();
     this.#lose(reason);
   }
 
   #lose(reason: string): void {
     this.#ended = true;
-    const words = this.#stderrTail.trim();
+    const words = this.#child.stderr;
     this.#settle()?.reject(new WorkerLostError(`the worker ${reason}${words === '' ? '' : `\n${words}`}`));
   }
 

@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
-
 import { ChaosError } from '../../../../errors.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { ProcessTree } from '../../process/process-tree.ts';
+import { runCommand } from '../../process/run-command.ts';
 import { LOCAL_SHELL, runIn } from '../../shell.ts';
 
 /** The plugin, and the separate program of version 1 or 2. */
@@ -34,35 +33,36 @@ export class ComposeCli {
   }
 
   /** Resolves with the standard output; rejects with the end of the standard error. */
-  run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
-    const [program = '', ...flags] = this.#command;
-    return new Promise((resolve, reject) => {
-      const child = spawn(program, [...flags, ...args], {
-        env: { ...process.env, COMPOSE_HTTP_TIMEOUT: '300', ...env },
-        stdio: ['ignore', 'pipe', 'pipe'],
-        windowsHide: true,
-      });
-      child.once('error', reject);
-      if (child.pid === undefined) return;
-      // Left to itself, Compose would go on creating containers after the runner has removed them.
-      const tree = ProcessTree.of(child.pid);
-      const cancelRemoval = removeAtExit({ kind: 'processes', tree: tree.record });
-      this.#running.add(tree);
-      let [stdout, stderr] = ['', ''];
-      child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-      child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-8000)));
-      child.once('close', (code, signal) => {
-        this.#running.delete(tree);
-        cancelRemoval();
-        if (code === 0) resolve(stdout);
-        else reject(new Error(causeIn(stderr) || `Compose ended with ${signal ?? `exit code ${code}`}`));
-      });
+  async run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
+    let release = (): void => undefined;
+    const { code, stdout, failure } = await runCommand([...this.#command, ...args], {
+      env: { ...process.env, COMPOSE_HTTP_TIMEOUT: '300', ...env },
+      detached: false,
+      timeoutMs: Infinity,
+      stderrLength: 8000,
+      onSpawn: (pid) => (release = this.#track(pid)),
     });
+    release();
+    if (failure === undefined) return stdout;
+    throw new Error(
+      causeIn(failure) || `Compose ended with ${code === null ? 'a signal' : `exit code ${code}`}`,
+    );
   }
 
   /** Kills the commands that still run. */
   abort(): void {
     for (const tree of this.#running) tree.killNow();
+  }
+
+  /** Left to itself, Compose would go on creating containers after the runner has removed them. */
+  #track(pid: number): () => void {
+    const tree = ProcessTree.of(pid);
+    const cancelRemoval = removeAtExit({ kind: 'processes', tree: tree.record });
+    this.#running.add(tree);
+    return () => {
+      this.#running.delete(tree);
+      cancelRemoval();
+    };
   }
 }
 

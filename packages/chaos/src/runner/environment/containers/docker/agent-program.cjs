@@ -1,6 +1,7 @@
 'use strict';
 // Runs inside a container, as root, next to the node under test, for as long as its standard input is open.
-// Requests and responses are JSON lines. This saves a `docker exec` per fault.
+// This saves a `docker exec` per fault. It answers each line of JSON with another, in order, and ends the answer as
+// `line-session.ts` expects, with the word that is its argument.
 const { readdirSync, readFileSync, renameSync, writeFileSync, existsSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 const { setTimeout } = require('node:timers');
@@ -79,18 +80,19 @@ function write({ path, text }) {
 
 const pids = () => members().map(Number);
 const exists = ({ paths }) => paths.some((path) => existsSync(path));
-const operations = { pause, resume, processes, pids, write, exists };
+const operations = { ping: () => null, pause, resume, processes, pids, write, exists };
 
 async function answer(line) {
-  const { id, op, ...args } = JSON.parse(line);
+  const end = process.argv[1];
   try {
-    process.stdout.write(`${JSON.stringify({ id, value: (await operations[op](args)) ?? null })}\n`);
+    const { op, ...args } = JSON.parse(line);
+    process.stdout.write(`${JSON.stringify((await operations[op](args)) ?? null)}\n${end} 0\n`);
   } catch (error) {
-    process.stdout.write(`${JSON.stringify({ id, error: error.message })}\n`);
+    process.stdout.write(`${error.message}\n${end} 1\n`);
   }
 }
 
+let answered = Promise.resolve();
 const input = createInterface({ input: process.stdin });
-input.on('line', answer);
+input.on('line', (line) => (answered = answered.then(() => answer(line))));
 input.on('close', () => process.exit(0));
-process.stdout.write('{"id":0}\n');

@@ -177,7 +177,7 @@ export class ContainerNode {
     try {
       // A restarted container has a new network namespace, without the cuts.
       const attached = attaches ? this.#plan.packets.attach([this.host]) : undefined;
-      const started = Agent.start(this.name).then((agent) => this.#follow(agent));
+      const started = Agent.start(this.name, this.host.network).then((agent) => this.#follow(agent));
       const [agent] = await Promise.all([started, attached]);
       for (const [path, text] of this.#unwritten) await agent.write(path, text);
       this.#unwritten.clear();

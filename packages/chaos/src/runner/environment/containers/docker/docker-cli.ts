@@ -1,7 +1,10 @@
-import { execFile, spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
+import { runCommand, runCommandSync } from '../../process/run-command.ts';
+
+/** Enough for the log of a container, which `docker logs` prints there. */
+const STDERR_LENGTH = 64 * 1024 * 1024;
 
 export interface DockerCallOptions {
   /** Default 30,000. */
@@ -14,20 +17,15 @@ export interface DockerCallOptions {
 /** Runs the docker command and returns its output. Throws `environment_failed` with its error message. */
 export async function docker(args: readonly string[], options: DockerCallOptions = {}): Promise<string> {
   const { timeoutMs = 30_000, env = {}, both = false } = options;
-  return await new Promise((resolve, reject) => {
-    const settings = {
-      timeout: timeoutMs,
-      killSignal: 'SIGKILL',
-      maxBuffer: 64 * 1024 * 1024,
-      env: { ...process.env, ...env },
-    } as const;
-    execFile('docker', [...args], settings, (cause, stdout, stderr) => {
-      if (cause === null) return resolve(`${stdout}${both ? stderr : ''}`.trim());
-      const complaint =
-        cause.killed === true ? `no answer within ${timeoutMs} ms` : stderr.trim() || cause.message;
-      reject(new ChaosError('environment_failed', `docker ${args[0] ?? ''}: ${complaint}`, { cause }));
-    });
+  const { stdout, stderr, failure, error } = await runCommand(['docker', ...args], {
+    timeoutMs,
+    env: { ...process.env, ...env },
+    // Ctrl-C ends a build or a wait at once.
+    detached: false,
+    stderrLength: STDERR_LENGTH,
   });
+  if (failure === undefined) return `${stdout}${both ? stderr : ''}`.trim();
+  throw new ChaosError('environment_failed', `docker ${args[0] ?? ''}: ${failure}`, { cause: error });
 }
 
 /**
@@ -39,11 +37,7 @@ export async function dockerQuietly(args: readonly string[]): Promise<string> {
 
 /** Runs the docker command for a process that is about to exit, and returns its output whatever its exit code. */
 export function dockerNow(args: readonly string[]): string {
-  const { stdout, error } = spawnSync('docker', args, {
-    encoding: 'utf8',
-    timeout: 20_000,
-    windowsHide: true,
-  });
+  const { stdout, error } = runCommandSync(['docker', ...args], { timeoutMs: 20_000 });
   if (error !== undefined) throw error;
   return stdout;
 }
@@ -80,11 +74,12 @@ export async function saveLogs(container: string, path: string, since?: string):
   const file = openSync(path, 'a');
   try {
     const span = since === undefined ? [] : ['--since', since];
-    const child = spawn('docker', ['logs', ...span, container], { stdio: ['ignore', file, file] });
-    await new Promise((resolve, reject) => {
-      child.once('close', resolve);
-      child.once('error', reject);
+    const { error } = await runCommand(['docker', 'logs', ...span, container], {
+      stdio: ['ignore', file, file],
+      timeoutMs: Infinity,
+      detached: false,
     });
+    if (error !== undefined) throw error;
   } finally {
     closeSync(file);
   }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
+import { END_OF_ANSWER, LineSession } from '../../process/line-session.ts';
 import type { NodeHost } from '../../shell.ts';
-import { END_OF_ANSWER, LineSession } from './line-session.ts';
 import type { CombinedShape } from './link-shape.ts';
 import { QUEUE_NUMBER } from './packet-filter.ts';
 

@@ -2,8 +2,8 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
+import { LineSession } from '../../process/line-session.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
-import { LineSession } from './line-session.ts';
 
 const ECHO_NODE = fileURLToPath(
   new URL(

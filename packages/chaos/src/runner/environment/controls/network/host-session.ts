@@ -2,9 +2,9 @@ import { isIPv4 } from 'node:net';
 
 import { ChaosError } from '../../../../errors.ts';
 import { parseSocketTable, type SocketRow } from '../../local/socket-table.ts';
+import { END_OF_ANSWER, LineSession } from '../../process/line-session.ts';
 import type { NodeHost } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
-import { END_OF_ANSWER, LineSession } from './line-session.ts';
 import { NETEM_FUNCTIONS } from './netem.ts';
 import { FILTER_FUNCTIONS, PROBE_PORT } from './packet-filter.ts';
 

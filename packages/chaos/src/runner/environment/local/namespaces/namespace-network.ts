@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { checkRequirements } from '../../check-requirements.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../../environment.ts';
@@ -208,7 +206,7 @@ export class NamespaceNetwork implements LocalNetwork {
       hostPorts: Object.fromEntries(forwardings.map(({ name, port }) => [name, port])),
       published: new PublishedPorts(id, forwardings, this.#relay, listens),
     });
-    await holder.expect(once(holder.child.stdout as NodeJS.EventEmitter, 'data'));
+    await holder.expect(new Promise((resolve) => holder.child.onOutput(resolve)));
     await configure(bridge, [
       `link add veth${number} type veth peer name eth0 netns ${holder.pid}`,
       `link set veth${number} master bridge0 up`,

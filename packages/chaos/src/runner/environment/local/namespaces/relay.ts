@@ -27,7 +27,7 @@ export class Relay {
   /** `onRefused` is called when a node has refused a client's connection. */
   constructor(inNewNamespace: Shell, onRefused: (node: string) => void) {
     this.holder = new NamespaceHolder(inNewNamespace([process.execPath, ...PROGRAM]), 'ipc');
-    this.holder.child.on('message', (report: RelayReport) => {
+    this.holder.child.process.on('message', (report: RelayReport) => {
       if (report.type === 'refused') onRefused(report.node);
       else this.#waiting.shift()?.();
     });
@@ -57,7 +57,7 @@ export class Relay {
 
   async #request(request: RelayRequest, listener?: Server | DatagramSocket): Promise<void> {
     // A request that cannot be sent fails through the end of the holder.
-    this.holder.child.send(request, listener, () => undefined);
+    this.holder.child.process.send(request, listener, () => undefined);
     await this.#done();
   }
 

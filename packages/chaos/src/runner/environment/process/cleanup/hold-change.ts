@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
-
 import { ChaosError } from '../../../../errors.ts';
 import type { Shell } from '../../shell.ts';
+import { Child, type ChildEnd } from '../child.ts';
 
 /** A change to a machine, as two scripts for `sh` that get the same arguments. */
 export interface Change {
@@ -21,24 +20,15 @@ export async function holdChange(shell: Shell, { apply, undo, args }: Change): P
 (set -e\n${apply}\n) >/dev/null
 [ $? = 0 ] && echo && read -r _
 ${undo}`;
-  const [program = '', ...rest] = shell(['sh', '-c', script, 'sh', ...args]);
-  // In a session of its own, so that a signal to the runner's process group spares it.
-  const child = spawn(program, rest, { detached: true });
-  let complaint = '';
-  child.stderr
-    .setEncoding('utf8')
-    .on('data', (text: string) => (complaint = (complaint + text).slice(-2000)));
-  child.stdin.on('error', () => undefined);
-  child.once('error', (error) => (complaint = error.message));
-  const closed = new Promise<number | null>((resolve) => child.once('close', resolve));
-  const failure = (): ChaosError =>
-    new ChaosError('environment_failed', complaint.trim() || 'the shell ended');
+  const child = new Child(shell(['sh', '-c', script, 'sh', ...args]));
+  const failure = (end: ChildEnd): ChaosError =>
+    new ChaosError('environment_failed', child.explain(end, 'the shell'));
   await new Promise((resolve, reject) => {
-    child.stdout.once('data', resolve);
-    void closed.then(() => reject(failure()));
+    child.onOutput(resolve);
+    void child.ended.then((end) => reject(failure(end)));
   });
   return async () => {
-    child.stdin.end();
-    if ((await closed) !== 0) throw failure();
+    const end = await child.close();
+    if (end.code !== 0) throw failure(end);
   };
 }

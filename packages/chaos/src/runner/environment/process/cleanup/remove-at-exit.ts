@@ -1,9 +1,9 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { thisOwner } from '../../containers/docker/owner.ts';
+import { Child } from '../child.ts';
 import { atProcessEnd } from './process-end.ts';
 import { removeNow, type Resource } from './resource.ts';
 
@@ -12,7 +12,7 @@ const WATCHDOG = fileURLToPath(new URL(`./watchdog.${RUNS_FROM_SOURCE ? 'ts' : '
 const PACKAGE = fileURLToPath(new URL('../../../../..', import.meta.url));
 
 const resources = new Set<Resource>();
-let watchdog: ChildProcess | undefined;
+let watchdog: Child | undefined;
 let cancelAtEnd: (() => void) | undefined;
 
 /**
@@ -34,39 +34,32 @@ export function removeFolderAtExit(path: string): () => void {
 function publish(): void {
   if (resources.size === 0) {
     cancelAtEnd?.();
-    watchdog?.kill('SIGKILL');
+    watchdog?.kill();
     cancelAtEnd = watchdog = undefined;
     return;
   }
   cancelAtEnd ??= atProcessEnd(() => void removeNow([...resources], thisOwner()));
   watchdog ??= startWatchdog();
-  watchdog.stdin?.write(`${JSON.stringify([...resources])}\n`);
+  watchdog.write(`${JSON.stringify([...resources])}\n`);
 }
 
-function startWatchdog(): ChildProcess {
-  const child = spawn(
-    process.execPath,
-    [...(RUNS_FROM_SOURCE ? ['--import', 'tsx'] : []), WATCHDOG, thisOwner()],
-    {
-      // `--import tsx` is looked up from here.
-      cwd: PACKAGE,
-      // In a session of its own, so that a signal to the runner's process group spares it.
-      detached: true,
-      stdio: ['pipe', 'ignore', 'ignore'],
-      env: { ...process.env, NODE_OPTIONS: '' },
-      windowsHide: true,
-    },
-  );
-  // The next change of the resources starts another one.
-  const onLost = (reason: unknown): void => {
+function startWatchdog(): Child {
+  const loader = RUNS_FROM_SOURCE ? ['--import', 'tsx'] : [];
+  const child = new Child([process.execPath, ...loader, WATCHDOG, thisOwner()], {
+    // `--import tsx` is looked up from here.
+    cwd: PACKAGE,
+    // Also on Windows, where it would otherwise end with the runner.
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    env: { ...process.env, NODE_OPTIONS: '' },
+  });
+  void child.ended.then((end) => {
     if (watchdog !== child) return;
+    // The next change of the resources starts another one.
     watchdog = undefined;
-    process.emitWarning(`the watchdog that cleans up after SIGKILL has ended: ${String(reason)}`);
-  };
-  child.once('error', onLost);
-  child.once('exit', (code, signal) => onLost(signal ?? `exit code ${code}`));
-  child.stdin?.on('error', () => undefined);
-  (child.stdin as Socket | null)?.unref();
-  child.unref();
+    process.emitWarning(`the watchdog that cleans up after SIGKILL has ended: ${child.explain(end)}`);
+  });
+  (child.process.stdin as Socket | null)?.unref();
+  child.process.unref();
   return child;
 }

@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 
 import { dockerNow } from '../../containers/docker/docker-cli.ts';
 import { removeRunNow } from '../../containers/docker/labels.ts';
 import { ProcessTree, type TreeRecord } from '../process-tree.ts';
+import { runCommandSync } from '../run-command.ts';
 
 /** Something that must not outlive the runner, as plain data, so that the watchdog can remove it too. */
 export type Resource =
@@ -35,9 +35,8 @@ function remove(resource: Resource, owner: string): boolean {
       case 'processes':
         return new ProcessTree(resource.tree).killNow();
       case 'disk': {
-        const [program = '', ...args] = resource.argv;
-        const { status, stdout } = spawnSync(program, args, { timeout: 20_000 });
-        return status !== 0 || stdout.length > 0;
+        const { code, stdout } = runCommandSync(resource.argv, { timeoutMs: 20_000 });
+        return code !== 0 || stdout !== '';
       }
       case 'containers':
         return removeRunNow(resource.runId, owner);
