@@ -1,3 +1,7 @@
+// An environment runs the nodes of the system under test and lets faults act on them. The runner and
+// the nemesis know only this interface, so a test runs unchanged as local processes, in containers or
+// over SSH. Optional members are abilities that some environments lack: a fault that needs one is
+// skipped there, or cannot prove its effect. The built-in environments extend `BaseEnvironment`.
 import type { MonotonicControl } from './controls/clock/time-namespaces.ts';
 import type { CpuControl } from './controls/cpu/node-cpus.ts';
 import type { Disks } from './controls/disk/disks.ts';

@@ -1,8 +1,11 @@
+// Runs each node as a tree of processes on this computer. The nodes reach each other through a
+// `LocalNetwork`, made of network namespaces or of proxies, in which links are cut. Signals kill and
+// pause a node. A preloaded module sets the clocks of a Node.js program, and libfaketime those of others.
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-import { ChaosError } from '../../../errors.ts';
 import { poll } from '../../../util/retry.ts';
+import { BaseEnvironment } from '../base-environment.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import {
   askClock,
@@ -20,7 +23,6 @@ import { NodeDisks } from '../controls/disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
-  LinkTraffic,
   ClockReading,
   ClockSetting,
   DiskFault,
@@ -32,10 +34,8 @@ import type {
   FaultClass,
   Link,
   NodeAddress,
-  NodeExit,
   ProcessCount,
 } from '../environment.ts';
-import { ExitReporter } from '../process/exits/exit-reporter.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { peerAddressOf } from '../node-context.ts';
 import { StrayProcesses } from '../process/stray-processes.ts';
@@ -97,66 +97,65 @@ interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' |
   readonly nodes: Map<string, LocalNode>;
 }
 
-class LocalEnvironment implements Environment, NodePool {
+class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment, NodePool {
   readonly name = 'local';
   readonly description: string;
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
   readonly traffic?: TrafficControl;
   readonly disks: NodeDisks;
-  readonly cpu = new NodeCpus((node) => this.#node(node).host, cgroupLimiter);
-  readonly monotonic = new TimeNamespaces((node) => this.#node(node).host, process.geteuid?.() === 0);
+  readonly cpu = new NodeCpus((node) => this.node(node).host, cgroupLimiter);
+  readonly monotonic = new TimeNamespaces((node) => this.node(node).host, process.geteuid?.() === 0);
   /** Undefined for a Node.js program, whose clocks a preloaded module sets. */
   readonly #nativeClocks: NativeClocks | undefined;
   readonly startTimeoutMs?: number;
   readonly #cluster: LocalCluster;
-  readonly #network: LocalNetwork;
+  protected readonly network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
   readonly #released = new Set<string>();
-  readonly #exits = new ExitReporter();
   readonly #strays = new StrayProcesses();
-  readonly #stopped = new AbortController();
   #clockSequence = 0;
 
   constructor(options: EnvironmentOptions, { description, nodes, ...parts }: LocalParts) {
+    super();
     const { system, runId, nodes: peers } = options;
     this.description = description;
     this.system = system;
-    this.#network = parts.network;
+    this.network = parts.network;
     if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
     if (system.setUp !== undefined) this.startTimeoutMs = peers.length * SET_UP_MS;
     this.#nodes = nodes;
-    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost);
+    this.disks = new NodeDisks(options, (node) => this.node(node).diskHost);
     const access: ClockAccess = {
-      host: (node) => this.#node(node).host,
+      host: (node) => this.node(node).host,
       listens: (node) => this.listens(node),
       relaunch: (node) => this.kill(node).then(() => this.restart(node)),
-      askClock: (node) => askClock(system, this.#network.address(node)),
+      askClock: (node) => askClock(system, this.network.address(node)),
     };
     this.#nativeClocks = system.runtime === 'node' ? undefined : new NativeClocks(options, access);
     const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
     this.#cluster = {
       ...{ ...parts, system, runId, hooks },
       disks: this.disks,
-      exits: this.#exits,
+      exits: this.exits,
       markAction: (argv) => {
-        this.#stopped.signal.throwIfAborted();
+        this.stopped.throwIfAborted();
         return this.#strays.mark(argv);
       },
-      stopped: this.#stopped.signal,
+      stopped: this.stopped,
     };
     for (const id of peers) nodes.set(id, new LocalNode(id, { peers }, this.#cluster));
   }
 
   get nodes(): readonly NodeAddress[] {
-    return this.names.filter((id) => !this.#released.has(id)).map((id) => this.#network.address(id));
+    return this.names.filter((id) => !this.#released.has(id)).map((id) => this.network.address(id));
   }
 
   get names(): readonly string[] {
     return [...this.#nodes.keys()];
   }
 
-  async start(): Promise<void> {
+  protected async startNodes(): Promise<void> {
     this.#cluster.folders.removeAtExit();
     if (this.system.setUp === undefined) await Promise.all(this.names.map((node) => this.restart(node)));
     else
@@ -168,7 +167,7 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   capability(fault: FaultClass): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
     if (fault === 'pause' && process.platform === 'win32') {
       return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
     }
@@ -178,71 +177,59 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async kill(node: string): Promise<void> {
-    await this.#node(node).kill('crash');
+    await this.node(node).kill('crash');
   }
 
   async restart(node: string): Promise<void> {
-    await this.#node(node).start();
+    await this.node(node).start();
   }
 
   async replace(node: string): Promise<void> {
-    await this.#node(node).end();
+    await this.node(node).end();
     await this.restart(node);
   }
 
   async pause(node: string): Promise<void> {
-    await this.#node(node).process.pause();
+    await this.node(node).process.pause();
   }
 
   async resume(node: string): Promise<void> {
-    this.#node(node).process.resume();
+    this.node(node).process.resume();
   }
 
   async processes(node: string): Promise<ProcessCount | undefined> {
-    return this.#node(node).process.count();
+    return this.node(node).process.count();
   }
 
   async listens(node: string): Promise<boolean> {
-    const { process } = this.#node(node);
+    const { process } = this.node(node);
     // Where processes cannot be listed, a server may have outlived its command unseen.
     const mayRun = process.running || process.count() === undefined;
-    return mayRun && (await this.#network.listens(node, 'first port'));
-  }
-
-  watchExits(listener: (exit: NodeExit) => void): void {
-    this.#exits.watch(listener);
+    return mayRun && (await this.network.listens(node, 'first port'));
   }
 
   actions(node: string): NodeActions {
-    return this.#node(node).actions;
-  }
-
-  async cut(links: readonly Link[]): Promise<void> {
-    await this.#network.cut(links);
-  }
-
-  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return await this.#network.witness();
+    return this.node(node).actions;
   }
 
   async bypasses(): Promise<readonly Bypass[]> {
-    return await this.#network.bypasses();
+    return await this.network.bypasses();
   }
 
   async probe(link: Link): Promise<boolean | undefined> {
-    const target = this.#node(link.to).process;
+    const target = this.node(link.to).process;
     if (!target.running || target.paused) return undefined;
-    return await this.#network.probe(link);
+    return await this.network.probe(link);
   }
 
   async add(node: string, through: readonly string[]): Promise<void> {
-    const join = through.map((id) => this.#node(id).id);
+    const join = through.map((id) => this.node(id).id);
     const membership = { peers: [...join, node], join };
     if (this.#nodes.has(node)) {
       await this.empty(node);
-      this.#node(node).membership = membership;
+      this.node(node).membership = membership;
     } else {
-      await this.#network.add([node]);
+      await this.network.add([node]);
       this.#nodes.set(node, new LocalNode(node, membership, this.#cluster));
     }
     this.#released.delete(node);
@@ -250,30 +237,30 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async empty(node: string): Promise<WipeResult> {
-    return await this.#node(node).empty();
+    return await this.node(node).empty();
   }
 
   waits(node: string): boolean {
-    return this.#node(node).membership.join?.length === 0;
+    return this.node(node).membership.join?.length === 0;
   }
 
   release(node: string): void {
-    this.#released.add(this.#node(node).id);
+    this.#released.add(this.node(node).id);
   }
 
   fate(node: string): Promise<ProcessStatus> {
-    const { running: runs, exitCode } = this.#node(node).process;
+    const { running: runs, exitCode } = this.node(node).process;
     return Promise.resolve({ runs, ...(exitCode === undefined ? {} : { exitCode }) });
   }
 
   peerAddress(node: string): string {
-    return peerAddressOf(this.#network.locate({ from: node, to: node }));
+    return peerAddressOf(this.network.locate({ from: node, to: node }));
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
     if (this.#nativeClocks !== undefined) return await this.#nativeClocks.set(node, setting);
     checkClockSetting(setting);
-    const { clockFile, process } = this.#node(node);
+    const { clockFile, process } = this.node(node);
     const sinceMs = Date.now();
     this.#clockSequence += 1;
     await replaceFile(clockFile, shimSetting(setting, this.#clockSequence, sinceMs));
@@ -286,46 +273,40 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    return await (this.#nativeClocks?.read(node) ?? askClock(this.system, this.#network.address(node)));
+    return await (this.#nativeClocks?.read(node) ?? askClock(this.system, this.network.address(node)));
   }
 
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {
-    const { diskFile } = this.#node(node);
+    const { diskFile } = this.node(node);
     if (fault === null) await rm(diskFile, { force: true });
     else await replaceFile(diskFile, JSON.stringify(fault));
   }
 
   logFile(node: string): string {
-    return this.#node(node).logFile;
+    return this.node(node).logFile;
   }
 
-  async stop(): Promise<void> {
-    if (this.#stopped.signal.aborted) return;
-    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
+  protected async stopNodes(): Promise<void> {
     try {
       await this.cpu.stop();
       await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
       for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {
-      await this.#network
-        .stop()
-        .finally(() => this.disks.remove().then(() => this.#cluster.folders.remove()));
+      await this.network.stop().finally(() => this.disks.remove().then(() => this.#cluster.folders.remove()));
     }
   }
 
   async #awaitListening(node: string): Promise<void> {
-    const { signal } = this.#stopped;
-    const { process } = this.#node(node);
+    const signal = this.stopped;
+    const { process } = this.node(node);
     await poll(
       // A node that listens at the wrong address is reported by the run.
-      () => !process.running || this.#network.listens(node, 'any port').catch(() => true),
+      () => !process.running || this.network.listens(node, 'any port').catch(() => true),
       { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal },
     );
   }
 
-  #node(id: string): LocalNode {
-    const node = this.#nodes.get(id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+  protected findNode(id: string): LocalNode | undefined {
+    return this.#nodes.get(id);
   }
 }

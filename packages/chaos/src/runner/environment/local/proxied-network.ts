@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
+import { knownNode } from '../known-node.ts';
 import { peerAddressOf, portsOf, tcpPortsOf } from '../node-context.ts';
 import { ProxyNetwork } from './proxy/proxy-network.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
@@ -77,9 +78,7 @@ export class ProxiedNetwork implements LocalNetwork {
   }
 
   listenAt(id: string): NodeLocation {
-    const node = this.#nodes.get(id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+    return knownNode(id, this.#nodes.get(id));
   }
 
   locate(link: Link): NodeLocation {

@@ -1,3 +1,6 @@
+// Runs one node on each of several Linux machines. All commands for a machine share one SSH connection,
+// and the machine cleans up by itself when that connection ends. Packet filters on the machines cut
+// links. Nodes are detached from the connection, so their exits and logs are found by polling.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
@@ -5,6 +8,7 @@ import { join } from 'node:path';
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { poll } from '../../../util/retry.ts';
+import { BaseEnvironment } from '../base-environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../process/cleanup/temporary-folder.ts';
 import { askClock, HOST_CLOCK } from '../controls/clock/clock-control.ts';
 import { NativeClocks } from '../controls/clock/native-clocks.ts';
@@ -21,13 +25,10 @@ import type {
   EnvironmentOptions,
   FaultClass,
   Link,
-  LinkTraffic,
   NodeAddress,
-  NodeExit,
   ProcessCount,
   ProcessStatus,
 } from '../environment.ts';
-import { ExitReporter } from '../process/exits/exit-reporter.ts';
 import { readLastLines } from '../process/exits/log-tail.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { PacketNetwork } from '../controls/network/packet-network.ts';
@@ -61,34 +62,32 @@ export async function createSshEnvironment(options: SshEnvironmentOptions): Prom
   return new SshEnvironment(options, await temporaryFolder('seaworthy-ssh-'));
 }
 
-class SshEnvironment implements Environment {
+class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   readonly name = 'ssh';
   readonly description: string;
   readonly system: SystemUnderTest;
   readonly traffic: TrafficControl;
-  readonly cpu = new NodeCpus((id) => this.#node(id).host, cgroupLimiter);
-  readonly monotonic = new TimeNamespaces((id) => this.#node(id).host, true);
+  readonly cpu = new NodeCpus((id) => this.node(id).host, cgroupLimiter);
+  readonly monotonic = new TimeNamespaces((id) => this.node(id).host, true);
   readonly disks: NodeDisks;
   readonly #runId: string;
   readonly #sockets: TemporaryFolder;
   readonly #nodes: readonly SshNode[];
   readonly #sshPorts: number[] = [];
-  readonly #network = new PacketNetwork({ sparedPorts: this.#sshPorts });
-  readonly #exits = new ExitReporter();
+  protected readonly network = new PacketNetwork({ sparedPorts: this.#sshPorts });
   readonly #servers: ReadonlyMap<string, ServerWatch>;
   readonly #clocks: NativeClocks;
   /** The nodes that are killed or paused. */
   readonly #silent = new Set<string>();
-  readonly #stopped = new AbortController();
   #started: Promise<void> | undefined;
-  #ended: Promise<void> | undefined;
 
   constructor(options: SshEnvironmentOptions, sockets: TemporaryFolder) {
+    super();
     const { system, ssh, nodes, runId, directory } = options;
     this.description = `ssh: ${nodes.length} machines (${ssh.hosts.join(', ')})`;
     this.system = system;
-    this.traffic = this.#network.traffic;
-    this.disks = new NodeDisks(options, (id) => diskHostOf(this.#node(id)));
+    this.traffic = this.network.traffic;
+    this.disks = new NodeDisks(options, (id) => diskHostOf(this.node(id)));
     this.#runId = runId;
     this.#sockets = sockets;
     this.#nodes = nodes.map((id, index) => {
@@ -100,10 +99,10 @@ class SshEnvironment implements Environment {
     });
     this.#servers = new Map(this.#nodes.map((node) => [node.id, this.#watchOf(node)]));
     this.#clocks = new NativeClocks(options, {
-      host: (id) => this.#node(id).host,
+      host: (id) => this.node(id).host,
       listens: (id) => this.listens(id),
       relaunch: (id) => this.kill(id).then(() => this.restart(id)),
-      askClock: (id) => askClock(system, this.#addressOf(this.#node(id))),
+      askClock: (id) => askClock(system, this.#addressOf(this.node(id))),
     });
   }
 
@@ -111,17 +110,12 @@ class SshEnvironment implements Environment {
     return this.#nodes.map((node) => this.#addressOf(node));
   }
 
-  async start(): Promise<void> {
-    try {
-      await (this.#started ??= this.#start());
-    } catch (error) {
-      await this.stop().catch(() => undefined);
-      throw error;
-    }
+  protected async startNodes(): Promise<void> {
+    await (this.#started ??= this.#start());
   }
 
   capability(fault: FaultClass): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
     return fault === 'kill' || fault === 'pause' ? { available: true } : this.#clocks.capability(fault);
   }
 
@@ -129,38 +123,38 @@ class SshEnvironment implements Environment {
     this.#silent.add(node);
     await this.#servers.get(node)?.finish();
     await this.disks.thaw(node);
-    await this.#node(node).signal('destroy');
+    await this.node(node).signal('destroy');
   }
 
   async restart(id: string): Promise<void> {
-    const node = this.#node(id);
+    const node = this.node(id);
     if ((await this.fate(id)).runs) return;
     await this.#servers.get(id)?.finish();
     const command = this.#commandOf(node);
     await this.#clocks.prepare(id, () => command);
     await this.monotonic.beforeStart(id);
-    this.#stopped.signal.throwIfAborted();
+    this.stopped.throwIfAborted();
     await node.start(
       command,
       (argv) => this.#clocks.wrap(id, argv),
       (argv) => this.monotonic.wrap(id, argv),
     );
     this.#silent.delete(id);
-    if (!this.#stopped.signal.aborted) this.#servers.get(id)?.begin();
+    if (!this.stopped.aborted) this.#servers.get(id)?.begin();
   }
 
   async pause(node: string): Promise<void> {
     this.#silent.add(node);
-    await this.#node(node).signal('pause');
+    await this.node(node).signal('pause');
   }
 
   async resume(node: string): Promise<void> {
-    await this.#node(node).signal('resume');
+    await this.node(node).signal('resume');
     this.#silent.delete(node);
   }
 
   async processes(node: string): Promise<ProcessCount> {
-    return await this.#node(node).count();
+    return await this.node(node).count();
   }
 
   async fate(node: string): Promise<ProcessStatus> {
@@ -170,30 +164,22 @@ class SshEnvironment implements Environment {
 
   async listens(node: string): Promise<boolean> {
     const [first] = portsOf(this.system);
-    return first !== undefined && (await this.#network.listens(this.#node(node).id, first));
-  }
-
-  watchExits(listener: (exit: NodeExit) => void): void {
-    this.#exits.watch(listener);
+    return first !== undefined && (await this.network.listens(this.node(node).id, first));
   }
 
   actions(node: string): NodeActions {
-    return this.#node(node).actions;
+    return this.node(node).actions;
   }
 
-  async cut(links: readonly Link[]): Promise<void> {
-    await this.#network.cut(links);
+  override async cut(links: readonly Link[]): Promise<void> {
+    await super.cut(links);
     // The packet network passes over a machine whose session has ended.
     for (const { connection } of this.#nodes) connection.checkOpen();
   }
 
-  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return await this.#network.witness();
-  }
-
   async bypasses(): Promise<readonly Bypass[]> {
     const machines = this.#nodes.map(async ({ id, address, addresses }): Promise<Machine> => {
-      const sockets = await this.#network.tcpSockets(id);
+      const sockets = await this.network.tcpSockets(id);
       if (sockets === undefined || addresses.length === 0)
         throw new ChaosError('environment_failed', `the connections of ${id} cannot be listed`);
       return { node: id, address, addresses, sockets };
@@ -206,7 +192,7 @@ class SshEnvironment implements Environment {
   }
 
   async probe(link: Link): Promise<boolean | undefined> {
-    return this.#silent.has(link.to) ? undefined : await this.#network.probe(link);
+    return this.#silent.has(link.to) ? undefined : await this.network.probe(link);
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
@@ -222,21 +208,16 @@ class SshEnvironment implements Environment {
   }
 
   logFile(node: string): string {
-    return this.#node(node).logFile;
-  }
-
-  /** Throws `environment_failed` if a connection was lost during the run. */
-  async stop(): Promise<void> {
-    await (this.#ended ??= this.#stop());
+    return this.node(node).logFile;
   }
 
   async #start(): Promise<void> {
-    const { signal } = this.#stopped;
+    const signal = this.stopped;
     signal.throwIfAborted();
     await settleAll(this.#nodes.map((node) => writeFile(node.logFile, '').then(() => node.connect())));
     this.#checkAddresses();
     this.#sshPorts.push(...new Set(this.#nodes.map(({ connection }) => connection.login.port)));
-    await this.#network.attach(this.#nodes.map(({ host }) => host));
+    await this.network.attach(this.#nodes.map(({ host }) => host));
     await settleAll(this.#nodes.map((node) => this.#checkPorts(node)));
     await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
     await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
@@ -246,14 +227,14 @@ class SshEnvironment implements Environment {
     await this.#clocks.verify();
   }
 
-  async #stop(): Promise<void> {
-    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
+  /** Throws `environment_failed` if a connection was lost during the run. */
+  protected async stopNodes(): Promise<void> {
     await Promise.all([...this.#servers.values()].map((watch) => watch.finish()));
     await this.cpu.stop();
     await this.disks.thaw();
     const connected = this.#nodes.filter(({ connection }) => connection.isOpen);
     await Promise.allSettled(connected.map((node) => node.signal('destroy').finally(() => node.fetchLog())));
-    await Promise.allSettled([this.#clocks.stop(), this.#network.clear(), this.disks.remove()]);
+    await Promise.allSettled([this.#clocks.stop(), this.network.clear(), this.disks.remove()]);
     try {
       await settleAll(this.#nodes.map(({ connection }) => connection.close()));
     } finally {
@@ -266,12 +247,12 @@ class SshEnvironment implements Environment {
     const ports = tcpPortsOf(this.system).map(({ port }) => port);
     const watched = {
       id: node.id,
-      listeners: () => this.#network.listeners(node.id, ports),
+      listeners: () => this.network.listeners(node.id, ports),
       pids: () => node.host.pids(),
       isCommandWatched: () => false,
       log: () => node.fetchLog().then(() => readLastLines(node.logFile)),
     };
-    return new ServerWatch(watched, this.#exits);
+    return new ServerWatch(watched, this.exits);
   }
 
   #checkAddresses(): void {
@@ -286,27 +267,27 @@ class SshEnvironment implements Environment {
   /** Another server on the port would be tested, and written to, in the place of the node. */
   async #checkPorts({ id, hostName }: SshNode): Promise<void> {
     for (const spec of portsOf(this.system)) {
-      if (!(await this.#network.listens(id, spec))) continue;
+      if (!(await this.network.listens(id, spec))) continue;
       const text = `the host ${hostName} cannot be used: its port ${spec.port}/${spec.protocol} is taken`;
       throw new ChaosError('environment_unavailable', text);
     }
   }
 
   async #setUpAndStart(node: SshNode): Promise<void> {
-    const { signal } = this.#stopped;
+    const signal = this.stopped;
     await setUpNode(this.system, this.#contextOf(node), node.actions);
     await this.restart(node.id);
     if (node === this.#nodes.at(-1)) return;
     const hasSettled = async (): Promise<boolean> => {
       if (signal.aborted || !(await this.fate(node.id)).runs) return true;
-      for (const spec of portsOf(this.system)) if (await this.#network.listens(node.id, spec)) return true;
+      for (const spec of portsOf(this.system)) if (await this.network.listens(node.id, spec)) return true;
       return false;
     };
     await poll(hasSettled, { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal });
   }
 
   async #fetchLogsUntilStopped(): Promise<void> {
-    const { signal } = this.#stopped;
+    const signal = this.stopped;
     for (await pauseFor(LOG_INTERVAL_MS, signal); !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal))
       await Promise.all(this.#nodes.map((node) => node.fetchLog()));
   }
@@ -339,10 +320,8 @@ class SshEnvironment implements Environment {
     return { id, clientUrl: `http://${clientHost}:${Object.values(ports)[0]}`, ports, peerHost: address };
   }
 
-  #node(id: string): SshNode {
-    const node = this.#nodes.find((each) => each.id === id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+  protected findNode(id: string): SshNode | undefined {
+    return this.#nodes.find((node) => node.id === id);
   }
 }
 

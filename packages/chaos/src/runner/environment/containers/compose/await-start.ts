@@ -2,10 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError } from '../../../../errors.ts';
 import { poll } from '../../../../util/retry.ts';
+import { containerState, isStopped, type ContainerState } from '../container-state.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
 import type { ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
-import { containerState, isStopped, type ContainerState } from './container-state.ts';
 
 const LISTEN_MS = 60_000;
 const POLL_MS = 250;
@@ -30,8 +30,8 @@ export async function awaitStart(
   const hasStarted = async (): Promise<boolean> => {
     signal.throwIfAborted();
     const state = await node.refresh();
-    if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container, state))))
-      throw new ChaosError('environment_failed', await describeExit(node.id, node.container, state));
+    if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container.name, state))))
+      throw new ChaosError('environment_failed', await describeExit(node.id, node.container.name, state));
     // The compose file sets the time that a health check may take.
     if (hasHealthCheck && state.health === 'starting' && !state.isRestarting) return false;
     if (await node.listens()) return true;

@@ -1,3 +1,6 @@
+// Runs the services of a user's compose file, some of which are the nodes. `ComposeProject` starts an
+// isolated copy of the project. The images are the user's own, so every fault acts from outside: the
+// engine kills and pauses, and links are cut in a helper container that holds the node's network.
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
@@ -6,10 +9,12 @@ import { z } from 'zod';
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { parseDefinition } from '../../../../util/parse-definition.ts';
 import { warn } from '../../../../util/unknown-names.ts';
+import { BaseEnvironment } from '../../base-environment.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { defineSystem } from '../../define-system.ts';
 import { NodeDisks, type DiskHost, type PlainDirectory } from '../../controls/disk/node-disks.ts';
+import { containerState, isStopped } from '../container-state.ts';
 import { besideContainer, containerTail } from '../docker/container-disks.ts';
 import { docker, dockerQuietly, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
 import type {
@@ -19,12 +24,9 @@ import type {
   EnvironmentOptions,
   FaultClass,
   Link,
-  LinkTraffic,
   NodeAddress,
-  NodeExit,
   ProcessCount,
 } from '../../environment.ts';
-import { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import { freePorts } from '../../free-ports.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
@@ -34,7 +36,6 @@ import { awaitStart, findFailure } from './await-start.ts';
 import type { Mount } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
-import { containerState, isStopped } from './container-state.ts';
 import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
 import { folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
@@ -144,7 +145,7 @@ interface Parts extends ComposeOptions {
   readonly description: string;
 }
 
-class ComposeEnvironment implements Environment {
+class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environment {
   readonly name = 'compose';
   readonly description: string;
   /** Services wait for each other's health checks. */
@@ -152,8 +153,8 @@ class ComposeEnvironment implements Environment {
   readonly system: SystemUnderTest;
   readonly traffic: TrafficControl;
   readonly cpu = new NodeCpus(
-    (node) => this.#node(node).host,
-    containerLimiter((node) => this.#node(node).container),
+    (node) => this.node(node).host,
+    containerLimiter((node) => this.node(node).container.name),
   );
   readonly disks: NodeDisks;
   /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
@@ -161,17 +162,15 @@ class ComposeEnvironment implements Environment {
   readonly #volumes: ReadonlyMap<string, readonly Mount[]>;
   readonly #parts: Parts;
   readonly #project: ComposeProject;
-  readonly #exits = new ExitReporter();
-  readonly #network = new PacketNetwork();
-  readonly #stopped = new AbortController();
+  protected readonly network = new PacketNetwork();
   readonly #denials = new Set<string>();
   #nodes: readonly ComposeNode[] = [];
-  #stopping: Promise<void> | undefined;
 
   constructor(parts: Parts) {
+    super();
     this.description = [parts.description, ...parts.project.notes].join('; ');
     this.system = parts.system;
-    this.traffic = this.#network.traffic;
+    this.traffic = this.network.traffic;
     this.#parts = parts;
     this.#project = parts.project;
     this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
@@ -191,11 +190,10 @@ class ComposeEnvironment implements Environment {
     });
   }
 
-  async start(): Promise<void> {
+  override async start(): Promise<void> {
     try {
-      await this.#start();
+      await super.start();
     } catch (cause) {
-      await this.stop().catch(() => undefined);
       const notes = [...this.#project.notes.filter((note) => note.includes('mounts')), ...this.#denials];
       if (!(cause instanceof ChaosError) || notes.length === 0) throw cause;
       throw new ChaosError(cause.code, `${cause.message}\nIn a run, ${notes.join('; ')}.`, { cause });
@@ -203,7 +201,7 @@ class ComposeEnvironment implements Environment {
   }
 
   capability(fault: FaultClass): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
+    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
     return fault === 'kill' || fault === 'pause'
       ? { available: true }
       : { available: false, reason: NO_CLOCKS };
@@ -211,51 +209,39 @@ class ComposeEnvironment implements Environment {
 
   async kill(node: string): Promise<void> {
     await this.disks.thaw(node);
-    await this.#node(node).kill();
+    await this.node(node).kill();
   }
 
   async restart(node: string): Promise<void> {
-    await this.#node(node).restart();
+    await this.node(node).restart();
   }
 
   async pause(node: string): Promise<void> {
-    await this.#node(node).pause();
+    await this.node(node).pause();
   }
 
   async resume(node: string): Promise<void> {
-    await this.#node(node).resume();
+    await this.node(node).resume();
   }
 
   async processes(node: string): Promise<ProcessCount> {
-    return await this.#node(node).processes();
+    return await this.node(node).processes();
   }
 
   async listens(node: string): Promise<boolean> {
-    return await this.#node(node).listens();
-  }
-
-  watchExits(listener: (exit: NodeExit) => void): void {
-    this.#exits.watch(listener);
+    return await this.node(node).listens();
   }
 
   actions(node: string): NodeActions {
-    const { container } = this.#node(node);
+    const { container } = this.node(node);
     return {
-      run: (argv, options) => runIn((words) => ['docker', 'exec', '-i', container, ...words], argv, options),
+      run: (argv, options) => runIn(container.shell(), argv, options),
     };
   }
 
-  async cut(links: readonly Link[]): Promise<void> {
-    await this.#network.cut(links);
-  }
-
-  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return await this.#network.witness();
-  }
-
   async probe(link: Link): Promise<boolean | undefined> {
-    if (!this.#node(link.from).runs || !this.#node(link.to).isResponsive) return undefined;
-    return await this.#network.probe(link);
+    if (!this.node(link.from).runs || !this.node(link.to).isResponsive) return undefined;
+    return await this.network.probe(link);
   }
 
   setClock(): Promise<never> {
@@ -274,13 +260,9 @@ class ComposeEnvironment implements Environment {
     return join(this.#parts.directory, 'logs', `${service}.log`);
   }
 
-  stop(): Promise<void> {
-    return (this.#stopping ??= this.#stop());
-  }
-
-  async #start(): Promise<void> {
+  protected async startNodes(): Promise<void> {
     const { ports, runId, useHelper = false, directory } = this.#parts;
-    const { signal } = this.#stopped;
+    const signal = this.stopped;
     const project = this.#project;
     await mkdir(join(directory, 'logs'), { recursive: true });
     await this.#warnOfDenials();
@@ -309,11 +291,11 @@ class ComposeEnvironment implements Environment {
       const tcpPorts = own.filter(({ protocol }) => protocol === 'tcp').map(({ port }) => port);
       return new ComposeNode({
         ...{ id, container, addresses, clientPort, tcpPorts, shell: await networkShell(holder, useHelper) },
-        ...{ network: this.#network, exits: this.#exits, isPodman: this.#parts.isPodman },
+        ...{ network: this.network, exits: this.exits, isPodman: this.#parts.isPodman },
       });
     });
     this.#nodes = await Promise.all(nodes);
-    await this.#network.attach(this.#nodes.map(({ host }) => host));
+    await this.network.attach(this.#nodes.map(({ host }) => host));
     await Promise.all(
       this.#nodes.map((node) => {
         const hasHealthCheck = project.declared[node.id]?.healthcheck !== undefined;
@@ -336,14 +318,13 @@ class ComposeEnvironment implements Environment {
     }
   }
 
-  async #stop(): Promise<void> {
-    this.#stopped.abort(new ChaosError('interrupted', 'the environment was stopped'));
+  protected async stopNodes(): Promise<void> {
     this.#project.abort();
     try {
       await this.cpu.stop();
       await this.disks.thaw();
       await Promise.all(this.#nodes.map((node) => node.close()));
-      await this.#network.clear().catch(() => undefined);
+      await this.network.clear().catch(() => undefined);
       const containers = await this.#project.containers();
       // Those that have exited refuse the kill.
       if (containers.length > 0)
@@ -362,7 +343,7 @@ class ComposeEnvironment implements Environment {
     const folder = resolve(this.#parts.directory, 'data', id);
     await mkdir(folder, { recursive: true });
     for (const [index, mount] of (this.#volumes.get(id) ?? []).entries())
-      await docker(['cp', `${container}:${mount.target}`, join(folder, folderName(mount, index))], {
+      await docker(['cp', `${container.name}:${mount.target}`, join(folder, folderName(mount, index))], {
         timeoutMs: COPY_MS,
       });
   }
@@ -370,14 +351,14 @@ class ComposeEnvironment implements Environment {
   /** Without a disk, only the first volume is reached. */
   #diskHost(node: string): DiskHost {
     const directory = this.#volumes.get(node)?.[0]?.target;
-    const container = (): string => this.#node(node).container;
+    const container = (): string => this.node(node).container.name;
     const plain = async (): Promise<PlainDirectory | undefined> =>
       directory === undefined
         ? undefined
         : { shell: besideContainer(container(), await helperImage(), this.#parts.runId), directory };
     return {
       ...{ machine: LOCAL_SHELL, plain },
-      pids: () => this.#node(node).host.pids(),
+      pids: () => this.node(node).host.pids(),
       tail: (lines) => containerTail(container())(lines),
     };
   }
@@ -387,9 +368,7 @@ class ComposeEnvironment implements Environment {
     return attachments.flatMap((attachment) => attachment?.ipv4_address ?? []);
   }
 
-  #node(id: string): ComposeNode {
-    const node = this.#nodes.find((each) => each.id === id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+  protected findNode(id: string): ComposeNode | undefined {
+    return this.#nodes.find((node) => node.id === id);
   }
 }

@@ -1,15 +1,13 @@
 import { messageOf } from '../../../../errors.ts';
 import { pauseFor } from '../../../../util/pause-for.ts';
 import { warn } from '../../../../util/unknown-names.ts';
-import { docker, lines } from '../docker/docker-cli.ts';
+import { isStopped, type ContainerState } from '../container-state.ts';
 import type { ProcessCount } from '../../environment.ts';
-import { ContainerExits, readContainerLog } from '../../process/exits/container-exits.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
-import { ServerWatch } from '../../process/exits/server-watch.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
-import { containerState, isStopped, type ContainerState } from './container-state.ts';
+import { Container } from '../container.ts';
 
 /** A restart that falls between two waits is noticed after this long. */
 const WAIT_MS = 5000;
@@ -34,11 +32,9 @@ export interface ComposeNodeOptions {
 /** The container of a node. Its network namespace, with the cuts in it, outlasts its restarts. */
 export class ComposeNode {
   readonly id: string;
-  readonly container: string;
+  readonly container: Container;
   readonly host: NodeHost;
   readonly #options: ComposeNodeOptions;
-  readonly #exits: ContainerExits;
-  readonly #servers: ServerWatch;
   readonly #closed = new AbortController();
   /** When the container started; undefined while it is down. */
   #startedAt: string | undefined;
@@ -47,11 +43,9 @@ export class ComposeNode {
   #isPaused = false;
   /** Podman does not list the processes of a paused container. */
   #pidsAtPause: readonly number[] = [];
-  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(options: ComposeNodeOptions) {
     this.id = options.id;
-    this.container = options.container;
     this.#options = options;
     this.host = {
       id: options.id,
@@ -60,17 +54,16 @@ export class ComposeNode {
       machine: LOCAL_SHELL,
       pids: async () => (await this.#list()).pids,
     };
-    this.#exits = new ContainerExits(options.id, options.container, options.exits);
-    this.#servers = new ServerWatch(
-      {
+    this.container = new Container({
+      name: options.container,
+      isPodman: options.isPodman,
+      reporter: options.exits,
+      node: {
         id: options.id,
         listeners: () => options.network.listeners(options.id, options.tcpPorts),
         pids: () => this.host.pids(),
-        isCommandWatched: () => true,
-        log: () => readContainerLog(options.container),
       },
-      options.exits,
-    );
+    });
   }
 
   get runs(): boolean {
@@ -83,7 +76,7 @@ export class ComposeNode {
 
   /** Follows the container to its present start, if it has exited or restarted by itself. */
   async refresh(): Promise<ContainerState> {
-    return await this.#serialized(() => this.#refresh());
+    return await this.container.enqueue(() => this.#refresh());
   }
 
   /** Keeps following it, since its restart policy may start it again. */
@@ -94,7 +87,7 @@ export class ComposeNode {
         if (!this.#isKilled) {
           const { runs, isRestarting } = await this.refresh();
           // Both the timeout and Ctrl-C end the command early.
-          if (runs) await docker(['wait', this.container], { timeoutMs: WAIT_MS }).catch(() => undefined);
+          if (runs) await this.container.awaitExit(WAIT_MS).catch(() => undefined);
           else if (!isRestarting) await pauseFor(WAIT_MS, signal);
         }
         await pauseFor(POLL_MS, signal);
@@ -107,43 +100,43 @@ export class ComposeNode {
 
   /** The engine takes a kill as a stop by hand, so a restart policy does not undo it. */
   async kill(): Promise<void> {
-    await this.#serialized(async () => {
+    await this.container.enqueue(async () => {
       this.#isKilled = true;
-      await this.#servers.finish();
-      const wasKilled = await this.#act(['kill', '--signal', 'KILL'], isStopped);
+      await this.container.servers.finish();
+      const wasKilled = await this.container.kill();
       this.#forgetStart();
-      await this.#exits.update(undefined, wasKilled);
+      await this.container.exits.update(undefined, wasKilled);
     });
   }
 
   async restart(): Promise<void> {
-    await this.#serialized(async () => {
+    await this.container.enqueue(async () => {
       // The start would hide an exit since the last refresh.
-      if (this.#isKilled || isStopped(await this.#refresh())) await this.#exits.begin();
+      if (this.#isKilled || isStopped(await this.#refresh())) await this.container.exits.begin();
       // Connections that could not finish closing, as across a cut, would keep the server from its port.
       if (!this.runs) await runIn(this.host.network, CLOSE_ORPHANS).catch(() => undefined);
-      await this.#act(['start'], ({ runs }) => runs);
+      await this.container.change(['start'], ({ runs }) => runs);
       this.#isKilled = false;
       await this.#refresh();
     });
   }
 
   async pause(): Promise<void> {
-    await this.#serialized(async () => {
+    await this.container.enqueue(async () => {
       if (this.#options.isPodman) this.#pidsAtPause = (await this.#list()).pids;
-      await this.#act(['pause'], ({ runs, isPaused }) => isPaused || !runs);
+      await this.container.change(['pause'], ({ runs, isPaused }) => isPaused || !runs);
     });
     this.#isPaused = this.runs;
   }
 
   async resume(): Promise<void> {
-    await this.#serialized(() => this.#act(['unpause'], ({ isPaused }) => !isPaused));
+    await this.container.enqueue(() => this.container.change(['unpause'], ({ isPaused }) => !isPaused));
     this.#isPaused = false;
   }
 
   /** The engine pauses by the freezer of the cgroup, which no process's state shows, and reports it once all are frozen. */
   async processes(): Promise<ProcessCount> {
-    const { pids, isPaused } = await this.#serialized(() => this.#list());
+    const { pids, isPaused } = await this.container.enqueue(() => this.#list());
     return isPaused ? { running: 0, stopped: pids.length } : { running: pids.length, stopped: 0 };
   }
 
@@ -161,27 +154,29 @@ export class ComposeNode {
   /** Ends the watch, waits for what is under way, and reports the last exits. */
   async close(): Promise<void> {
     this.#closed.abort();
-    await this.#serialized(async () => {
-      await this.#servers.finish();
-      await this.#exits.update();
-    }).catch(() => undefined);
+    await this.container
+      .enqueue(async () => {
+        await this.container.servers.finish();
+        await this.container.exits.update();
+      })
+      .catch(() => undefined);
   }
 
   async #refresh(): Promise<ContainerState> {
-    const state = await containerState(this.container);
+    const state = await this.container.state();
     // Not awaited, since reading the logs would delay the next fault.
-    void this.#exits.update(state);
+    void this.container.exits.update(state);
     this.#follow(state);
     return state;
   }
 
   #follow({ runs, startedAt }: ContainerState): void {
     if (this.#closed.signal.aborted || (runs && startedAt === this.#startedAt)) return;
-    this.#servers.cancel();
+    this.container.servers.cancel();
     this.#forgetStart();
     if (!runs) return;
     this.#startedAt = startedAt;
-    this.#servers.begin();
+    this.container.servers.begin();
   }
 
   #forgetStart(): void {
@@ -189,34 +184,12 @@ export class ComposeNode {
     this.#hasListened = this.#isPaused = false;
   }
 
-  /** Resolves with false if the engine refused because the aim was reached already, as when the container has exited by itself. */
-  async #act(args: readonly string[], isDone: (state: ContainerState) => boolean): Promise<boolean> {
-    try {
-      await docker([...args, this.container]);
-      return true;
-    } catch (error) {
-      if (!isDone(await containerState(this.container))) throw error;
-      return false;
-    }
-  }
-
   async #list(): Promise<{ readonly pids: readonly number[]; readonly isPaused: boolean }> {
-    const { runs, isPaused } = await containerState(this.container);
+    const { runs, isPaused } = await this.container.state();
     if (!runs) return { pids: [], isPaused };
-    const { isPodman } = this.#options;
-    if (isPodman && isPaused) return { pids: this.#pidsAtPause, isPaused };
-    // Podman's `pid` is the id inside the container.
-    const column = isPodman ? ['hpid'] : ['-o', 'pid'];
-    const table = await docker(['top', this.container, ...column]).catch(async (error: unknown) => {
-      if ((await containerState(this.container)).runs) throw error;
-      return '';
-    });
-    return { pids: lines(table).slice(1).map(Number), isPaused };
-  }
-
-  #serialized<Result>(act: () => Promise<Result>): Promise<Result> {
-    const done = this.#queue.then(act);
-    this.#queue = done.catch(() => undefined);
-    return done;
+    return {
+      pids: this.#options.isPodman && isPaused ? this.#pidsAtPause : await this.container.pids(),
+      isPaused,
+    };
   }
 }

@@ -1,5 +1,5 @@
 import { runIn, type Shell } from '../../shell.ts';
-import { containerState } from './container-state.ts';
+import { containerState } from '../container-state.ts';
 
 /**
  * A shell in the network namespace of a holder, so that the images under test need no tools and no capabilities.

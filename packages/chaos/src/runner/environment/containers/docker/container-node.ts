@@ -1,20 +1,19 @@
 import { appendFile } from 'node:fs/promises';
 
-import { ChaosError, messageOf } from '../../../../errors.ts';
+import { ChaosError } from '../../../../errors.ts';
 import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
 import { emptiedLine } from '../../emptied.ts';
 import type { WipeResult, ProcessStatus, ProcessCount } from '../../environment.ts';
-import { ContainerExits, readContainerLog } from '../../process/exits/container-exits.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
-import { ServerWatch } from '../../process/exits/server-watch.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { nodeActions } from '../../node-actions.ts';
-import { LOCAL_SHELL, type NodeHost, type Shell } from '../../shell.ts';
+import { LOCAL_SHELL, type NodeHost } from '../../shell.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
+import { Container } from '../container.ts';
 import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
 import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
-import { docker, dockerQuietly, lines, saveLogs } from './docker-cli.ts';
+import { docker, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
 
@@ -23,6 +22,8 @@ const END_SECONDS = 10;
 const EXIT_MS = 10_000;
 /** Podman 5.4 refuses to update the limits of a container whose health check is disabled. */
 const IDLE_HEALTH_CHECK = ['--health-cmd', 'true', '--health-interval', '24h'];
+/** Programs that run beside the node keep the real time. */
+const REAL_TIME = ['-e', 'LD_PRELOAD=', '-e', 'NODE_OPTIONS='];
 
 export interface ContainerPlan {
   readonly id: string;
@@ -57,8 +58,7 @@ export class ContainerNode {
   readonly name: string;
   /** Its `machine` and `pids` mean something only where the engine runs on this computer's kernel. */
   readonly host: NodeHost;
-  readonly #exits: ContainerExits;
-  readonly #servers: ServerWatch;
+  readonly container: Container;
   /** The report of an exit that is under way. */
   #reporting: Promise<void> = Promise.resolve();
   #plan: ContainerPlan;
@@ -78,35 +78,28 @@ export class ContainerNode {
     this.hostPort = plan.hostPort;
     this.logFile = plan.logFile;
     this.name = `seaworthy-${plan.runId}-${plan.id}`;
-    this.host = {
-      id: plan.id,
-      addresses: [plan.address],
-      network: this.#shell(['-u', '0:0']),
-      machine: LOCAL_SHELL,
-      pids: async () => {
-        // Podman's `pid` is the id inside the container, which is that of another process here.
-        const column = plan.isPodman ? ['hpid'] : ['-o', 'pid'];
-        return lines(await dockerQuietly(['top', this.name, ...column]))
-          .slice(1)
-          .map(Number)
-          .filter((pid) => pid > 0);
-      },
-    };
-    this.#exits = new ContainerExits(plan.id, this.name, plan.exits);
-    this.#servers = new ServerWatch(
-      {
+    this.container = new Container({
+      name: this.name,
+      isPodman: plan.isPodman,
+      reporter: plan.exits,
+      node: {
         id: plan.id,
         listeners: () => plan.packets.listeners(plan.id, [plan.spec.clientPort, plan.spec.peerPort]),
         pids: async () => (await this.#live?.pids()) ?? [],
-        isCommandWatched: () => true,
-        log: () => readContainerLog(this.name),
       },
-      plan.exits,
-    );
+    });
+    this.host = {
+      id: plan.id,
+      addresses: [plan.address],
+      network: this.container.shell(['-u', '0:0', ...REAL_TIME]),
+      machine: LOCAL_SHELL,
+      // No container has the name while the node is being replaced.
+      pids: () => this.container.pids().catch(() => []),
+    };
   }
 
   get actions(): NodeActions {
-    return nodeActions(this.#shell([]), this.#plan.spec.dataDir);
+    return nodeActions(this.container.shell(REAL_TIME), this.#plan.spec.dataDir);
   }
 
   get diskHost(): DiskHost {
@@ -170,7 +163,7 @@ export class ContainerNode {
   async start(attaches = true): Promise<void> {
     if (this.running) return;
     await this.#reporting;
-    await this.#exits.begin();
+    await this.container.exits.begin();
     await docker(['start', this.name]);
     this.#isStarted = true;
     this.#paused = false;
@@ -181,13 +174,13 @@ export class ContainerNode {
       const [agent] = await Promise.all([started, attached]);
       for (const [path, text] of this.#unwritten) await agent.write(path, text);
       this.#unwritten.clear();
-      this.#servers.begin();
+      this.container.servers.begin();
     } catch (cause) {
       // The helper ends with its container, a moment before the engine knows of it.
-      await docker(['wait', this.name], { timeoutMs: EXIT_MS }).catch(() => {
+      await this.container.awaitExit(EXIT_MS).catch(() => {
         throw cause;
       });
-      await this.#exits.update();
+      await this.container.exits.update();
     }
   }
 
@@ -195,9 +188,10 @@ export class ContainerNode {
   #follow(agent: Agent): Agent {
     agent.onExit(() => {
       if (this.#agent !== agent || !this.#plan.exits.isWatched) return;
-      this.#servers.cancel();
-      this.#reporting = docker(['wait', this.name], { timeoutMs: EXIT_MS })
-        .then(() => this.#exits.update())
+      this.container.servers.cancel();
+      this.#reporting = this.container
+        .awaitExit(EXIT_MS)
+        .then(() => this.container.exits.update())
         // If only the helper has ended, a later exit is found by the next kill.
         .catch(() => undefined);
     });
@@ -209,16 +203,12 @@ export class ContainerNode {
     this.#isStarted = false;
     await this.#plan.disks.thaw(this.id);
     await this.#detach();
-    await docker(['kill', '--signal', 'KILL', this.name]).catch(async (cause: unknown) => {
-      // The container may have exited by itself.
-      if (!/is not running|can only kill running/.test(messageOf(cause))) throw cause;
-      await this.#exits.update();
-    });
+    if (!(await this.container.kill())) await this.container.exits.update();
   }
 
   /** Prepares for the end of the container. */
   async #detach(): Promise<void> {
-    await this.#servers.finish();
+    await this.container.servers.finish();
     this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
@@ -228,17 +218,16 @@ export class ContainerNode {
 
   async status(): Promise<ProcessStatus> {
     if (!this.#isStarted) return { runs: false };
-    const state = await docker(['inspect', '-f', '{{.State.Running}} {{.State.ExitCode}}', this.name]);
-    const [running, code] = state.split(' ');
-    return running === 'true' ? { runs: true } : { runs: false, exitCode: Number(code) };
+    const { runs, exitCode } = await this.container.state();
+    return runs ? { runs } : { runs, exitCode };
   }
 
   /** The kernel ends all processes of a container with its init, so one that does not run has none. */
   async processes(): Promise<ProcessCount> {
     const count = await this.#live?.processes().catch(() => undefined);
     if (count !== undefined) return count;
-    const isRunning = (await docker(['inspect', '-f', '{{.State.Running}}', this.name])) === 'true';
-    if (isRunning) throw new ChaosError('environment_failed', `the processes of ${this.id} cannot be listed`);
+    if ((await this.container.state()).runs)
+      throw new ChaosError('environment_failed', `the processes of ${this.id} cannot be listed`);
     return { running: 0, stopped: 0 };
   }
 
@@ -269,7 +258,7 @@ export class ContainerNode {
     const wasStarted = this.#isStarted;
     this.#isStarted = false;
     await this.#detach();
-    if (wasStarted) await this.#exits.update();
+    if (wasStarted) await this.container.exits.update();
     await docker(['stop', '--time', String(END_SECONDS), this.name]);
     await docker(['rename', this.name, former]);
     await docker(['rename', next, this.name]);
@@ -307,11 +296,5 @@ export class ContainerNode {
     const now = new Date().toISOString();
     await saveLogs(this.name, this.logFile, this.#savedUntil);
     this.#savedUntil = now;
-  }
-
-  /** Programs that run beside the node keep the real time. */
-  #shell(flags: readonly string[]): Shell {
-    const clean = ['-e', 'LD_PRELOAD=', '-e', 'NODE_OPTIONS='];
-    return (argv) => ['docker', 'exec', '-i', ...flags, ...clean, this.name, ...argv];
   }
 }

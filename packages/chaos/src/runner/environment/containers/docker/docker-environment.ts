@@ -1,8 +1,13 @@
+// Runs each node in a container of the image that the system's `container` names or describes. The
+// runner creates the containers and their networks, and labels them so that none outlives the run. An
+// agent inside each container pauses its processes and sets its clocks; packet filters cut links.
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
 import { ChaosError } from '../../../../errors.ts';
+import { BaseEnvironment } from '../../base-environment.ts';
+import { knownNode } from '../../known-node.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import {
@@ -17,7 +22,6 @@ import { NodeDisks } from '../../controls/disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
-  LinkTraffic,
   ClockReading,
   ClockSetting,
   NodePool,
@@ -28,11 +32,10 @@ import type {
   FaultClass,
   Link,
   NodeAddress,
-  NodeExit,
   ProcessCount,
 } from '../../environment.ts';
-import { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import { freePorts } from '../../free-ports.ts';
+import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
 import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../../system.ts';
 import { checkEngine, mountObstacle } from './check-engine.ts';
@@ -125,7 +128,7 @@ interface ClusterConfig {
   readonly join: readonly NodeSlot[] | undefined;
 }
 
-class DockerEnvironment implements Environment, NodePool {
+class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Environment, NodePool {
   readonly name = 'docker';
   readonly description: string;
   readonly system: SystemUnderTest;
@@ -133,34 +136,33 @@ class DockerEnvironment implements Environment, NodePool {
   readonly traffic: TrafficControl;
   readonly disks: NodeDisks;
   readonly cpu = new NodeCpus(
-    (node) => this.#node(node).host,
-    containerLimiter((node) => this.#node(node).name),
+    (node) => this.node(node).host,
+    containerLimiter((node) => this.node(node).name),
   );
+  protected readonly network: PacketNetwork;
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
-  readonly #network: ContainerNetwork;
+  readonly #networks: ContainerNetwork;
   #cancelCleanup: () => void = () => undefined;
-  readonly #exits = new ExitReporter();
   readonly #released = new Set<string>();
   readonly #waiting = new Set<string>();
   readonly #clusterConfigs = new Map<string, ClusterConfig>();
-  /** The last queued lifecycle operation of each container. */
-  readonly #queues = new Map<string, Promise<unknown>>();
   #slots: readonly NodeSlot[];
   #nodes: readonly ContainerNode[] = [];
   #clocks: Capability = AVAILABLE;
   #clockFolder: TemporaryFolder | undefined;
   #clockSequence = 0;
-  #ended = false;
 
   constructor(options: DockerOptions) {
+    super();
     this.description = options.description;
     this.system = options.system;
     this.#options = options;
     this.#slots = options.nodes.map((id, index) => slotAt(id, index, options.ports[index] as number));
-    this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
-    this.traffic = this.#network.packets.traffic;
-    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost, options.noDisks);
+    this.#networks = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
+    this.network = this.#networks.packets;
+    this.traffic = this.network.traffic;
+    this.disks = new NodeDisks(options, (node) => this.node(node).diskHost, options.noDisks);
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
   }
 
@@ -174,24 +176,19 @@ class DockerEnvironment implements Environment, NodePool {
     return this.#slots.map(({ id }) => id);
   }
 
-  async start(): Promise<void> {
+  protected async startNodes(): Promise<void> {
     await removeLeftovers();
     this.#cancelCleanup = removeAtExit({ kind: 'containers', runId: this.#options.runId });
-    try {
-      await this.#create();
-      await Promise.all(this.#nodes.map((node) => node.start(false)));
-      await this.#detectCapabilities();
-    } catch (cause) {
-      await this.stop().catch(() => undefined);
-      throw cause;
-    }
+    await this.#create();
+    await Promise.all(this.#nodes.map((node) => node.start(false)));
+    await this.#detectCapabilities();
   }
 
   capability(fault: FaultClass): Capability {
     switch (fault) {
       case 'partition':
       case 'one-way-partition':
-        return this.#network.packets.capability;
+        return this.network.capability;
       case 'clock-wall':
         return this.#clocks;
       case 'clock-monotonic':
@@ -204,53 +201,41 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async kill(node: string): Promise<void> {
-    await this.#serialized(node, (container) => container.kill());
+    await this.#enqueue(node, (container) => container.kill());
   }
 
   async restart(node: string): Promise<void> {
-    await this.#serialized(node, (container) => container.start());
+    await this.#enqueue(node, (container) => container.start());
   }
 
   async replace(node: string): Promise<void> {
-    await this.#serialized(node, async (container) => {
+    await this.#enqueue(node, async (container) => {
       const { peers, join } = this.#clusterConfigs.get(node) as ClusterConfig;
       await container.replace(this.#command(this.#slot(node), peers, join));
     });
   }
 
   async pause(node: string): Promise<void> {
-    await this.#serialized(node, (container) => container.pause());
+    await this.#enqueue(node, (container) => container.pause());
   }
 
   async resume(node: string): Promise<void> {
-    await this.#serialized(node, (container) => container.resume());
+    await this.#enqueue(node, (container) => container.resume());
   }
 
   async processes(node: string): Promise<ProcessCount> {
-    return await this.#serialized(node, (container) => container.processes());
-  }
-
-  watchExits(listener: (exit: NodeExit) => void): void {
-    this.#exits.watch(listener);
+    return await this.#enqueue(node, (container) => container.processes());
   }
 
   actions(node: string): NodeActions {
-    return this.#node(node).actions;
+    return this.node(node).actions;
   }
 
   async listens(node: string): Promise<boolean> {
-    return await this.#network.packets.listens(node, {
+    return await this.network.listens(node, {
       port: this.#options.spec.clientPort,
       protocol: 'tcp',
     });
-  }
-
-  async cut(links: readonly Link[]): Promise<void> {
-    await this.#network.packets.cut(links);
-  }
-
-  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return await this.#network.packets.witness();
   }
 
   /** The packet filters leave no bypass; see `container-network.ts`. */
@@ -259,8 +244,8 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async probe({ from, to }: Link): Promise<boolean | undefined> {
-    if (!this.#node(from).running || !this.#node(to).isResponsive) return undefined;
-    return await this.#network.packets.probe({ from, to });
+    if (!this.node(from).running || !this.node(to).isResponsive) return undefined;
+    return await this.network.probe({ from, to });
   }
 
   async add(node: string, join: readonly string[]): Promise<void> {
@@ -273,15 +258,15 @@ class DockerEnvironment implements Environment, NodePool {
       this.#slots = [...this.#slots, slot];
       this.#nodes = [...this.#nodes, container];
       await container.create();
-    } else await this.#node(node).renew(command);
+    } else await this.node(node).renew(command);
     this.#released.delete(node);
     if (join.length === 0) this.#waiting.add(node);
     else this.#waiting.delete(node);
-    await this.#node(node).start();
+    await this.node(node).start();
   }
 
   async empty(node: string): Promise<WipeResult> {
-    return await this.#node(node).empty();
+    return await this.node(node).empty();
   }
 
   waits(node: string): boolean {
@@ -293,7 +278,7 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async fate(node: string): Promise<ProcessStatus> {
-    return await this.#node(node).status();
+    return await this.node(node).status();
   }
 
   peerAddress(node: string): string {
@@ -302,7 +287,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
     checkClockSetting(setting);
-    const container = this.#node(node);
+    const container = this.node(node);
     const sinceMs = Date.now();
     this.#clockSequence += 1;
     const { path, text } = this.#clock.file(setting, this.#clockSequence, sinceMs);
@@ -316,20 +301,18 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    return await readNodeClock(this.system, this.#node(node).clientUrl);
+    return await readNodeClock(this.system, this.node(node).clientUrl);
   }
 
   logFile(node: string): string {
-    return this.#node(node).logFile;
+    return this.node(node).logFile;
   }
 
-  async stop(): Promise<void> {
-    if (this.#ended) return;
-    this.#ended = true;
+  protected async stopNodes(): Promise<void> {
     await this.cpu.stop();
     // A paused container ends at once when it is killed; nothing has to be undone first.
     await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
-    await this.#network.packets.clear();
+    await this.network.clear();
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
     await removeRun(this.#options.runId).finally(() => this.disks.remove());
     // An image that the test has named is not the run's to release.
@@ -341,7 +324,7 @@ class DockerEnvironment implements Environment, NodePool {
   async #create(): Promise<void> {
     const { runId, directory } = this.#options;
     await mkdir(join(directory, 'logs'), { recursive: true });
-    await this.#network.create(runId);
+    await this.#networks.create(runId);
     this.#clockFolder = await stageClockFiles(directory);
     const slots = this.#slots;
     this.#nodes = slots.map((slot) => this.#container(slot, this.#command(slot, slots)));
@@ -356,7 +339,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   /** A node's address in the peer network. */
   #addressOf({ number }: NodeSlot): string {
-    return this.#network.address(number);
+    return this.#networks.address(number);
   }
 
   /** `join`: the members through which the node joins, unless it is a founding member. */
@@ -389,9 +372,9 @@ class DockerEnvironment implements Environment, NodePool {
       address: this.#addressOf(slot),
       hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),
-      packets: this.#network.packets,
+      packets: this.network,
       disks: this.disks,
-      exits: this.#exits,
+      exits: this.exits,
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),
     });
@@ -399,7 +382,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   /** Detects whether partitions and clock faults work here. */
   async #detectCapabilities(): Promise<void> {
-    await this.#network.packets.attach(this.#nodes.map(({ host }) => host));
+    await this.network.attach(this.#nodes.map(({ host }) => host));
     const { needs } = this.#clock;
     if (this.#options.spec.keepsClocks === true)
       this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
@@ -407,29 +390,20 @@ class DockerEnvironment implements Environment, NodePool {
     if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
   }
 
-  /**
-   * Serializes operations on a container, since the operators and the nemesis may act on it at the same time.
-   */
-  async #serialized<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
-    const container = this.#node(id);
-    const done = (this.#queues.get(id) ?? Promise.resolve()).then(() => act(container));
-    this.#queues.set(
-      id,
-      done.catch(() => undefined),
-    );
-    return await done;
+  async #enqueue<Result>(id: string, act: (node: ContainerNode) => Promise<Result>): Promise<Result> {
+    const node = this.node(id);
+    return await node.container.enqueue(() => act(node));
   }
 
   #slot(id: string): NodeSlot {
-    const slot = this.#slots.find((each) => each.id === id);
-    if (slot === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return slot;
+    return knownNode(
+      id,
+      this.#slots.find((slot) => slot.id === id),
+    );
   }
 
-  #node(id: string): ContainerNode {
-    const node = this.#nodes.find((each) => each.id === id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+  protected findNode(id: string): ContainerNode | undefined {
+    return this.#nodes.find((node) => node.id === id);
   }
 }
 

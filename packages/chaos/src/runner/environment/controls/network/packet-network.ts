@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { parseDefinition } from '../../../../util/parse-definition.ts';
 import type { Capability, Link, LinkTraffic } from '../../environment.ts';
+import { knownNode } from '../../known-node.ts';
 import { keyOf } from '../../link-key.ts';
 import type { SocketRow } from '../../local/socket-table.ts';
 import type { NodeHost } from '../../shell.ts';
@@ -295,10 +296,7 @@ export class PacketNetwork {
   }
 
   #session(node: string): HostSession {
-    const session = this.#sessions.get(node);
-    if (session === undefined)
-      throw new RangeError(`expected one of the nodes of the cluster, found ${node}`);
-    return session;
+    return knownNode(node, this.#sessions.get(node));
   }
 
   #serialized<Result>(act: () => Promise<Result>): Promise<Result> {

@@ -2,6 +2,7 @@ import { ChaosError, messageOf } from '../../../../errors.ts';
 import { checkRequirements } from '../../check-requirements.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../../environment.ts';
 import { freePorts } from '../../free-ports.ts';
+import { knownNode } from '../../known-node.ts';
 import type { LocalNetwork, LocalNetworkOptions } from '../local-network.ts';
 import { findListeners, hasSockets, type SocketRow } from '../socket-table.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
@@ -215,9 +216,7 @@ export class NamespaceNetwork implements LocalNetwork {
   }
 
   #node(id: string): NamespaceNode {
-    const node = this.#nodes.get(id);
-    if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return node;
+    return knownNode(id, this.#nodes.get(id));
   }
 }
 

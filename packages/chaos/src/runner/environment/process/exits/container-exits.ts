@@ -1,4 +1,4 @@
-import { containerState, isStopped, type ContainerState } from '../../containers/compose/container-state.ts';
+import { containerState, isStopped, type ContainerState } from '../../containers/container-state.ts';
 import { docker, dockerQuietly, isPodman, lines } from '../../containers/docker/docker-cli.ts';
 import { describeExit, type ExitReporter } from './exit-reporter.ts';
 import { lastLines } from './log-tail.ts';

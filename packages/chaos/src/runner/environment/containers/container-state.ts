@@ -1,4 +1,4 @@
-import { docker } from '../docker/docker-cli.ts';
+import { docker } from './docker/docker-cli.ts';
 
 /** A container as the engine reports it. */
 export interface ContainerState {

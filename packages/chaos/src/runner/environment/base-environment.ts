@@ -1,0 +1,65 @@
+// What the local, docker, compose and SSH environments have in common. A subclass says how its nodes
+// start and stop, and which network joins them. This class cleans up after a failed start, stops only
+// once, looks nodes up, and passes cuts on to the network.
+import { ChaosError } from '../../errors.ts';
+import type { Link, LinkTraffic, NodeExit } from './environment.ts';
+import { knownNode } from './known-node.ts';
+import { ExitReporter } from './process/exits/exit-reporter.ts';
+
+interface CuttableNetwork {
+  cut(links: readonly Link[]): Promise<void>;
+  witness(): Promise<ReadonlyMap<string, LinkTraffic>>;
+}
+
+export abstract class BaseEnvironment<Node> {
+  protected abstract readonly network: CuttableNetwork;
+  protected readonly exits: ExitReporter = new ExitReporter();
+  readonly #stopped = new AbortController();
+  #stopping: Promise<void> | undefined;
+
+  /** Leaves nothing behind if it fails. */
+  async start(): Promise<void> {
+    try {
+      await this.startNodes();
+    } catch (error) {
+      // The first failure is the one to report.
+      await this.stop().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Every call has the outcome of the first. */
+  async stop(): Promise<void> {
+    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
+    await (this.#stopping ??= this.stopNodes());
+  }
+
+  watchExits(listener: (exit: NodeExit) => void): void {
+    this.exits.watch(listener);
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.network.cut(links);
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.network.witness();
+  }
+
+  /** Aborted as soon as `stop` is called. */
+  protected get stopped(): AbortSignal {
+    return this.#stopped.signal;
+  }
+
+  /** Throws a `RangeError` for a name that is not in the cluster. */
+  protected node(id: string): Node {
+    return knownNode(id, this.findNode(id));
+  }
+
+  protected abstract findNode(id: string): Node | undefined;
+
+  protected abstract startNodes(): Promise<void>;
+
+  /** Also runs after a start that failed or is still under way. */
+  protected abstract stopNodes(): Promise<void>;
+}

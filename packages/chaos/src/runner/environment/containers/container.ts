@@ -1,0 +1,88 @@
+// A node's container, as the docker and the compose environment both drive it: it inspects, lists,
+// kills and queues commands, and notices exits. The two environments differ in who creates the
+// container and in how they pause it. `ContainerNode` stops its processes by signals from an agent
+// inside; `ComposeNode` uses the engine's freezer, since a service's image may have no Node.js.
+import { ContainerExits, readContainerLog } from '../process/exits/container-exits.ts';
+import type { ExitReporter } from '../process/exits/exit-reporter.ts';
+import { ServerWatch, type WatchedNode } from '../process/exits/server-watch.ts';
+import type { Shell } from '../shell.ts';
+import { containerState, isStopped, type ContainerState } from './container-state.ts';
+import { docker, lines } from './docker/docker-cli.ts';
+
+export interface ContainerOptions {
+  /** The name or the id by which the engine knows it. */
+  readonly name: string;
+  readonly isPodman: boolean;
+  readonly reporter: ExitReporter;
+  /** The node that runs in it. */
+  readonly node: Pick<WatchedNode, 'id' | 'listeners' | 'pids'>;
+}
+
+export class Container {
+  readonly name: string;
+  /** Reports the exits of the container itself. */
+  readonly exits: ContainerExits;
+  /** Reports the exits of servers inside a container that goes on running. */
+  readonly servers: ServerWatch;
+  readonly #isPodman: boolean;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor({ name, isPodman, reporter, node }: ContainerOptions) {
+    this.name = name;
+    this.#isPodman = isPodman;
+    this.exits = new ContainerExits(node.id, name, reporter);
+    const watched = { ...node, isCommandWatched: () => true, log: () => readContainerLog(name) };
+    this.servers = new ServerWatch(watched, reporter);
+  }
+
+  /** Runs `act` after all that were queued before, since the operators and the nemesis may act at the same time. */
+  enqueue<Result>(act: () => Promise<Result>): Promise<Result> {
+    const done = this.#queue.then(act);
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  async state(): Promise<ContainerState> {
+    return await containerState(this.name);
+  }
+
+  /** Its processes, by their ids on the engine's machine; none if it does not run. */
+  async pids(): Promise<readonly number[]> {
+    // Podman's `pid` is the id inside the container, which is that of another process here.
+    const column = this.#isPodman ? ['hpid'] : ['-o', 'pid'];
+    const table = await docker(['top', this.name, ...column]).catch(async (error: unknown) => {
+      if ((await this.state()).runs) throw error;
+      return '';
+    });
+    return lines(table)
+      .slice(1)
+      .map(Number)
+      .filter((pid) => pid > 0);
+  }
+
+  /** Runs programs in it. `flags` are those of `docker exec`. */
+  shell(flags: readonly string[] = []): Shell {
+    return (argv) => ['docker', 'exec', '-i', ...flags, this.name, ...argv];
+  }
+
+  /** Resolves with false if it had exited by itself. */
+  async kill(): Promise<boolean> {
+    return await this.change(['kill', '--signal', 'KILL'], isStopped);
+  }
+
+  /** Runs a docker command on it. Resolves with false if the engine refused because `isDone` holds already. */
+  async change(args: readonly string[], isDone: (state: ContainerState) => boolean): Promise<boolean> {
+    try {
+      await docker([...args, this.name]);
+      return true;
+    } catch (error) {
+      if (!isDone(await this.state())) throw error;
+      return false;
+    }
+  }
+
+  /** Rejects if it still runs after `timeoutMs`. */
+  async awaitExit(timeoutMs: number): Promise<void> {
+    await docker(['wait', this.name], { timeoutMs });
+  }
+}
