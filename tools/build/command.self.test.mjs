@@ -134,7 +134,7 @@ describe('the bundled porcupine', () => {
   });
 
   it("recognizes the ILLEGAL that a user's model imports", () => {
-    const model = `import { ILLEGAL } from '${new URL('../porcupine/dist/index.js', PACKAGES)}';
+    const model = `import { ILLEGAL } from '${new URL('porcupine/dist/index.js', PACKAGES)}';
       export default { name: 'none', init: () => 0, step: () => ILLEGAL, readInput: () => 0, readOutput: () => 0 };`;
     expect(check('--model', write('model.mjs', model))).toMatchObject({ status: 1, stderr: '' });
   });

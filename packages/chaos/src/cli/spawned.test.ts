@@ -60,6 +60,8 @@ describe('seaworthy-chaos as a process', () => {
     });
     await parent.exited();
     const pid = Number(parent.stdout);
+    // A signal to process 0 would go to the whole group, and end the test runner.
+    expect(pid, 'the process id of the simulation').toBeGreaterThan(0);
     onTestFinished(() => void (isAlive(pid) && process.kill(pid, 'SIGKILL')));
     await until('the orphaned simulation to end', () => !isAlive(pid));
   });
