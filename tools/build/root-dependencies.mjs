@@ -29,5 +29,5 @@ export function dependenciesOf(packages) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const root = { ...readManifest('package.json'), dependencies: dependenciesOf(readPackages()) };
-  writeFileSync(new URL('../package.json', ROOT), `${JSON.stringify(root, null, 2)}\n`);
+  writeFileSync(new URL('package.json', ROOT), `${JSON.stringify(root, null, 2)}\n`);
 }
