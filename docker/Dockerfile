@@ -12,7 +12,7 @@ ARG BASE_IMAGE=node:24-bookworm-slim
 FROM ${BASE_IMAGE} AS bundle
 WORKDIR /repository
 COPY . .
-# The context is the repository, or a directory with the bundles. One without seaworthy.mjs gives an image without that command.
+# The context is the repository, or its folder of bundles. One without seaworthy.mjs gives an image without that command.
 RUN set -e; \
     if [ -f packages/kv-server/bundle.mjs ]; then \
       npm ci --ignore-scripts --no-audit; \
@@ -20,49 +20,7 @@ RUN set -e; \
       rm -rf node_modules; \
       cd packages/kv-server/bundle; \
     fi; \
-    mkdir -p /image/opt /image/bin; \
-    for name in seaworthy-server seaworthy; do \
-      if [ -f $name.mjs ]; then \
-        program=$name.mjs; cp $program /image/opt/; chmod 755 /image/opt/$program; \
-        if [ -d $name ]; then \
-          program=$name/launch.cjs; cp -r $name /image/opt/; mkdir /image/opt/$name/compile-cache; \
-          chmod -R a+rX /image/opt/$name; chmod 755 /image/opt/$program; \
-        fi; \
-        ln -s /opt/seaworthy/$program /image/bin/$name; \
-      fi; \
-    done
-# The image's user cannot write V8's compile cache, so the commands run once here. They also work without it.
-RUN cd /image/opt; \
-    if [ -d seaworthy-server ]; then \
-      for command in '' run; do \
-        node -e 'const node = require("node:child_process").fork("seaworthy-server/launch.cjs", process.argv.slice(1), { execArgv: [], timeout: 60000 }); node.on("message", () => setTimeout(() => node.kill(), 200));' \
-          -- $command --data-dir /tmp/warm-up --node-id n1 --listen-clients 127.0.0.1:0 --listen-peers 127.0.0.1:0 --log-level error; \
-      done; \
-    fi; \
-    if [ -d seaworthy ]; then \
-      for command in '' get put status; do node seaworthy/launch.cjs $command --help >/dev/null; done; \
-    fi; \
-    true
-# The health check asks for /readyz at the server's socket, whatever its ports and certificates are. Perl, which Debian and
-# Ubuntu always have, needs a fraction of the memory and time of Node.js.
-RUN set -e; \
-    if perl -MSocket -e 1 2>/dev/null; then printf '%s\n' \
-      "#!$(command -v perl)" \
-      'use Socket; alarm 3; $path = $ENV{SEAWORTHY_HEALTH_SOCKET};' \
-      'socket(S, AF_UNIX, SOCK_STREAM, 0) && connect(S, pack_sockaddr_un($path)) or print("$path: $!\n"), exit 1;' \
-      'syswrite S, "GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n";' \
-      '($head, $body) = split /\r\n\r\n/, join("", <S>), 2;' \
-      'print $body; exit($head =~ /^\S+ 200 / ? 0 : 1);'; \
-    else printf '%s\n' \
-      "#!$(command -v node)" \
-      'const request = { socketPath: process.env.SEAWORTHY_HEALTH_SOCKET, path: "/readyz", signal: AbortSignal.timeout(3000) };' \
-      'process.exitCode = 1;' \
-      'require("node:http").get(request, (response) => {' \
-      '  if (response.statusCode === 200) process.exitCode = 0;' \
-      '  response.pipe(process.stdout);' \
-      '}).on("error", (error) => console.log(error.message));'; \
-    fi >/image/bin/seaworthy-health; \
-    chmod 755 /image/bin/seaworthy-health
+    node image/assemble.mjs /image
 
 FROM ${BASE_IMAGE} AS server
 ARG VERSION=0.1.0

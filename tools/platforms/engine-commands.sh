@@ -54,7 +54,7 @@ END
   compose down --volumes
   docker image rm -f seaworthy-server seaworthy-server:setup >/dev/null 2>&1 || true
   # An image that took the checkout's bundle would not start.
-  local launcher=packages/kv-server/bundle/seaworthy-server/launch.cjs
+  local launcher=packages/kv-server/bundle/image/launch.cjs
   mv $launcher /run/launcher
   echo 'throw new Error("an outdated bundle");' >$launcher
   compose up -d

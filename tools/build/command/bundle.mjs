@@ -8,39 +8,53 @@ import { crc32 } from 'node:zlib';
 
 import { build } from 'esbuild';
 
-/** One ES module that Node.js runs with nothing beside it, made of the sources of the package at `root`. */
+/**
+ * One ES module that Node.js runs with nothing beside it, made of the sources of the package at `root`. The image takes
+ * its program.cjs from between the two marks; see docker/image/assemble.mjs.
+ */
 export async function bundleStandalone(root, outfile) {
-  const { code, files } = await bundle(root, {
+  const { program, files } = await bundleProgram(root, root, {
     entryPoints: ['src/cli.ts'],
     conditions: ['@seaworthy/source'],
-    // Some of the packages within are CommonJS and ask for Node's own modules at run time.
-    banner: {
-      js: `import { createRequire as __createRequire } from 'node:module';\nconst require = __createRequire(import.meta.url);`,
-    },
   });
+  const text = `#!/usr/bin/env node
+import { createRequire } from 'node:module';
+const require = createRequire(import.meta.url);
+const program =
+// BEGIN program.cjs
+${program};
+// END program.cjs
+await program(require, () => import.meta.url, (specifier) => import(specifier), require);
+/*
+${licencesOf(files).replaceAll('*/', '* /')}
+*/
+`;
   mkdirSync(dirname(outfile), { recursive: true });
-  writeFileSync(outfile, `${code}\n/*\n${licencesOf(files).replaceAll('*/', '* /')}\n*/\n`, { mode: 0o755 });
+  writeFileSync(outfile, text, { mode: 0o755 });
 }
 
 /**
  * A directory whose launch.cjs runs the command of the package at `root`. It is made of the compiled modules, and gives
- * way to them once tsc has changed them; `fromSources` is for a directory that is used without them.
+ * way to them once tsc has changed them.
  */
-export async function bundleLaunched(root, directory, { fromSources = false } = {}) {
-  const { code, files } = await bundle(root, {
-    entryPoints: [fromSources ? 'src/cli.ts' : 'dist/cli.js'],
-    conditions: fromSources ? ['@seaworthy/source'] : [],
-    plugins: [asScript(root, directory)],
-  });
-  const body = escapeComments(code.replace(/^#!.*\n/, ''));
+export async function bundleLaunched(root, directory) {
+  const { program, files } = await bundleProgram(root, directory, { entryPoints: ['dist/cli.js'] });
   mkdirSync(directory, { recursive: true });
   writeFileSync(
     join(directory, 'program.cjs'),
-    `// The licences of the libraries within are in LICENSES.txt.\n(async function (require, __urlOf, __import, __loadOnUse) {\n'use strict';\n${body}})\n`,
+    `// The licences of the libraries within are in LICENSES.txt.\n${program}\n`,
   );
   writeFileSync(join(directory, 'LICENSES.txt'), `${licencesOf(files)}\n`);
   writeFileSync(join(directory, 'build-records.json'), JSON.stringify(buildRecordsOf(files, directory)));
   copyFileSync(new URL('launch.cjs', import.meta.url), join(directory, 'launch.cjs'));
+}
+
+/** The command as the text of one function, which launch.cjs in `directory` calls. */
+async function bundleProgram(root, directory, options) {
+  const { code, files } = await bundle(root, { ...options, plugins: [asScript(root, directory)] });
+  const body = escapeComments(code.replace(/^#!.*\n/, ''));
+  const program = `(async function (require, __urlOf, __import, __loadOnUse) {\n'use strict';\n${body}})`;
+  return { program, files };
 }
 
 /** Names are not minified, so stack traces stay readable. */
@@ -66,7 +80,7 @@ async function bundle(root, options) {
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'warning',
     ...options,
-    plugins: [withoutLocales, ...(options.plugins ?? [])],
+    plugins: [withoutLocales, ...options.plugins],
   });
   return { code: outputFiles[0].text, files: Object.keys(metafile.inputs).map((file) => join(root, file)) };
 }

@@ -42,9 +42,9 @@ async function loadImage(node, checkout) {
     await cp(join(checkout, BUNDLE), context, { recursive: true });
     await cp(join(checkout, 'docker/Dockerfile'), join(context, 'Dockerfile'));
     const hash = createHash('sha256');
-    // The directories hold the same programs as the files.
-    const files = (await readdir(context, { withFileTypes: true })).filter((entry) => entry.isFile());
-    for (const file of files.map(({ name }) => name).sort()) hash.update(await readFile(join(context, file)));
+    const entries = await readdir(context, { withFileTypes: true, recursive: true });
+    const files = entries.filter((entry) => entry.isFile()).map((file) => join(file.parentPath, file.name));
+    for (const file of files.sort()) hash.update(await readFile(file));
     const tag = hash.digest('hex').slice(0, 12);
     const image = `${REPOSITORY}:${tag}`;
     if ((await node.exec('ctr', 'images', 'ls', '-q')).split('\n').includes(qualified(image))) return tag;

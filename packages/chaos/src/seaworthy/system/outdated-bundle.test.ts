@@ -9,6 +9,7 @@ import { hasOutdatedBundle } from './outdated-bundle.ts';
 it.each([
   ['packages/core/src/raft/log.ts', true],
   ['docker/Dockerfile', true],
+  ['docker/image/health.pl', true],
   ['packages/core/src/raft/log.test.ts', false],
   ['packages/kv-server/src/page.generated.ts', false],
   ['packages/chaos/src/cli.ts', false],

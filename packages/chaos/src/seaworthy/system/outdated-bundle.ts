@@ -15,7 +15,7 @@ export function hasOutdatedBundle(repository: string): boolean {
   if (!existsSync(dockerfile) || !existsSync(bundle)) return false;
   const bundledMs = statSync(bundle).mtimeMs;
   const sources = BUNDLED_PACKAGES.flatMap((name) => sourcesIn(join(repository, 'packages', name, 'src')));
-  return [dockerfile, ...sources].some((path) => {
+  return [dockerfile, ...sourcesIn(join(repository, 'docker', 'image')), ...sources].some((path) => {
     const stats = statSync(path, { throwIfNoEntry: false });
     return stats?.isFile() === true && stats.mtimeMs > bundledMs;
   });
