@@ -23,9 +23,15 @@ describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       const system = seaworthyServer({ flags: ['--sync', sync] });
       const { results } = await runExperiment(
         {
-          // The nodes are down for half of the run, so a workload with a rare operation could end as `unknown`.
-          ...{ name: 'power', nodes: ['n1', 'n2', 'n3'], workload: 'register', seed: 1, timeLimitSeconds: 8 },
-          ...{ concurrency: 3, ratePerSecond: 40, minOperations: 1 },
+          name: 'power',
+          nodes: ['n1', 'n2', 'n3'],
+          workload: 'kv',
+          seed: 1,
+          // The nodes are down for half of the run, and only one operation in twenty is a delete. A run in which none succeeds is `unknown`.
+          timeLimitSeconds: 16,
+          concurrency: 9,
+          ratePerSecond: 200,
+          minOperations: 1,
           makeEnvironment: (options) => createDockerEnvironment({ ...options, system }),
           makeClient: () => new HttpClient(),
           nemesis: nemesis({ faults: ['power-loss-all'] }),
@@ -33,6 +39,8 @@ describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
         { store },
       );
       expect(results.faults.installed).toBeGreaterThan(0);
+      for (const f of ['append', 'delete'])
+        expect(results.operations.byFunction[f]?.ok, f).toBeGreaterThan(0);
       expect(results.verdict, results.reasons.join('\n')).toBe(verdict);
     });
   },
