@@ -55,11 +55,25 @@ const perPackage = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
   rules: boundaries(name, allowed),
 }));
 
+/** The runner's own variables and iptables chains, after `SEAWORTHY_`. */
+const RUNNER_NAMES = ['BASE_IMAGE', 'CLOCK_FILE', 'INPUT', 'OUTPUT', 'SHAPE', 'EGRESS'];
+
 /** The general runner of chaos tests any system; what knows Seaworthy's server is in `seaworthy`. */
 const generalRunner = {
   files: ['packages/chaos/src/{runner,util}/**/*.ts'],
   ignores: TESTS,
-  rules: boundaries('chaos', ['core', 'porcupine']),
+  rules: {
+    ...boundaries('chaos', ['core', 'porcupine']),
+    'no-restricted-syntax': [
+      'error',
+      ...['Literal[value=NAME]', 'Identifier[name=NAME]', 'TemplateElement[value.raw=NAME]'].map(
+        (selector) => ({
+          selector: selector.replace('NAME', `/^SEAWORTHY_(?!(${RUNNER_NAMES.join('|')})$)/`),
+          message: "the general runner does not know the server's variables",
+        }),
+      ),
+    ],
+  },
 };
 
 /** The general simulator runs any program on a replica; what knows the store is in `seaworthy/simulation`. */

@@ -64,6 +64,13 @@ describe('lint guards the shape', () => {
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
+  it("the general runner of chaos does not name the server's variables", async () => {
+    const code = `export const folder = process.env['SEAWORTHY_DATA_DIR'];\n`;
+    expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([
+      'no-restricted-syntax',
+    ]);
+  });
+
   it('chaos starts processes in one place', async () => {
     const code = `export { spawn } from 'node:child_process';\n`;
     expect(await broken('packages/chaos/src/seaworthy/system/lint-probe.ts', code)).toEqual([

@@ -10,7 +10,7 @@ import { poll } from '../../util/retry.ts';
 import { attempt } from '../simulation/features/host.ts';
 import type { Rebuilds } from '../simulation/features/operator.ts';
 import type { RunContext } from '../simulation/features/run-context.ts';
-import { packagedServer, runServerCommand } from '../system/server.ts';
+import { clearedSettings, packagedServer, runServerCommand } from '../system/server.ts';
 
 const NAMES = ['n1', 'n2', 'n3'] as const;
 const BACKUP_MS = 20_000;
@@ -147,6 +147,7 @@ export class ProcessCluster {
         ...['--listen-clients', node.clients, '--listen-peers', node.peers],
         ...['--election-timeout-ms', String(this.#run.plan.electionTimeoutMs), '--log-format', 'json'],
       ],
+      env: clearedSettings(),
     };
   }
 }

@@ -65,7 +65,7 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
     runtime: 'node',
     command: (context) => ({
       argv: [process.execPath, options.program ?? packagedServer(), ...flags(context)],
-      env,
+      env: { ...clearedSettings(), ...env },
     }),
     ...(options.program !== undefined
       ? {}
@@ -89,6 +89,12 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
       (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as NodeReport,
     members: memberOperations(reach),
   };
+}
+
+/** Empties the `SEAWORTHY_*` variables that a server would inherit from this process, which would silently reconfigure it. */
+export function clearedSettings(): Record<string, string> {
+  const names = Object.keys(process.env).filter((name) => name.startsWith('SEAWORTHY_'));
+  return Object.fromEntries(names.map((name) => [name, '']));
 }
 
 /** The bootstrap flags of a node. A founding member's peer address comes from the `--cluster` list. */

@@ -125,7 +125,7 @@ export class NodeProcess {
     this.#removeAtExit({ marker, since: 0, members: [] });
     try {
       const [program = '', ...args] = wrap(argv);
-      const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker, cwd);
+      const child = this.#spawn({ program, args, env: { ...process.env, ...env } }, marker, cwd);
       if (child.pid !== undefined) this.#follow(child, child.pid, marker);
       await once(child.process, 'spawn');
     } catch (cause) {
@@ -256,12 +256,4 @@ export class NodeProcess {
 /** The kernel is asked, since the command may have ended before this process has been told so. */
 function markEnding(started: Started): void {
   started.isEnding ||= started.tree.members().some(({ pid }) => pid === started.child.pid);
-}
-
-/**
- * The environment of this process without the `SEAWORTHY_*` variables, which would silently reconfigure a
- * node.
- */
-function inherited(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SEAWORTHY_')));
 }
