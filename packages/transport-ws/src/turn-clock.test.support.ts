@@ -2,11 +2,16 @@ import type { Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 
 const time = new VirtualClock();
-let ticks: NodeJS.Timeout | null = null;
+const pending = new Set<object>();
+let nextTick: NodeJS.Timeout | null = null;
 
-/** Goes on by a millisecond at most in each turn of the event loop, from the first use on. */
+/** Goes on by a millisecond at most in each turn of the event loop, while a timer is set. */
 function running(): VirtualClock {
-  ticks ??= setInterval(() => time.advance(1), 1).unref();
+  nextTick ??= setTimeout(() => {
+    nextTick = null;
+    time.advance(1);
+    if (pending.size > 0) running();
+  }, 1).unref();
   return time;
 }
 
@@ -17,6 +22,16 @@ function running(): VirtualClock {
 export const turnClock: Clock = {
   monotonicNow: () => running().monotonicNow(),
   wallNow: () => running().wallNow(),
-  schedule: (delayMs, run) => running().schedule(delayMs, run),
+  schedule: (delayMs, run) => {
+    const cancel = running().schedule(delayMs, () => {
+      pending.delete(cancel);
+      run();
+    });
+    pending.add(cancel);
+    return () => {
+      pending.delete(cancel);
+      cancel();
+    };
+  },
   defer: (run) => void setImmediate(run),
 };

@@ -1,3 +1,5 @@
+import { onTestFinished } from 'vitest';
+
 import type { FakeServer, Received } from '../testing/fake-server.test.support.ts';
 import { ModelStore, refusal } from '../testing/model-store.test.support.ts';
 import {
@@ -34,6 +36,8 @@ export class KeysModel extends ModelStore {
 
   /** Lets a server answer watches too. */
   serve(server: FakeServer): void {
+    const timers: NodeJS.Timeout[] = [];
+    onTestFinished(() => timers.forEach(clearTimeout));
     server.onRequest = (received) => {
       const { request } = received.command;
       if (request.op === 'watch' && request.body.length === 0) {
@@ -41,7 +45,7 @@ export class KeysModel extends ModelStore {
       } else if (request.op === 'watch') {
         const waiter = { received, request: decodeWatch(request.body.slice()) };
         this.#waiting.add(waiter);
-        setTimeout(() => this.#answer(waiter, true), waiter.request.waitMs).unref();
+        timers.push(setTimeout(() => this.#answer(waiter, true), waiter.request.waitMs).unref());
       } else received.reply(this.apply(received.bytes));
       this.#tell();
     };

@@ -67,7 +67,8 @@ describe('a lock', () => {
     await using held = await kv.lock('jobs');
     const failure: unknown = await kv.lock('jobs', { timeoutMs: 20 }).catch((error: unknown) => error);
     expect(isSeaworthyError(failure) && failure.code).toBe('timeout');
-    expect(await kv.leases()).toHaveLength(1);
+    // A lease that is granted after the timeout is revoked in the background.
+    await until("the waiter's lease to be revoked", async () => (await kv.leases()).length === 1);
     expect(await kv.holderOf('jobs')).toMatchObject({ key: held.key });
   });
 });

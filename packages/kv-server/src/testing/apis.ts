@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
-import { nodeId, systemClock, term } from '@seaworthy/core';
+import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 
@@ -19,6 +19,7 @@ import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { KvServiceOptions } from '../service/service-options.ts';
 import { FakeNode } from './fake-node.ts';
+import { testClock } from './test-clock.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 
@@ -30,11 +31,12 @@ export async function closeApis(): Promise<void> {
 export async function openApis(
   options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: WatchLimiter } = {},
 ): Promise<OpenApis> {
+  const realTime = testClock();
   const machine = new KvStateMachine();
-  const node = new FakeNode(machine, systemClock);
+  const node = new FakeNode(machine, realTime);
   const service = new KvService({
     stateMachine: machine,
-    clock: systemClock,
+    clock: realTime,
     limits: DEFAULT_LIMITS,
     settings: INITIAL_SETTINGS,
     findUrl: (id) => `http://${id}:7400`,
@@ -44,7 +46,7 @@ export async function openApis(
   const idle = new VirtualClock();
   const native = new NativeApi({
     service,
-    clock: systemClock,
+    clock: realTime,
     welcome: () => ({ node: 'n1', cluster: 'test', leader: null }),
   });
   const operations = {
@@ -54,10 +56,10 @@ export async function openApis(
     metrics: () => Promise.resolve(''),
   };
   const internal: unknown[] = [];
-  const { clock: time = systemClock, watchers = new WatchLimiter() } = options;
+  const { clock: time = realTime, watchers = new WatchLimiter() } = options;
   const onInternal = (error: unknown): void => void internal.push(error);
   const app = createHttpApi({ service, operations, onInternal, watchers, clock: time });
-  const clock = { ...systemClock, monotonicNow: () => idle.monotonicNow() };
+  const clock = { ...realTime, monotonicNow: () => idle.monotonicNow() };
   const listener = await listenForClients({
     host: '127.0.0.1',
     port: 0,

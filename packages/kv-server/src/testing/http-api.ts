@@ -1,5 +1,4 @@
 import type { Limits } from '@seaworthy/client/wire';
-import { systemClock } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 
 import type { Operations } from '../api/http/operations-routes.ts';
@@ -10,6 +9,7 @@ import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { KvService } from '../service/kv-service.ts';
 import { FakeNode } from './fake-node.ts';
+import { testClock } from './test-clock.ts';
 
 export const RAW = 'application/octet-stream';
 
@@ -43,10 +43,11 @@ export function setUp(
   limits: Limits = { keyBytes: 32, valueBytes: 64, frameBytes: 512, inFlight: 8 },
 ): HttpFixture {
   const machine = new KvStateMachine();
-  const node = new FakeNode(machine, systemClock);
+  const clock = testClock();
+  const node = new FakeNode(machine, clock);
   const service = new KvService({
     stateMachine: machine,
-    clock: systemClock,
+    clock,
     limits,
     settings: INITIAL_SETTINGS,
     findUrl: () => 'http://two:7400',

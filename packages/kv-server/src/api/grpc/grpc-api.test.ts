@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { GrpcMeter } from '../../health/grpc-meter.ts';
 import { RateLimiter } from '../../admission/rate-limiter.ts';
 import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
+import { testClock } from '../../testing/test-clock.ts';
 import { GrpcApi } from './grpc-api.ts';
 import { HTTP2_CODES, type Http2Code } from './http2/errors.ts';
 import {
@@ -26,12 +27,12 @@ import { MAX_MESSAGE_BYTES } from './message-reader.ts';
 import { bytes, MessageType } from './message-type.ts';
 import { stream, unary, type CallContext, type Method } from './method.ts';
 import { GrpcError } from './status.ts';
-import { systemClock } from '@seaworthy/core';
+import { systemClock, type Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 
 const text = new MessageType({ text: bytes(1) });
 /** A copy, so that a test can stop the time of the API alone. */
-const clock = { ...systemClock };
+let clock: Clock;
 const violations: Http2Code[] = [];
 const internal: unknown[] = [];
 const UNWRITABLE = { text: null as unknown as Uint8Array };
@@ -105,6 +106,7 @@ const methods = new Map<string, Method>([
 
 beforeEach(async () => {
   violations.length = 0;
+  clock = testClock();
   // The API needs the service, and the listener needs the API.
   const later: { api?: GrpcApi } = {};
   const grpc = {

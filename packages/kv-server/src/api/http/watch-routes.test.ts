@@ -4,7 +4,6 @@ import {
   type PlainTransaction,
   toTransaction,
 } from '@seaworthy/client/wire';
-import { type Clock, systemClock } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 import { afterEach, expect, it } from 'vitest';
 
@@ -12,11 +11,10 @@ import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { closeApis, openApis, Peer, type OpenApis } from '../../testing/apis.ts';
+import { testClock } from '../../testing/test-clock.ts';
 
 afterEach(closeApis);
 
-/** Timers fire a thousand times sooner. */
-const HASTY: Clock = { ...systemClock, schedule: (ms, run) => systemClock.schedule(ms / 1_000, run) };
 /** More than sockets hold. */
 const COUNT = 24;
 const MEGABYTE = 'x'.repeat(1_000_000);
@@ -100,7 +98,7 @@ it('sends the changes of each revision together, and resumes exactly after the l
 });
 
 it('reports progress without changes, so that a client can resume later', async () => {
-  const apis = await open({ clock: HASTY });
+  const apis = await open({ clock: testClock(1_000) });
   const peer = watch(apis, 'key=a');
   await peer.received('id: 0\n\n');
   await change(apis, { put: 'b', value: '' });
@@ -155,7 +153,7 @@ it('reads changes only as fast as its client, and skips none', async () => {
 });
 
 it('disconnects a client that reads nothing for too long', async () => {
-  const apis = await open({ clock: HASTY });
+  const apis = await open({ clock: testClock(1_000) });
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');
   peer.socket.pause();

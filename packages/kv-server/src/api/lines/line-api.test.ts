@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
-import { type Clock, nodeId, systemClock, term } from '@seaworthy/core';
+import { nodeId, term } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
@@ -13,6 +13,7 @@ import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { KvServiceOptions } from '../../service/service-options.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
+import { testClock } from '../../testing/test-clock.ts';
 import { LineApi } from './line-api.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
@@ -69,17 +70,17 @@ class Client {
 
 async function open(options: Partial<KvServiceOptions> & { limiter?: number; watchers?: WatchLimiter } = {}) {
   const machine = new KvStateMachine();
-  const node = new FakeNode(machine, systemClock);
+  const { clock = testClock(), watchers = new WatchLimiter(4) } = options;
+  const node = new FakeNode(machine, clock);
   const service = new KvService({
     stateMachine: machine,
-    clock: systemClock,
+    clock,
     limits: { ...DEFAULT_LIMITS, keyBytes: 32 },
     settings: INITIAL_SETTINGS,
     findUrl: (id) => `http://${id}:7400`,
     ...options,
   });
   service.attach(node);
-  const { clock = systemClock, watchers = new WatchLimiter(4) } = options;
   const internal: unknown[] = [];
   const limiter = new ConnectionLimiter(clock, options.limiter ?? 10);
   const api = await LineApi.open({
@@ -297,8 +298,7 @@ describe('a connection', () => {
   });
 
   it('of a client that reads nothing is given up', async () => {
-    const clock: Clock = { ...systemClock, schedule: (ms, run) => systemClock.schedule(ms / 1_000, run) };
-    const { client, limiter } = await open({ clock });
+    const { client, limiter } = await open({ clock: testClock(1_000) });
     const peer = client();
     await peer.ask({ op: 'put', key: 'a', value: 'x'.repeat(1_000_000) });
     peer.socket.pause();

@@ -26,6 +26,7 @@ import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { FindUrl } from '../../service/refusals.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
+import { testClock } from '../../testing/test-clock.ts';
 import { listenForClients, type ClientListener } from '../listener/client-listener.ts';
 import { createHttpApi } from '../listener/http-api.ts';
 import { NativeApi, type ProtocolViolation } from './native-api.ts';
@@ -45,7 +46,7 @@ async function serve(limits = LIMITS, findUrl: FindUrl = () => null) {
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, systemClock);
   // On a busy machine, the service would find that its writes take too long to accept more.
-  const clock = { ...systemClock, monotonicNow: () => 0 };
+  const clock = { ...testClock(), monotonicNow: () => 0 };
   const service = new KvService({
     stateMachine: machine,
     clock,

@@ -1,0 +1,24 @@
+import { systemClock, type Clock } from '@seaworthy/core';
+import { onTestFinished } from 'vitest';
+
+/**
+ * Real time, whose timers end with the current test. A service on a `FakeNode` is never stopped, and its periodic timers
+ * would otherwise go on in the worker while other files run. Timers fire `speed` times sooner than they are set.
+ */
+export function testClock(speed = 1): Clock {
+  const cancels: (() => void)[] = [];
+  let hasEnded = false;
+  onTestFinished(() => {
+    hasEnded = true;
+    for (const cancel of cancels) cancel();
+  });
+  return {
+    ...systemClock,
+    schedule: (delayMs, run) => {
+      const cancel = systemClock.schedule(delayMs / speed, run);
+      if (hasEnded) cancel();
+      else cancels.push(cancel);
+      return cancel;
+    },
+  };
+}
