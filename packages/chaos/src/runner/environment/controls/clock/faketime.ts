@@ -15,6 +15,8 @@ export function faketimeVariables(library: string, file: string): Record<string,
     LD_PRELOAD: library,
     FAKETIME_TIMESTAMP_FILE: file,
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    // With this fix, which newer builds choose by themselves, every timed wait on the monotonic clock ends at once: a JVM spins.
+    FAKETIME_FORCE_MONOTONIC_FIX: '0',
     // Reading the file at each call would make the clock some 65 times slower.
     FAKETIME_CACHE_DURATION: '0',
     FAKETIME_DISABLE_SHM: '1',

@@ -41,7 +41,31 @@ while True:
   ],
 };
 
+/** Answers with the time that a wait of 0.2 s took: on a condition variable with the monotonic clock, as a JVM waits. */
+const timedWait: Partial<SystemDefinition> = {
+  command: ({ host }) => [
+    ...['python3', '-c'],
+    `import ctypes, json, socket, time
+c = ctypes.CDLL(None)
+attributes, condition, mutex = (ctypes.create_string_buffer(64) for _ in range(3))
+c.pthread_condattr_setclock(attributes, time.CLOCK_MONOTONIC)
+c.pthread_cond_init(condition, attributes)
+c.pthread_mutex_lock(mutex)
+server = socket.create_server(('${host}', 7000))
+while True:
+  with server.accept()[0] as client:
+    begin = time.monotonic_ns()
+    c.pthread_cond_timedwait(condition, mutex, (ctypes.c_long * 2)(*divmod(begin + 200000000, 10**9)))
+    client.send(json.dumps({'time': (time.monotonic_ns() - begin) / 1e9}).encode())`,
+  ],
+};
+
 describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native program', () => {
+  it.runIf(has('python3'))('leaves timed waits on the monotonic clock as they are', async () => {
+    const { ask } = await startTimeServers(timedWait, ['clock']);
+    expect((await ask(0)).time).toBeGreaterThanOrEqual(0.2);
+  });
+
   it('jumps and drifts on one node, with evidence although the system has no status', async () => {
     const { environment, ask } = await startTimeServers({}, ['clock'], 2);
     const aheadMs = async (node = 0) => (await ask(node)).time * 1000 - Date.now();
