@@ -49,7 +49,10 @@ export type Words = readonly (string | number)[];
 /** A system under test. */
 export interface SystemDefinition<Port extends string = string> {
   readonly name: string;
-  /** The ports of a node by name, the clients' port first: a TCP port, or a UDP port as `'53/udp'`. */
+  /**
+   * The ports of a node by name, the clients' port first: a TCP port, or a UDP port as `'53/udp'`.
+   * With a compose file it may be empty; each node then has the ports of its service.
+   */
   readonly ports: Readonly<Record<Port, number | `${number}/${'tcp' | 'udp'}`>>;
   /** The command that runs a node. Not needed with a compose file. */
   command?(node: SystemNode<Port>): Words | (Omit<NodeCommand, 'argv'> & { readonly argv: Words });
@@ -87,7 +90,7 @@ const schema = z.strictObject({
   ports: z
     // JavaScript puts keys that are numbers first, which would change the clients' port.
     .record(z.string().regex(/^[A-Za-z]/), portSchema, 'expected ports by name, such as { client: 6379 }')
-    .refine((ports) => Object.keys(ports).length > 0, 'expected at least one port'),
+    .default({}),
   command: functionSchema.optional(),
   setUp: functionSchema.optional(),
   status: functionSchema.optional(),
@@ -103,6 +106,9 @@ const schema = z.strictObject({
 export function defineSystem<Port extends string>(definition: SystemDefinition<Port>): SystemUnderTest {
   const own = definition as SystemDefinition;
   const { name, ports, user, requires, runtime, electionTimeoutMs } = parseDefinition('system', schema, own);
+  const hasPorts = Object.keys(ports).length > 0;
+  if (!hasPorts && own.command !== undefined)
+    throw new ChaosError('bad_arguments', 'system.ports: expected ports by name, such as { client: 6379 }');
   const hasStatus = own.status !== undefined;
   const { leadership = hasStatus ? 'elected' : 'none' } = own;
   if (leadership === 'elected' && !hasStatus)
@@ -122,7 +128,12 @@ export function defineSystem<Port extends string>(definition: SystemDefinition<P
     });
   };
   return {
-    ...{ name, ports, runtime, electionTimeoutMs, leadership, hasStatus },
+    name,
+    runtime,
+    electionTimeoutMs,
+    leadership,
+    hasStatus,
+    ...(hasPorts && { ports }),
     ...(user === undefined ? {} : { user }),
     ...(own.setUp === undefined ? {} : { setUp }),
     requires: Object.entries(requires).map(([program, install]): Requirement => ({ program, install })),

@@ -38,7 +38,7 @@ export async function awaitStart(
     if (performance.now() <= end) return false;
     throw new ChaosError(
       'environment_failed',
-      `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port`,
+      `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port, or, if the nodes' ports differ, leave the system's ports empty`,
     );
   };
   await poll(hasStarted, { timeoutMs: Infinity, intervalMs: POLL_MS });

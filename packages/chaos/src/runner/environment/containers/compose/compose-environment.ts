@@ -38,6 +38,7 @@ import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
 import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
+import { awaitOneShotServices } from './one-shot-services.ts';
 import { folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
 import { servicePorts } from './service-ports.ts';
 
@@ -48,7 +49,7 @@ const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
 export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
   /** A compose file, or several that are merged. `nodes` are names of its services. */
   readonly compose: string | readonly string[];
-  /** Adds `status` and names of ports; its `command` and `setUp` are not used. Default: a system without a leader. */
+  /** Adds `status`, and names of ports if all nodes have the same. Its `command` and `setUp` are not used. Default: a system without a leader. */
   readonly system?: SystemUnderTest | undefined;
   /** The port for clients inside the containers. Default: the first that the system, the file or the image names. */
   readonly port?: number | undefined;
@@ -89,7 +90,9 @@ export async function createComposeEnvironment(options: ComposeOptions): Promise
     await project.remove();
     throw error;
   });
-  const system = options.system ?? deriveSystem(files[0] ?? '', ports.get(nodes[0] ?? '') ?? []);
+  const derived = deriveSystem(files[0] ?? '', ports.get(nodes[0] ?? '') ?? []);
+  const { system: given = derived } = options;
+  const system = given.ports === undefined ? { ...given, ports: derived.ports ?? {} } : given;
   const description = `compose: ${nodes.length} services of ${files.join(', ')} in ${engine.isPodman ? 'Podman' : 'Docker'} ${version}`;
   return new ComposeEnvironment({ ...options, ...engine, system, project, ports, description });
 }
@@ -99,9 +102,7 @@ async function choosePorts(project: ComposeProject, options: ComposeOptions): Pr
   const ports = new Map<string, Ports>();
   for (const id of nodes) {
     const named = port === undefined ? options.system?.ports : undefined;
-    const specs = Object.entries(
-      named ?? servicePorts(project.declared[id] ?? {}, project.imageOf(id), port),
-    );
+    const specs = Object.entries(named ?? servicePorts(project.declarationOf(id), project.imageOf(id), port));
     if (specs.length === 0)
       throw new ChaosError(
         'bad_arguments',
@@ -298,14 +299,20 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     await this.network.attach(this.#nodes.map(({ host }) => host));
     await Promise.all(
       this.#nodes.map((node) => {
-        const hasHealthCheck = project.declared[node.id]?.healthcheck !== undefined;
+        const hasHealthCheck = project.declarationOf(node.id).healthcheck !== undefined;
         return awaitStart({ node, hasHealthCheck, port: ports.get(node.id)?.[0]?.port ?? 0 }, signal);
       }),
     );
+    const others = containers.filter(({ service }) => !ports.has(service));
+    const described = others.map((other) => ({
+      ...other,
+      declared: project.declarationOf(other.service),
+      holder: holders.find(({ service }) => service === other.service)?.id,
+    }));
+    await awaitOneShotServices(described, signal);
     const failure = await findFailure(containers);
     if (failure !== undefined) throw new ChaosError('environment_failed', failure);
     for (const node of this.#nodes) node.watch();
-    const others = containers.filter(({ service }) => !ports.has(service));
     const states = await Promise.all(others.map(({ id }) => containerState(id)));
     if (states.every(isStopped)) this.bypasses = () => Promise.resolve([]);
     await this.#warnOfDenials();

@@ -11,7 +11,7 @@ import { howToAllow } from './allow-outside.ts';
 import { checkMounts, checkPublishedPorts } from './check-engine-access.ts';
 import { chownVolumes } from './chown-volumes.ts';
 import { ComposeCli } from './compose-cli.ts';
-import type { ComposeModel, ServiceContainer } from './compose-model.ts';
+import type { ComposeModel, Service, ServiceContainer } from './compose-model.ts';
 import { createNetworks, type Subnet } from './create-networks.ts';
 import { helperImage } from './helper-image.ts';
 import { isolateMounts } from './isolate-mounts.ts';
@@ -38,11 +38,12 @@ export interface ProjectOptions {
 export class ComposeProject {
   /** What Compose will run. It may be changed until {@link ComposeProject.up}. */
   readonly model: ComposeModel;
-  /** The services as the user wrote them. */
-  readonly declared: ComposeModel['services'];
   /** What differs from the user's file, as sentences. */
   readonly notes: string[] = [];
   readonly #options: ProjectOptions;
+  readonly #declared: ComposeModel['services'];
+  /** The service that each further replica is a copy of. */
+  #originals = new Map<string, string>();
   readonly #cli: ComposeCli;
   readonly #folder: string;
   readonly #name: string;
@@ -65,7 +66,7 @@ export class ComposeProject {
     this.#name = projectName(options.runId);
     this.#folder = dirname(resolve(options.files[0] ?? ''));
     this.model = model;
-    this.declared = structuredClone(model.services);
+    this.#declared = structuredClone(model.services);
   }
 
   /** Reads the files, builds or pulls the images, and isolates the services and their mounts. */
@@ -108,6 +109,11 @@ export class ComposeProject {
     return project;
   }
 
+  /** A service as the user wrote it. */
+  declarationOf(service: string): Service {
+    return this.#declared[this.#originals.get(service) ?? service] ?? {};
+  }
+
   imageOf(service: string): ImageConfig {
     return this.#images.get(service) ?? {};
   }
@@ -133,11 +139,11 @@ export class ComposeProject {
     };
     await checkMounts(this.model, this.#helperImage);
     await chownVolumes(this.model, runId, this.#helperImage);
-    const originals = splitReplicas(this.model);
+    this.#originals = splitReplicas(this.model);
     await start(`${this.#name}-holder`, holdersOf(this.model, this.#helperImage, labelsOf(runId)));
     const holders = await this.holders();
     this.#confined = holders
-      .map(({ id, service }) => ({ id, service: originals.get(service) ?? service }))
+      .map(({ id, service }) => ({ id, service: this.#originals.get(service) ?? service }))
       .filter(({ service }) => !allowOutside.includes(service));
     await confine(this.#confined, this.#subnets);
     await start(this.#name, joinHolders(this.model, holders, this.#options.isPodman));
