@@ -126,4 +126,9 @@ export interface NoteRecord {
 }
 
 /** The kinds of faults that end the processes of their nodes, and start them again at their own end. */
-export const KILLS: readonly string[] = ['kill', 'kill-all', 'power-loss', 'power-loss-all'];
+export const KILLS: readonly string[] = ['kill', 'power-loss'].flatMap((kind) => [
+  kind,
+  `${kind}-minority`,
+  `${kind}-majority`,
+  `${kind}-all`,
+]);

@@ -5,7 +5,15 @@ import type { NemesisContext } from './nemesis.ts';
 import { findRoles } from './roles.ts';
 
 /** The faults that take nodes away from the others, which should then go on without them. */
-const KINDS = ['partition-leader', 'partition-one', 'partition-halves', 'kill', 'pause'];
+const KINDS = [
+  'partition-leader',
+  'partition-one',
+  'partition-halves',
+  'kill',
+  'pause',
+  'kill-minority',
+  'pause-minority',
+];
 /** A fault is held for at most so many election timeouts of the system; fewer if it is not known to have elections. */
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 /** The new leader needs time to take writes that conflict with those of the old one. */

@@ -17,7 +17,7 @@ import { LOCAL_SHELL } from '../../environment/shell.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { bitFlip } from '../faults/bit-flip.ts';
 import { diskFull } from '../faults/disk-full.ts';
-import { powerLossAll } from '../faults/power-loss-all.ts';
+import { powerLossAll } from '../faults/several-power-losses.ts';
 import { truncate } from '../faults/truncate.ts';
 import type { Evidence } from '../injection.ts';
 import { ScriptedEnvironment } from '../scripted-environment.test.support.ts';

@@ -61,6 +61,30 @@ describe('kill-all', () => {
   });
 });
 
+describe('a fault on a share of the nodes', () => {
+  const plan = { target: LEADER, order: ['n5', 'n1', 'n4', 'n3', 'n2'] };
+
+  it.each([
+    ['kill-minority', ['n1', 'n5'], 'a minority killed: n1 (the leader), n5'],
+    ['kill-majority', ['n1', 'n5', 'n4'], 'a majority killed: n1 (the leader), n5, n4'],
+    ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
+    ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
+  ])('%s hits its target and the first others of five', async (kind, nodes, description) => {
+    const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
+    expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
+      { status: 'installed', nodes, description },
+    ]);
+  });
+
+  it('counts only if it reached every one of them', async () => {
+    const environment = new ScriptedEnvironment();
+    environment.kill = async (node) => void (node !== 'n5' && environment.down.add(node));
+    expect(await nest(environment, [{ kind: 'kill-majority', ...plan }])).toMatchObject([
+      { reason: 'n5 still responds' },
+    ]);
+  });
+});
+
 describe('a partition', () => {
   it('with a bridge leaves one follower all its links', async () => {
     const bridge = {

@@ -10,7 +10,6 @@ import { diskFreeze } from './disk-freeze.ts';
 import { diskFull } from './disk-full.ts';
 import { diskSlow } from './disk-slow.ts';
 import { jitter } from './jitter.ts';
-import { killAll } from './kill-all.ts';
 import { kill } from './kill.ts';
 import { latency } from './latency.ts';
 import { loss } from './loss.ts';
@@ -27,8 +26,9 @@ import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
 import { partitionOneWay } from './partition-one-way.ts';
 import { partitionOne } from './partition-one.ts';
 import { pause } from './pause.ts';
-import { powerLossAll } from './power-loss-all.ts';
 import { powerLoss } from './power-loss.ts';
+import { powerLossAll, powerLossOn } from './several-power-losses.ts';
+import { killAll, onShare } from './several-processes.ts';
 import { truncate } from './truncate.ts';
 
 interface Listing {
@@ -70,6 +70,12 @@ export const FAULTS: readonly Listing[] = [
   { fault: truncate(), group: 'disk' },
   { fault: cpuStarve },
   { fault: clockShift },
+  { fault: onShare('kill', 'minority') },
+  { fault: onShare('kill', 'majority') },
+  { fault: onShare('pause', 'minority') },
+  { fault: onShare('pause', 'majority') },
+  { fault: powerLossOn('minority') },
+  { fault: powerLossOn('majority') },
 ];
 
 /** The names of all built-in faults and of their groups. */

@@ -1,0 +1,79 @@
+// Kills and pauses of several nodes at once. After a kill, only what was written to a file survives.
+import type { Fault, FaultState } from '../fault.ts';
+import { lacking } from '../lacking.ts';
+import { ProcessWatch } from '../process-fault.ts';
+import { awaitAnswers } from '../roles.ts';
+import { allNodes, shareOfNodes, type Share, type SharePlan, type Victims } from '../victims.ts';
+
+interface SeveralState extends FaultState {
+  readonly watches: readonly ProcessWatch[];
+}
+
+const ACTIONS = {
+  kill: {
+    undo: 'restart',
+    happens: 'killed',
+    evidence: (names: string) => `no process of ${names} survived, and all were down at the same time`,
+  },
+  pause: {
+    undo: 'resume',
+    happens: 'paused',
+    evidence: (names: string) => `all processes of ${names} were stopped at the same time`,
+  },
+} as const;
+
+type Action = keyof typeof ACTIONS;
+
+export const killAll: Fault<object, SeveralState> = atOnce(
+  'kill-all',
+  'kill',
+  allNodes('all nodes killed at once'),
+);
+
+/** `kill-minority`, `pause-majority` and so on. */
+export function onShare(action: Action, share: Share): Fault<SharePlan, SeveralState> {
+  return atOnce(`${action}-${share}`, action, shareOfNodes(share, ACTIONS[action].happens));
+}
+
+function atOnce<Plan extends object>(
+  name: string,
+  action: Action,
+  victims: Victims<Plan>,
+): Fault<Plan, SeveralState> {
+  return {
+    ...victims,
+    name,
+    occupies: ['*'],
+    isSlow: true,
+    unsupported: (environment) => lacking(environment, action),
+    prepare: async (plan, context) => {
+      const state = await victims.prepare(plan, context);
+      const watches = state.nodes.map((node) => new ProcessWatch(context.environment, node, action));
+      return { ...state, watches };
+    },
+    start: async ({ nodes, watches }, context) => {
+      await Promise.all(watches.map((watch) => watch.lookBefore()));
+      await forAll(nodes, (node) => context.environment[action](node));
+      context.begins();
+      await Promise.all(watches.map((watch) => watch.lookAtStart()));
+    },
+    evidence: async ({ nodes, watches }) => {
+      const proofs = await Promise.all(watches.map((watch) => watch.evidence()));
+      const processes = proofs.reduce((sum, { measured }) => sum + Number(measured['processes'] ?? 0), 0);
+      const evidence = ACTIONS[action].evidence(nodes.join(', '));
+      const doubt = proofs.find(({ status }) => status !== 'installed');
+      return doubt ?? { status: 'installed', evidence, measured: { nodes: nodes.length, processes } };
+    },
+    stop: async ({ nodes, watches }, { environment }) => {
+      for (const watch of watches) watch.close();
+      await forAll(nodes, (node) => environment[ACTIONS[action].undo](node));
+    },
+    leftOver: (_, context) => awaitAnswers(context),
+  };
+}
+
+/** Unlike `Promise.all`, waits for every node, so that no kill is still under way when the restarts begin. */
+async function forAll(nodes: readonly string[], act: (node: string) => Promise<void>): Promise<void> {
+  for (const result of await Promise.allSettled(nodes.map(act)))
+    if (result.status === 'rejected') throw result.reason;
+}
