@@ -66,7 +66,7 @@ describe('a heap that is smaller than the memory limit', () => {
       import { hiddenQueue, queueEvents } from ${JSON.stringify(pathOf('large-states.test.support.ts'))};
       console.log(check(readHistory(queueEvents(1, 10816), queue).operations, hiddenQueue).reason);`;
     expect(run(['--input-type=module', '-e', program])).toMatchObject({ status: 0, stdout: 'memory\n' });
-  }, 30_000);
+  });
 
   it('ends the command with unknown if the history does not fit', () => {
     const list = Array.from({ length: 20_000 }, () => 1);
@@ -76,5 +76,5 @@ describe('a heap that is smaller than the memory limit', () => {
     const history = `${read.join('\n')}\n`.repeat(600);
     const { status, stdout } = run([pathOf('cli.ts'), 'check', '-', '--model', 'set'], history);
     expect([status, stdout]).toEqual([2, expect.stringMatching(/^unknown: the history does not fit/)]);
-  }, 30_000);
+  });
 });

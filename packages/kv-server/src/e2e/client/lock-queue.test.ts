@@ -27,7 +27,7 @@ const countingSocket: ClientOptions['connectSocket'] = (url, handlers) => {
   return { send: (frame, onSent) => socket.send(frame, () => onSent()), close, destroy: close };
 };
 
-beforeAll(async () => void (cluster = await startTestCluster()), 60_000);
+beforeAll(async () => void (cluster = await startTestCluster()));
 beforeEach(() => {
   const patience = { timeoutMs: 60_000, attemptTimeoutMs: 60_000 };
   client = createClient({ endpoints: cluster.endpoints, connectSocket: countingSocket, ...patience });

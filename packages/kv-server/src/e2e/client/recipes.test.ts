@@ -22,7 +22,7 @@ beforeAll(async () => {
   root = cluster.client;
   ({ token } = await cluster.createUser('app', [{ prefix: 'app/', access: 'readwrite' }]));
   user = await connectUser();
-}, 60_000);
+});
 beforeEach(() => {
   prefix = `app/${tests++}/`;
   kv = user.scope(prefix);

@@ -472,5 +472,4 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
   },
-  60_000,
 );

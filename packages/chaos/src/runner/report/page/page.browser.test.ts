@@ -304,5 +304,4 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
   },
-  60_000,
 );
