@@ -89,6 +89,7 @@ export const LAYERS = {
     'runner/run',
     'runner/report',
     'runner/verdict',
+    'runner/compat',
     ['runner/nemesis', 'runner/workloads'],
     ['runner/checkers', 'runner/generators', 'runner/clients', 'simulator/machine'],
     ['runner/environment', 'runner/history', 'simulator/engine'],

@@ -111,7 +111,7 @@ export async function runScenario(
         keys: 24,
         minOperations: 10,
         operationTimeoutMs: 10_000,
-        leaderTimeoutMs: launch === 'hangs' ? 5000 : TIMEOUT_MS,
+        startTimeoutMs: launch === 'hangs' ? 5000 : TIMEOUT_MS,
         callTimeoutMs: 5 * TIMEOUT_MS,
         hasRaftLogs: false,
       },

@@ -6,8 +6,7 @@ import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
 import { list, SETTINGS, whole } from '../runner/run/settings.ts';
 import { describeUnknown, nearestName } from '../util/unknown-names.ts';
 import { isolationLevel } from '../runner/workloads/options.ts';
-import { WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
-import type { WorkloadName } from '../runner/workloads/workload.ts';
+import { WORKLOAD_NAMES, type WorkloadName } from '../runner/workloads/workload-names.ts';
 
 /** Each is a test file in `examples`. */
 export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] as const;

@@ -25,7 +25,11 @@ import { seaworthyServer } from '../seaworthy/system/server.ts';
 import { seaworthyWorkloadClient } from '../seaworthy/system/workload-client.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { pauseFor } from '../util/pause-for.ts';
-import { KEY_WORKLOAD_NAMES, KEYS_WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
+import {
+  isOrderedKeysName,
+  SINGLE_KEY_WORKLOAD_NAMES,
+  ORDERED_KEYS_WORKLOAD_NAMES,
+} from '../runner/workloads/workload-names.ts';
 import { faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { commandOfClient, sshOf } from './test-of-settings.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';
@@ -76,7 +80,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
       : {
           makeClient: operators.makeClient,
           operationTimeoutMs: OPERATION_TIMEOUT_MS,
-          windUp: () => operators.tearDown(),
+          finalCheck: () => operators.tearDown(),
         }),
     seed,
     timeLimitSeconds: timeLimit,
@@ -89,7 +93,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
 /** The workload, and the kind of client that can perform it. */
 function clientsOf(
   settings: RunSettings,
-): Pick<Experiment, 'workload' | 'besides' | 'client' | 'makeClient'> {
+): Pick<Experiment, 'workload' | 'extraWorkloads' | 'client' | 'makeClient'> {
   const { system, api, client, operators, timeLimit = TIME_LIMIT } = settings;
   const workload = workloadOfSettings(settings) ?? 'kv';
   const name = settings.workload ?? 'kv';
@@ -104,18 +108,17 @@ function clientsOf(
     throw new ChaosError('bad_arguments', `--workload: the system naive has no ${name}`);
   if (system === 'naive') return { workload, makeClient: () => new HttpClient() };
   if (api === 'etcd') return { workload, makeClient: () => new EtcdClient() };
-  if (!hasEveryApi && !KEYS_WORKLOAD_NAMES.some((each) => each === name))
-    return { workload, client: seaworthyWorkloadClient(name) };
+  if (!hasEveryApi && !isOrderedKeysName(name)) return { workload, client: seaworthyWorkloadClient(name) };
   const hasAll = settings.workload === undefined && operators !== true && timeLimit <= ORDERED_KEYS_LIMIT;
   return {
     workload,
     makeClient: () => new SeaworthyClient(),
-    ...(hasAll ? { besides: [...KEYS_WORKLOAD_NAMES, 'list-append'] } : {}),
+    ...(hasAll ? { extraWorkloads: [...ORDERED_KEYS_WORKLOAD_NAMES, 'list-append'] } : {}),
   };
 }
 
 function usesSingleKeys({ workload = 'kv' }: RunSettings): boolean {
-  return KEY_WORKLOAD_NAMES.some((name) => name === workload);
+  return SINGLE_KEY_WORKLOAD_NAMES.some((name) => name === workload);
 }
 
 function nemesisOf(settings: RunSettings, seed: number, plan: FaultPlan | undefined): Nemesis {

@@ -2,8 +2,7 @@ import { ChaosError } from '../errors.ts';
 import { atIsolation } from '../runner/run/recorded-workload.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
-import { workloads } from '../runner/workloads/workloads.ts';
-import type { BuiltInWorkloadName } from '../runner/workloads/workload.ts';
+import { workloads, type BuiltInWorkloadName } from '../runner/workloads/workloads.ts';
 import type { RunSettings } from './options.ts';
 
 const WITH_CONSISTENCY = ['set', 'queue', 'counter'];

@@ -50,7 +50,8 @@ export type { TrafficFaultOptions } from './nemesis/traffic-fault.ts';
 export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
 export type { Evidence, Measured } from './nemesis/injection.ts';
 
-export { workloads } from './workloads/workloads.ts';
+export { workloads, type BuiltInWorkloadName } from './workloads/workloads.ts';
+export type { WorkloadName } from './workloads/workload-names.ts';
 export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './workloads/options.ts';
 export type { BankOptions } from './workloads/bank/bank-workload.ts';
 export type { TransactionOptions } from './workloads/transactions/transaction-workload.ts';
@@ -66,13 +67,7 @@ export type {
   Wait,
 } from './generators/generator.ts';
 export type { PerKeyOptions } from './generators/per-key.ts';
-export {
-  defineWorkload,
-  type BuiltInWorkloadName,
-  type FinalOperations,
-  type Workload,
-  type WorkloadName,
-} from './workloads/workload.ts';
+export { defineWorkload, type FinalOperations, type Workload } from './workloads/workload.ts';
 
 export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
 export type { CompletedOperation } from './history/completed-operation.ts';

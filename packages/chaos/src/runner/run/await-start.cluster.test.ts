@@ -8,7 +8,7 @@ import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { defineSystem } from '../environment/define-system.ts';
 import { executeExperiment } from './run-experiment.ts';
 
-async function run(script: string, leaderTimeoutMs: number): Promise<unknown> {
+async function run(script: string, startTimeoutMs: number): Promise<unknown> {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-start-'));
   onTestFinished(() => rm(store, { recursive: true }));
   const system = defineSystem({
@@ -19,7 +19,7 @@ async function run(script: string, leaderTimeoutMs: number): Promise<unknown> {
   });
   return await executeExperiment(
     {
-      ...{ name: 'broken', nodes: ['n1', 'n2'], seed: 1, workload: 'register', leaderTimeoutMs },
+      ...{ name: 'broken', nodes: ['n1', 'n2'], seed: 1, workload: 'register', startTimeoutMs },
       ...{ timeLimitSeconds: 1, concurrency: 1, ratePerSecond: 1 },
       makeEnvironment: (options) => chooseEnvironment('local', { ...options, system }),
       client: () => ({ invoke: () => ({ type: 'fail' }) }),

@@ -42,7 +42,7 @@ async function run(isShared: boolean, changes: Partial<Experiment> = {}): Promis
       ...{ name: 'beside', nodes: ['n1', 'n2', 'n3'], seed: 1, hasRaftLogs: false },
       ...{
         workload: 'kv',
-        besides: ['list-append'],
+        extraWorkloads: ['list-append'],
         timeLimitSeconds: 150,
         concurrency: 2,
         ratePerSecond: 1e4,

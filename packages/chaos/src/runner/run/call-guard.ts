@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { ChaosError } from '../../errors.ts';
-import { GRACE_MS, MAX_TIMER_MS } from '../../util/deadline.ts';
+import { awaitWithin, GRACE_MS, MAX_TIMER_MS } from '../../util/deadline.ts';
 import { formatDuration } from '../../util/temporal.ts';
 
 /** Shorter than the grace of a `withDeadline` around the call, so that the guard's error, which names the call, comes first. */
@@ -44,38 +44,26 @@ export class CallGuard {
     if (this.#isClosed) return Promise.reject(ended());
     // One signal may serve a call to every node.
     if (signal !== undefined) setMaxListeners(0, signal);
-    return new Promise<Result>((resolve, reject) => {
-      const release = (): void => {
-        clearTimeout(timer);
-        clearTimeout(grace);
-        signal?.removeEventListener('abort', onAbort);
-        this.#pending.delete(onClose);
-      };
-      const giveUp = (how: string): void => {
-        release();
-        const text = `${name} did not return ${how}`;
-        if (!isQuery || !this.#settled.has(name)) this.#problems.set(name, text);
-        reject(new ChaosError('no_answer', text));
-      };
-      const onClose = (): void => {
-        release();
-        reject(ended());
-      };
-      const onAbort = (): void => {
-        grace = setTimeout(() => giveUp('after its signal was aborted'), CALL_GRACE_MS);
-      };
-      let grace: NodeJS.Timeout | undefined;
-      const timer = setTimeout(() => giveUp(`within ${formatDuration(timeoutMs)}`), timeoutMs);
+    let onClose: () => void;
+    const work = new Promise<Result>((resolve, reject) => {
+      onClose = () => reject(ended());
       this.#pending.add(onClose);
-      if (signal?.aborted === true) onAbort();
-      else signal?.addEventListener('abort', onAbort, { once: true });
       const settle = (): void => {
-        release();
         this.#settled.add(name);
         if (isQuery) this.#problems.delete(name);
       };
       void (async () => await act())().finally(settle).then(resolve, reject);
     });
+    const onExpiry = (reason: 'timeout' | 'abort'): never => {
+      const how =
+        reason === 'timeout' ? `within ${formatDuration(timeoutMs)}` : 'after its signal was aborted';
+      const text = `${name} did not return ${how}`;
+      if (!isQuery || !this.#settled.has(name)) this.#problems.set(name, text);
+      throw new ChaosError('no_answer', text);
+    };
+    return awaitWithin(work, { timeoutMs, signal, graceMs: CALL_GRACE_MS, onExpiry }).finally(() =>
+      this.#pending.delete(onClose),
+    );
   }
 
   /** Records that a call returned an invalid value, and returns the error to throw. */

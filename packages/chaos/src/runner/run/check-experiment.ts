@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 
+import { extraWorkloadsOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import { RULES } from '../history/run-notes.ts';
@@ -9,10 +10,30 @@ import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import type { Experiment } from './experiment.ts';
 
 const KNOWN: Record<keyof Experiment, true> = {
-  ...{ name: true, nodes: true, makeEnvironment: true, makeClient: true, workload: true, besides: true },
-  ...{ nemesis: true, seed: true, timeLimitSeconds: true, concurrency: true, ratePerSecond: true },
-  ...{ operationTimeoutMs: true, minOperations: true, keys: true, hasRaftLogs: true, quietMs: true },
-  ...{ leaderTimeoutMs: true, callTimeoutMs: true, windUp: true, client: true, waive: true },
+  name: true,
+  nodes: true,
+  makeEnvironment: true,
+  client: true,
+  makeClient: true,
+  workload: true,
+  extraWorkloads: true,
+  nemesis: true,
+  seed: true,
+  timeLimitSeconds: true,
+  concurrency: true,
+  ratePerSecond: true,
+  operationTimeoutMs: true,
+  minOperations: true,
+  waive: true,
+  keys: true,
+  hasRaftLogs: true,
+  quietMs: true,
+  startTimeoutMs: true,
+  callTimeoutMs: true,
+  finalCheck: true,
+  besides: true,
+  leaderTimeoutMs: true,
+  windUp: true,
 };
 
 /** Fails with `bad_arguments` where an experiment cannot be carried out as it is, before anything is started. */
@@ -25,9 +46,9 @@ export function checkExperiment(experiment: Experiment): void {
     throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);
   checkClient(experiment);
   const main = resolveWorkload(experiment);
-  if (experiment.besides?.includes('list-append') === true && main?.storeModel === undefined)
+  if (extraWorkloadsOf(experiment)?.includes('list-append') === true && main?.storeModel === undefined)
     throw wrong(
-      'besides',
+      'extraWorkloads',
       'list-append beside kv or register',
       `it beside ${main?.name ?? (workload as string)}`,
     );
@@ -45,13 +66,15 @@ export function checkExperiment(experiment: Experiment): void {
     throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
 }
 
-function checkClient({ client, makeClient, besides = [] }: Experiment): void {
+function checkClient(experiment: Experiment): void {
+  const { client, makeClient } = experiment;
   if ((client === undefined) === (makeClient === undefined))
     throw wrong('client', 'exactly one of client and makeClient', client === undefined ? 'neither' : 'both');
   if (client === undefined) return;
   if (typeof client !== 'function')
     throw wrong('client', 'a function that connects to a node', inspect(client, { depth: 0 }));
-  if (besides.length > 0) throw wrong('besides', 'makeClient for workloads of ordered keys', 'client');
+  if ((extraWorkloadsOf(experiment) ?? []).length > 0)
+    throw wrong('extraWorkloads', 'makeClient for workloads of ordered keys', 'client');
 }
 
 /** Validates the options of a run; fails with `bad_arguments`. */

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 
 import { Recorder, type Invocation, type KeysInvocation } from '../history/recorder.ts';
 import { readShape } from '../history/schema.ts';
-import { makeStoreGenerator } from '../workloads/single-key/make-store-generator.ts';
 import { CompletionValidator } from './completion-validator.ts';
 
 const READ: Invocation = { f: 'read', key: 'r', value: null };
@@ -16,7 +15,7 @@ const LOCK: KeysInvocation = {
 };
 
 const validator = (name: 'kv' | 'register' = 'register'): CompletionValidator =>
-  new CompletionValidator(makeStoreGenerator(name, { seed: 1 }));
+  new CompletionValidator({ storeModel: name });
 
 const mistake = (message: RegExp): unknown =>
   expect.objectContaining({ code: 'bad_client', message: expect.stringMatching(message) as string });
@@ -26,7 +25,7 @@ function recorded(invocation: Invocation, returned: unknown): unknown {
   const lines: string[] = [];
   const recorder = new Recorder({ write: (line) => void lines.push(line), end: () => Promise.resolve() });
   recorder.invoke(7, invocation);
-  recorder.complete(7, validator().ofKey(invocation, returned));
+  recorder.complete(7, validator().validate(invocation, returned));
   const event: unknown = JSON.parse(lines[1] ?? '');
   expect(readShape(event)).toMatchObject({ ok: true });
   return event;
@@ -48,18 +47,20 @@ describe('what a client returns', () => {
   });
 
   it.each([[true], [[3]], [{ v: 3 }], [Buffer.from('3')], [NaN]])('is refused for a read of %o', (value) => {
-    expect(() => validator().ofKey(READ, { type: 'ok', value })).toThrow(
+    expect(() => validator().validate(READ, { type: 'ok', value })).toThrow(
       mistake(/value of read r: expected/),
     );
   });
 
   it('is refused where the workload writes no numbers', () => {
     const get: Invocation = { ...READ, f: 'get' };
-    expect(() => validator('kv').ofKey(get, { type: 'ok', value: 3 })).toThrow(mistake(/get r: .*found 3/));
+    expect(() => validator('kv').validate(get, { type: 'ok', value: 3 })).toThrow(
+      mistake(/get r: .*found 3/),
+    );
   });
 
   it.each([1, 'OK', { rowCount: 1 }])('is not taken for a refused cas: %o', (value) => {
-    expect(() => validator().ofKey(CAS, { type: 'ok', value })).toThrow(
+    expect(() => validator().validate(CAS, { type: 'ok', value })).toThrow(
       mistake(/cas r \[1,2\]: expected true or/),
     );
   });
@@ -67,7 +68,7 @@ describe('what a client returns', () => {
   it.each([undefined, null, 3, {}, { type: 'success' }, { type: 'ok', revision: 'x' }])(
     'must be a completion, unlike %o',
     (returned) => {
-      expect(() => validator().ofKey(WRITE, returned)).toThrow(mistake(/of write r 3: expected/));
+      expect(() => validator().validate(WRITE, returned)).toThrow(mistake(/of write r 3: expected/));
     },
   );
 
@@ -90,19 +91,20 @@ describe('what a client returns', () => {
 
   it.each([READ, CAS])('may lack the value of a $f sometimes, but not always', (invocation) => {
     const checked = validator();
-    checked.ofKey(invocation, { type: 'ok' });
-    checked.ofKey(invocation, { type: 'ok', value: undefined });
+    checked.validate(invocation, { type: 'ok' });
+    checked.validate(invocation, { type: 'ok', value: undefined });
     expect(() => checked.expectValues()).toThrow(mistake(/never returned a value/));
-    checked.ofKey(invocation, { type: 'ok', value: invocation === CAS ? true : 1 });
-    checked.ofKey(invocation, { type: 'ok' });
+    checked.validate(invocation, { type: 'ok', value: invocation === CAS ? true : 1 });
+    checked.validate(invocation, { type: 'ok' });
     expect(() => checked.expectValues()).not.toThrow();
   });
 
   it('must be the answer that belongs to a request of ordered keys', () => {
+    const keys = new CompletionValidator({ usesOrderedKeys: true });
     const answer = { did: 'lock', key: 'l/1', token: 4 };
-    expect(validator().ofKeys(LOCK, { type: 'ok', answer })).toEqual({ type: 'ok', answer });
+    expect(keys.validate(LOCK, { type: 'ok', answer })).toEqual({ type: 'ok', answer });
     const asText = { type: 'ok', answer: { ...answer, token: '4' } };
-    expect(() => validator().ofKeys(LOCK, asText)).toThrow(mistake(/answer\.token of lock l/));
-    expect(() => validator().ofKeys(LOCK, { type: 'ok' })).toThrow(mistake(/answer of lock l/));
+    expect(() => keys.validate(LOCK, asText)).toThrow(mistake(/answer\.token of lock l/));
+    expect(() => keys.validate(LOCK, { type: 'ok' })).toThrow(mistake(/answer of lock l/));
   });
 });

@@ -6,10 +6,14 @@ import { toJson } from '../history/to-json.ts';
 import { showValue } from '../../util/show-value.ts';
 import { ANSWER_SCHEMAS } from '../workloads/ordered-keys/answer-schema.ts';
 import { yesOrNo } from '../workloads/results.ts';
-import type { StoreGenerator } from '../workloads/single-key/store-generator.ts';
-import { DEFAULT_READS, type Workload } from '../workloads/workload.ts';
+import { decode } from '../workloads/single-key/decode.ts';
+import { DEFAULT_READS, type ClientActivity } from '../workloads/workload.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
+type ValidatedWorkload = Pick<
+  ClientActivity,
+  'storeModel' | 'usesOrderedKeys' | 'results' | 'reads' | 'isolation'
+>;
 type Common = Pick<Completion, 'type' | 'node' | 'revision' | 'error'>;
 
 /** The fields that the recorder sets. A client that returns `{ ...operation, type }` must not overwrite them. */
@@ -21,16 +25,28 @@ const INTERPRETED = new Set(['type', 'value', 'current', 'answer', 'since', 'nod
  * would make a healthy system look broken; it fails with `bad_client` instead.
  */
 export class CompletionValidator {
-  readonly #workload: Pick<StoreGenerator, 'model' | 'decode'>;
+  readonly #workload: ValidatedWorkload;
+  readonly #acceptsDriverBooleans: boolean;
   /** For reads and compare-and-set: whether any `ok` completion had a value. */
   readonly #hadValue = new Map<string, boolean>();
 
-  constructor(workload: Pick<StoreGenerator, 'model' | 'decode'>) {
+  /** `acceptsDriverBooleans`: whether the result of a `cas` may be 1 or `OK` in place of true. */
+  constructor(workload: ValidatedWorkload, acceptsDriverBooleans = false) {
     this.#workload = workload;
+    this.#acceptsDriverBooleans = acceptsDriverBooleans;
   }
 
-  /** Converts the result of `invoke` to the recorded completion. */
-  ofKey(invocation: Invocation, returned: unknown): Completion {
+  /** Converts what the client returned to a completion, in the form that the history has for this workload. */
+  validate(operation: Operation, returned: unknown): Completion & Pick<KeysCompletion, 'since'> {
+    const { usesOrderedKeys = false, storeModel } = this.#workload;
+    if (usesOrderedKeys) return ofOrderedKeys(operation as KeysInvocation, returned);
+    if (storeModel === undefined) return this.#ofOperation(operation, returned);
+    const invocation = { value: null, ...operation } as Invocation;
+    const converts = this.#acceptsDriverBooleans && invocation.f === 'cas';
+    return this.#ofSingleKey(invocation, converts ? withBoolean(invocation, returned) : returned);
+  }
+
+  #ofSingleKey(invocation: Invocation, returned: unknown): Completion {
     const common = commonFields(invocation, returned);
     if (common.type !== 'ok') return common;
     const { value, current } = returned as Fields;
@@ -54,25 +70,15 @@ export class CompletionValidator {
     // The value of a write's completion is the written one.
     else if (value !== undefined) result = { result: asJson(value) };
     return {
-      ...toCompletion(invocation, { ...common, ...stored }, (text) => this.#workload.decode(text)),
+      ...toCompletion(invocation, { ...common, ...stored }, (text) =>
+        decode(this.#workload.storeModel ?? 'kv', text),
+      ),
       ...result,
     };
   }
 
-  /** As {@link ofKey}. A connection's outcome has the operation's value by default, which for `cas` says nothing. */
-  ofConnectionKey(invocation: Invocation, returned: unknown): Completion {
-    if (invocation.f !== 'cas' || commonFields(invocation, returned).type !== 'ok')
-      return this.ofKey(invocation, returned);
-    const { value } = returned as Fields;
-    return this.ofKey(invocation, { ...(returned as Fields), value: convert(invocation, value, yesOrNo) });
-  }
-
-  /** Converts the outcome of an operation of any other workload to the recorded completion. */
-  ofOperation(
-    operation: Operation,
-    returned: unknown,
-    { results = {}, reads = DEFAULT_READS, isolation }: Pick<Workload, 'results' | 'reads' | 'isolation'>,
-  ): Completion {
+  #ofOperation(operation: Operation, returned: unknown): Completion {
+    const { results = {}, reads = DEFAULT_READS, isolation } = this.#workload;
     let common: Completion = commonFields(operation, returned);
     if (common.type !== 'ok') return common;
     if (isolation !== undefined && operation.f === 'txn')
@@ -85,17 +91,6 @@ export class CompletionValidator {
     // Only an operation that has no argument may leave out a result that needs conversion.
     const given = value === undefined && operation.value === undefined ? null : value;
     return { ...common, value: convert(operation, given, conversion ?? ((json) => json)) };
-  }
-
-  /** Validates the result of `call`. */
-  ofKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
-    const common = commonFields(invocation, returned);
-    const { answer, since } = returned as KeysCompletion;
-    if (common.type !== 'ok') return { ...common, ...(typeof since === 'number' ? { since } : {}) };
-    const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
-    if (issue === undefined && answer !== undefined) return { ...common, answer };
-    const field = ['answer', ...(issue?.path ?? [])].join('.');
-    throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
   }
 
   /**
@@ -117,10 +112,10 @@ export class CompletionValidator {
     this.#hadValue.set(f, hasValue || this.#hadValue.get(f) === true);
   }
 
-  /** As text, which {@link StoreGenerator.decode} takes. A number comes out of that as it went in. */
+  /** As text, which {@link decode} takes. A number comes out of that as it went in. */
   #storedValue(invocation: Invocation, field: string, value: unknown): string | null {
     if (value === null || typeof value === 'string') return value;
-    const hasNumbers = this.#workload.model === 'register';
+    const hasNumbers = this.#workload.storeModel === 'register';
     const isNumber = typeof value === 'number' || typeof value === 'bigint';
     if (hasNumbers && isNumber && Number.isFinite(Number(value))) return String(value);
     throw mistake(
@@ -130,6 +125,23 @@ export class CompletionValidator {
       value,
     );
   }
+}
+
+/** A connection's outcome has the operation's value by default, which for `cas` says nothing. */
+function withBoolean(invocation: Invocation, returned: unknown): unknown {
+  if (commonFields(invocation, returned).type !== 'ok') return returned;
+  const fields = returned as Fields;
+  return { ...fields, value: convert(invocation, fields['value'], yesOrNo) };
+}
+
+function ofOrderedKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
+  const common = commonFields(invocation, returned);
+  const { answer, since } = returned as KeysCompletion;
+  if (common.type !== 'ok') return { ...common, ...(typeof since === 'number' ? { since } : {}) };
+  const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
+  if (issue === undefined && answer !== undefined) return { ...common, answer };
+  const field = ['answer', ...(issue?.path ?? [])].join('.');
+  throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
 }
 
 /** The type, the optional details, and further fields of the client's own, all in a form that the history file can hold. */

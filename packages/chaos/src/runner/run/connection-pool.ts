@@ -1,118 +1,101 @@
-import { performance } from 'node:perf_hooks';
-
-import type { IsolationLevel } from '@seaworthy/porcupine';
-
-import type { Client, Connection } from '../clients/connection.ts';
-import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
+import type { Connection } from '../clients/connection.ts';
+import { CONNECT_MS, LIFECYCLE_MS, type ClientWorkload, type Connector } from '../clients/connector.ts';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, describeClientError, messageOf } from '../../errors.ts';
 import type { Operation } from '../history/operation.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import { definedOf } from '../../util/defined-of.ts';
-import { pauseFor } from '../../util/pause-for.ts';
+import { retry } from '../../util/retry.ts';
 import { showValue } from '../../util/show-value.ts';
-import { LIFECYCLE_MS, RETRY_MS, type ClientPool } from './client-pool.ts';
+
+/** The pause before a set-up, an initial or a final operation is tried again. */
+export const RETRY_MS = 100;
 
 export interface ConnectionPoolOptions {
-  readonly client: Client;
-  readonly operationTimeoutMs: number;
+  readonly connector: Connector;
+  /** The number of processes, without the readers. */
+  readonly processes: number;
+  readonly workloadOf: (process: number) => ClientWorkload;
   /** How long `setup` is retried. */
   readonly readyTimeoutMs: number;
-  readonly directory: string | undefined;
-  readonly isolation: IsolationLevel | undefined;
   /** Receives each `bad_client` error, also one that comes after its deadline. */
   readonly onMisuse: (error: ChaosError) => void;
 }
 
-/** The least deadline for opening a connection, which may start a program, and for closing one. */
-const CONNECT_MS = 5_000;
-const NEVER = new AbortController().signal;
-
-/** One {@link Connection} for each process, opened on demand and replaced after a throw or a timeout. */
-export class ConnectionPool implements ClientPool {
+/**
+ * Holds one {@link Connection} for each process, and gives each call a deadline. Process i connects to node i mod n
+ * when it first needs to, and gets a new connection after a throw or a timeout. A cluster-aware connection is opened
+ * at the start and kept. Process 0 performs `setup` and `teardown`.
+ */
+export class ConnectionPool {
   readonly #options: ConnectionPoolOptions;
+  readonly #connector: Connector;
   readonly #connections = new Map<number, Connection>();
   /** How many nodes each process has moved on from its own. */
   readonly #moves = new Map<number, number>();
-  readonly #readers = new Map<number, Endpoint>();
+  readonly #readers = new Map<number, readonly NodeAddress[]>();
   readonly #closing = new Set<Promise<unknown>>();
-  #nodes: readonly Endpoint[] = [];
+  #nodes: readonly NodeAddress[] = [];
   #hasTeardown = false;
   #isMisused = false;
 
   constructor(options: ConnectionPoolOptions) {
     this.#options = options;
+    this.#connector = options.connector;
   }
 
-  async open(nodes: readonly NodeAddress[], now: AbortSignal): Promise<void> {
-    const { readyTimeoutMs } = this.#options;
-    this.#nodes = nodes.map(endpointOf);
-    const end = performance.now() + readyTimeoutMs;
-    while (!now.aborted) {
-      try {
-        const connection = await this.#connect(0, now);
-        // One node that never answers must leave time for the others.
-        const timeoutMs = Math.max(CONNECT_MS, readyTimeoutMs / 2);
-        await this.#call(timeoutMs, now, (signal) => connection.setup?.(signal));
-        this.#hasTeardown = connection.teardown !== undefined;
-        break;
-      } catch (cause) {
-        if (isMisuse(cause)) throw cause;
-        if (performance.now() >= end && !now.aborted) {
-          const what = this.#connections.has(0)
-            ? "the client's setup() failed"
-            : 'the client could not connect';
-          const message = `${what} for ${readyTimeoutMs} ms, last at ${this.nodeOf(0)}: ${messageOf(cause)}`;
-          throw new ChaosError('environment_failed', message, { cause });
-        }
-        this.moveOn(0);
-        await pauseFor(RETRY_MS, now);
-      }
-    }
-    this.moveBack();
+  /** Includes the client's `setup`. */
+  async open(nodes: readonly NodeAddress[], signal: AbortSignal): Promise<void> {
+    this.#nodes = nodes;
+    if (this.#connector.isClusterAware) await this.#openAll(signal);
+    else if (!signal.aborted) await this.#setUpOnAnyNode(signal);
   }
 
-  addReader(process: number, [node]: readonly NodeAddress[]): Promise<void> {
-    this.#readers.set(process, endpointOf(node as NodeAddress));
-    return Promise.resolve();
+  /** Adds a process that talks to the first of `nodes` alone. */
+  addReader(process: number, nodes: readonly NodeAddress[]): void {
+    this.#readers.set(process, nodes);
   }
 
-  nodeOf(process: number): string {
-    return this.#endpointOf(process).id;
+  /** The node that the process talks to, if the runner chooses it. */
+  nodeOf(process: number): string | undefined {
+    const isChosen = !this.#connector.isClusterAware || this.#readers.has(process);
+    return isChosen ? this.#preferredNodes(process)[0]?.id : undefined;
   }
 
-  async invoke(process: number, operation: Operation, now: AbortSignal): Promise<unknown> {
+  /** Resolves to what the client returned, unvalidated. A rejection leaves the outcome unknown. */
+  async invoke(process: number, operation: Operation, signal: AbortSignal): Promise<unknown> {
     let connection: Connection;
     try {
-      connection = await this.#connect(process, now);
+      connection = await this.#connect(process, signal);
     } catch (error) {
       return { type: 'fail', error: `cannot connect: ${describeClientError(error)}` };
     }
     let deadline: AbortSignal | undefined;
     try {
-      const outcome = await this.#call(this.#options.operationTimeoutMs, now, (signal) =>
-        connection.invoke(operation, (deadline = signal)),
+      const outcome = await this.#call(this.#connector.invokeTimeoutMs, signal, (late) =>
+        connection.invoke(operation, (deadline = late)),
       );
       // A connection that gave up at its deadline may still receive the answer, and take it for the next one.
-      if (deadline?.aborted === true) this.#discard(process);
+      if (deadline?.aborted === true) this.#replace(process);
       return outcome;
     } catch (error) {
-      this.#discard(process);
+      this.#replace(process);
       throw error;
     }
   }
 
+  /** Lets the process try the next node. A cluster-aware connection does that by itself. */
   moveOn(process: number): void {
-    this.#discard(process);
+    this.#replace(process);
     this.#moves.set(process, (this.#moves.get(process) ?? 0) + 1);
   }
 
   /** Returns every process to its own node. */
   moveBack(): void {
-    for (const process of this.#moves.keys()) this.#discard(process);
+    for (const process of this.#moves.keys()) this.#replace(process);
     this.#moves.clear();
   }
 
+  /** Includes the client's `teardown`. */
   async close(): Promise<void> {
     try {
       if (this.#hasTeardown && !this.#isMisused) await this.#tearDown();
@@ -122,37 +105,75 @@ export class ConnectionPool implements ClientPool {
     }
   }
 
+  async #openAll(signal: AbortSignal): Promise<void> {
+    const first = await this.#connect(0);
+    this.#hasTeardown = first.teardown !== undefined;
+    for (let process = 1; process < this.#options.processes; process++) await this.#connect(process);
+    await first.setup?.(signal);
+  }
+
+  /** Tries one node after another, since only a primary may accept the set-up. */
+  async #setUpOnAnyNode(signal: AbortSignal): Promise<void> {
+    const { readyTimeoutMs } = this.#options;
+    // One node that never answers must leave time for the others.
+    const attemptMs = Math.max(CONNECT_MS, readyTimeoutMs / 2);
+    const setUp = async (attempt: number): Promise<void> => {
+      if (attempt > 1) this.moveOn(0);
+      const connection = await this.#connect(0, signal);
+      await this.#call(attemptMs, signal, (late) => connection.setup?.(late));
+      this.#hasTeardown = connection.teardown !== undefined;
+    };
+    const isRetryable = (error: unknown): boolean => !isMisuse(error);
+    try {
+      await retry(setUp, { timeoutMs: readyTimeoutMs, intervalMs: RETRY_MS, signal, isRetryable });
+    } catch (cause) {
+      if (isMisuse(cause)) throw cause;
+      if (!signal.aborted) {
+        const what = this.#connections.has(0)
+          ? "the client's setup() failed"
+          : 'the client could not connect';
+        const message = `${what} for ${readyTimeoutMs} ms, last at ${this.nodeOf(0) ?? ''}: ${messageOf(cause)}`;
+        throw new ChaosError('environment_failed', message, { cause });
+      }
+    }
+    this.moveBack();
+  }
+
   /** Tries each node once, since only a primary may accept it. */
   async #tearDown(): Promise<void> {
-    const end = performance.now() + LIFECYCLE_MS;
-    for (let attempt = 1; ; attempt++) {
-      try {
-        const connection = await this.#connect(0, NEVER);
-        await this.#call(LIFECYCLE_MS, NEVER, (signal) => connection.teardown?.(signal));
-        return;
-      } catch (cause) {
-        if (attempt > this.#nodes.length || performance.now() > end)
-          throw new ChaosError('environment_failed', `the client's teardown() failed: ${messageOf(cause)}`, {
-            cause,
-          });
-        this.moveOn(0);
-      }
+    let retries = this.#connector.isClusterAware ? 0 : this.#nodes.length;
+    const tearDown = async (attempt: number): Promise<void> => {
+      if (attempt > 1) this.moveOn(0);
+      const connection = await this.#connect(0);
+      await this.#call(LIFECYCLE_MS, undefined, (late) => connection.teardown?.(late));
+    };
+    try {
+      await retry(tearDown, { timeoutMs: LIFECYCLE_MS, intervalMs: 0, isRetryable: () => retries-- > 0 });
+    } catch (cause) {
+      throw new ChaosError('environment_failed', `the client's teardown() failed: ${messageOf(cause)}`, {
+        cause,
+      });
     }
   }
 
-  #endpointOf(process: number): Endpoint {
-    const position = (process + (this.#moves.get(process) ?? 0)) % this.#nodes.length;
-    return this.#readers.get(process) ?? (this.#nodes[position] as Endpoint);
+  #preferredNodes(process: number): readonly NodeAddress[] {
+    const first = (process + (this.#moves.get(process) ?? 0)) % this.#nodes.length;
+    return this.#readers.get(process) ?? [...this.#nodes.slice(first), ...this.#nodes.slice(0, first)];
   }
 
-  async #connect(process: number, now: AbortSignal): Promise<Connection> {
+  async #connect(process: number, signal?: AbortSignal): Promise<Connection> {
     const known = this.#connections.get(process);
     if (known !== undefined) return known;
-    const { client, operationTimeoutMs: timeoutMs, directory, isolation } = this.#options;
-    const context = { process, nodes: this.#nodes, timeoutMs, ...definedOf({ directory, isolation }) };
-    const opening = (async () => checkConnection(await client(this.#endpointOf(process), context)))();
+    const clientProcess = {
+      process,
+      workload: this.#options.workloadOf(process),
+      nodes: this.#nodes,
+      preferredNodes: this.#preferredNodes(process),
+      isReader: this.#readers.has(process),
+    };
+    const opening = (async () => checkConnection(await this.#connector.connect(clientProcess)))();
     try {
-      const connection = await this.#call(Math.max(CONNECT_MS, timeoutMs), now, () => opening);
+      const connection = await this.#call(this.#connector.connectTimeoutMs, signal, () => opening);
       this.#connections.set(process, connection);
       return connection;
     } catch (error) {
@@ -164,6 +185,11 @@ export class ConnectionPool implements ClientPool {
     }
   }
 
+  /** The next operation of the process opens a new connection. A cluster-aware one stays, with its sessions and watches. */
+  #replace(process: number): void {
+    if (!this.#connector.isClusterAware) this.#discard(process);
+  }
+
   #discard(process: number): void {
     const connection = this.#connections.get(process);
     this.#connections.delete(process);
@@ -172,7 +198,9 @@ export class ConnectionPool implements ClientPool {
 
   /** Closing goes on in the background, since it may hang as long as the node is unreachable. */
   #close(connection: Connection): void {
-    const closed: Promise<unknown> = this.#call(CONNECT_MS, NEVER, () => connection.close?.())
+    const closed: Promise<unknown> = this.#call(this.#connector.closeTimeoutMs, undefined, () =>
+      connection.close?.(),
+    )
       .catch(() => undefined)
       .then(() => this.#closing.delete(closed));
     this.#closing.add(closed);
@@ -180,13 +208,12 @@ export class ConnectionPool implements ClientPool {
 
   #call<Result>(
     timeoutMs: number,
-    now: AbortSignal,
+    signal: AbortSignal | undefined,
     act: (signal: AbortSignal) => Result | Promise<Result>,
   ): Promise<Result> {
-    // Many calls listen to `NEVER` at once; a signal of its own spares each a warning about listeners.
-    return withDeadline(timeoutMs, now === NEVER ? new AbortController().signal : now, async (signal) => {
+    return withDeadline(timeoutMs, signal, async (late) => {
       try {
-        return await act(signal);
+        return await act(late);
       } catch (error) {
         if (isMisuse(error)) {
           this.#isMisused = true;

@@ -1,12 +1,14 @@
 import type { MakeClient } from '../clients/client.ts';
 import type { Client } from '../clients/connection.ts';
+import type { OlderExperimentFields } from '../compat/experiment-fields.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { Rule } from '../history/run-notes.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
-import type { KeysWorkloadName, Workload, WorkloadName } from '../workloads/workload.ts';
+import type { ExtraWorkloadName, WorkloadName } from '../workloads/workload-names.ts';
+import type { Workload } from '../workloads/workload.ts';
 
 /** Everything about a run. */
-export interface Experiment {
+export interface Experiment extends OlderExperimentFields {
   /** Names the folder of its runs: letters, digits, dots, dashes. */
   readonly name: string;
   /** The ids of the nodes, such as `n1`. */
@@ -22,7 +24,7 @@ export interface Experiment {
    * Workloads that a few extra processes run. The client needs `call` for those of ordered keys, and `transact` for
    * `list-append`, which is checked as strict serializable. Default: none.
    */
-  readonly besides?: readonly (KeysWorkloadName | 'list-append')[];
+  readonly extraWorkloads?: readonly ExtraWorkloadName[];
   /** Default: none; then the run proves that the system works, not that it survives. */
   readonly nemesis?: Nemesis;
   readonly seed: number;
@@ -48,14 +50,14 @@ export interface Experiment {
    * The time within which a leader must be elected and every node must answer: at the start, and after the
    * last heal, when the system must also take writes again. A client's `setup` and the initial and final operations are retried as long. Default 30,000.
    */
-  readonly leaderTimeoutMs?: number;
+  readonly startTimeoutMs?: number;
   /**
-   * The deadline of `windUp`, of each call of the environment and the system, and of a nemesis once its signal is aborted.
+   * The deadline of `finalCheck`, of each call of the environment and the system, and of a nemesis once its signal is aborted.
    * `makeEnvironment`, which may build an image, gets twelve times as long. Default 60,000.
    */
   readonly callTimeoutMs?: number;
   /**
    * Called after the nodes have stopped. Returns further problems as sentences; a run with any is not valid.
    */
-  readonly windUp?: () => Promise<readonly string[]>;
+  readonly finalCheck?: () => Promise<readonly string[]>;
 }

@@ -78,13 +78,13 @@ describe('a run is inconclusive if', () => {
   });
 
   it('a follower never came up', async () => {
-    const reasons = await doubtsOf(run({ leaderTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
+    const reasons = await doubtsOf(run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
     expect(reasons).toContain('n3 never came up: it does not answer status (down)');
   });
 
   it('a follower did not come back', async () => {
     const nemesis = nemesisOf(({ environment }) => environment.kill('n2'));
-    expect(await doubtsOf(run({ nemesis, leaderTimeoutMs: 500 }))).toContain(
+    expect(await doubtsOf(run({ nemesis, startTimeoutMs: 500 }))).toContain(
       'n2 is down after all faults were repaired: it does not answer status (down)',
     );
   });
@@ -118,13 +118,22 @@ describe('a run is inconclusive if', () => {
     expect(reasons).toContain("the client's teardown() failed: no table");
   });
 
-  it('windUp never returns, or throws at once', async () => {
-    expect((await doubtsOf(run({ windUp: never, ...SHORT }))).join()).toMatch(/windUp\(\) did not return/);
-    const windUp = (): never => {
+  it('finalCheck never returns, or throws at once', async () => {
+    expect((await doubtsOf(run({ finalCheck: never, ...SHORT }))).join()).toMatch(
+      /finalCheck\(\) did not return/,
+    );
+    const finalCheck = (): never => {
       throw new Error('no such file');
     };
-    expect(await doubtsOf(run({ windUp }))).toContain("the experiment's windUp failed: no such file");
+    expect(await doubtsOf(run({ finalCheck }))).toContain("the experiment's finalCheck failed: no such file");
   });
+});
+
+it('the former names of fields still have their effect', async () => {
+  const older: object = { leaderTimeoutMs: 500, windUp: () => Promise.resolve(['a backup is missing']) };
+  const reasons = await doubtsOf(run(older, (cluster) => void cluster.kill('n3')));
+  expect(reasons).toContain('a backup is missing');
+  expect(reasons.join()).toContain('n3 never came up');
 });
 
 describe('a run fails with a typed error if', () => {
@@ -191,10 +200,12 @@ describe('a run', () => {
     expect(stop).toHaveBeenCalledOnce();
   });
 
-  it('calls windUp even if its environment has no stop', async () => {
-    const windUp = vi.fn(() => Promise.resolve([]));
-    await expect(run({ windUp }, (cluster) => Object.assign(cluster, { stop: undefined }))).rejects.toThrow();
-    expect(windUp).toHaveBeenCalledOnce();
+  it('calls finalCheck even if its environment has no stop', async () => {
+    const finalCheck = vi.fn(() => Promise.resolve([]));
+    await expect(
+      run({ finalCheck }, (cluster) => Object.assign(cluster, { stop: undefined })),
+    ).rejects.toThrow();
+    expect(finalCheck).toHaveBeenCalledOnce();
   });
 
   it('takes a deadline that is longer than a timer can be', async () => {

@@ -111,7 +111,7 @@ describe('the rule liveness', () => {
         : store.apply(operation),
     );
     const nemesis = faultAfter(400, () => (sinceFault = 0));
-    return runInMemory({ workload: set(), client, nemesis, leaderTimeoutMs: 1500, ...fields });
+    return runInMemory({ workload: set(), client, nemesis, startTimeoutMs: 1500, ...fields });
   }
 
   it('finds a system that serves reads and never takes a write again', async () => {
@@ -131,7 +131,7 @@ describe('the rule liveness', () => {
   });
 
   it('waits for a recovery that takes longer than the quiet phase', async () => {
-    const { results } = await run((_, sinceFault) => sinceFault < 600, { leaderTimeoutMs: 60_000 });
+    const { results } = await run((_, sinceFault) => sinceFault < 600, { startTimeoutMs: 60_000 });
     expect(results.verdict).toBe('valid');
   });
 

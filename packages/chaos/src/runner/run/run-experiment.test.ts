@@ -209,7 +209,7 @@ describe('runExperiment', () => {
       await FakeCluster.prototype.start.call(cluster);
       cluster.leader = undefined;
     };
-    await expect(runExperiment(experiment({ leaderTimeoutMs: 50 }), { store })).rejects.toMatchObject({
+    await expect(runExperiment(experiment({ startTimeoutMs: 50 }), { store })).rejects.toMatchObject({
       code: 'no_leader',
     });
     expect(cluster.calls).toEqual(['start', 'stop']);

@@ -2,23 +2,23 @@ import { randomBytes } from 'node:crypto';
 
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
+import { extraWorkloadsOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
 import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
 import { VERSION } from '../../version.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
-import { workloads } from '../workloads/workloads.ts';
 import { CallGuard } from './call-guard.ts';
 import { finishCheck, storeResults } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { guardEnvironment } from './guard-environment.ts';
-import { planWorkload } from './plan-workload.ts';
+import { orderedKeysRate, planGroups, type Groups } from './plan-groups.ts';
 import type { Output } from './progress.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
 import { RunFolder } from './run-folder.ts';
-import { Run, type RunObserver } from './run.ts';
+import { OPERATION_TIMEOUT_MS, Run, type RunObserver } from './run.ts';
 
 export interface RunOptions {
   /** The folder that holds the folders of all runs. */
@@ -68,8 +68,9 @@ export async function executeExperiment(
     timeLimitMs: options.checkTimeLimitMs,
     callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
   };
-  const check = HistoryCheck.of(workload ?? workloads.kv(), limits, experiment.besides);
-  warnOfLongKeysCheck(experiment);
+  const groups = planGroups(experiment);
+  const check = HistoryCheck.of(groups[0].workload, limits, extraWorkloadsOf(experiment));
+  warnOfLongKeysCheck(orderedKeysRate(groups) * experiment.timeLimitSeconds);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
@@ -91,15 +92,23 @@ export async function executeExperiment(
   const environment = guardEnvironment(made, guard, callTimeoutMs);
   const { output, signal, stopAtFirstViolation = false } = options;
   const run = new Run(experiment, {
-    ...{ environment, guard, folder, callTimeoutMs, output, signal, observer },
-    ...{ check, stopAtFirstViolation },
-    minOperations: minOperationsOf(experiment),
+    environment,
+    groups,
+    guard,
+    folder,
+    callTimeoutMs,
+    output,
+    signal,
+    observer,
+    check,
+    stopAtFirstViolation,
+    minOperations: minOperationsOf(experiment, groups),
   });
   let record: ExperimentRecord;
   try {
     await folder.becomeLatest();
     record = {
-      ...describe(experiment, environment, toIso(instant)),
+      ...describe(experiment, groups, environment, toIso(instant)),
       ...recordOfWorkload(workload),
       ...(options.command === undefined ? {} : { command: options.command(environment) }),
     };
@@ -108,13 +117,13 @@ export async function executeExperiment(
   } finally {
     await run.tearDown();
   }
-  const { problems: troubles, finalState: ending, nemeses, minOperations, stoppedAtSeconds, leftOut } = run;
+  const { runErrors, finalState: ending, nemeses, minOperations, stoppedAtSeconds, leftOut } = run;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const final: ExperimentRecord = {
     ...record,
     nemeses,
     minOperations,
-    ...(troubles.length === 0 ? {} : { troubles }),
+    ...(runErrors.length === 0 ? {} : { troubles: runErrors }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
     ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
@@ -141,8 +150,7 @@ export async function executeExperiment(
 /** About an hour of the workloads that run beside the main one. */
 const MANY_KEYS_OPERATIONS = 160_000;
 
-function warnOfLongKeysCheck(experiment: Experiment): void {
-  const planned = (planWorkload(experiment).keys?.ratePerSecond ?? 0) * experiment.timeLimitSeconds;
+function warnOfLongKeysCheck(planned: number): void {
   if (planned > MANY_KEYS_OPERATIONS)
     warn(
       `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which takes long; the workload kv alone is checked in bounded memory`,
@@ -154,20 +162,23 @@ const MIN_SHARE = 1 / 4;
 /** Lower for locks, whose clients wait most of the time. */
 const MIN_SHARE_OF_LOCKS = 1 / 40;
 
-function minOperationsOf(experiment: Experiment): number {
-  const { timeLimitSeconds, ratePerSecond, besides } = experiment;
-  const { keys } = planWorkload(experiment);
-  const share = experiment.workload === 'lock' && keys !== undefined ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
-  const allPerSecond = ratePerSecond + (besides === undefined ? 0 : (keys?.ratePerSecond ?? 0));
+function minOperationsOf(experiment: Experiment, groups: Groups): number {
+  const { workload, timeLimitSeconds, ratePerSecond } = experiment;
+  const keysRate = orderedKeysRate(groups);
+  const isOfLocks = (workload === 'lock' || workload === 'fenced-lock') && keysRate > 0;
+  const share = isOfLocks ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
+  const allPerSecond = ratePerSecond + (extraWorkloadsOf(experiment) === undefined ? 0 : keysRate);
   return experiment.minOperations ?? Math.floor(timeLimitSeconds * allPerSecond * share);
 }
 
 function describe(
   experiment: Experiment,
+  groups: Groups,
   environment: Environment,
   startedAt: string,
 ): Omit<ExperimentRecord, 'model'> {
-  const { timeLimitSeconds, ratePerSecond, besides } = experiment;
+  const { timeLimitSeconds, ratePerSecond } = experiment;
+  const besides = extraWorkloadsOf(experiment);
   return {
     name: experiment.name,
     system: environment.system.name,
@@ -184,8 +195,8 @@ function describe(
     ratePerSecond,
     startedAt,
     version: VERSION,
-    operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
-    minOperations: minOperationsOf(experiment),
+    operationTimeoutMs: experiment.operationTimeoutMs ?? OPERATION_TIMEOUT_MS,
+    minOperations: minOperationsOf(experiment, groups),
     hasRaftLogs: experiment.hasRaftLogs ?? true,
     hasLeader: environment.system.leadership !== 'none',
   };

@@ -2,11 +2,12 @@ import { GuardedCheck } from '../verdict/guarded-check.ts';
 import type { CheckerResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import type { Client } from '../clients/connection.ts';
+import { clientConnector } from '../clients/connector.ts';
 import { gen } from '../generators/gen.ts';
 import type { HistoryEvent, OperationEvent } from '../history/event.ts';
 import { Recorder } from '../history/recorder.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { WorkloadRunner, type WorkloadRunnerOptions } from './workload-runner.ts';
+import { WorkloadRunner } from './workload-runner.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map((id, at) => ({ id, clientUrl: `http://127.0.0.1:${at + 1}` }));
 
@@ -21,18 +22,21 @@ export async function runWorkload(
   workload: Workload,
   client: Client,
   count: number,
-  options: Partial<WorkloadRunnerOptions> = {},
+  { concurrency = 5, operationTimeoutMs = 60_000, readyTimeoutMs = 30_000 } = {},
 ): Promise<WorkloadRun> {
   const recorder = new Recorder(null);
+  const limited = { ...workload, generator: gen.limit(count, workload.generator) };
   const runner = new WorkloadRunner({
-    workload: { ...workload, generator: gen.limit(count, workload.generator) },
-    ...{ client, recorder, concurrency: 5, ratePerSecond: 1e6, operationTimeoutMs: 60_000, seed: 3 },
-    ...options,
+    groups: [{ workload: limited, processes: concurrency, ratePerSecond: 1e6 }],
+    connector: clientConnector(client, operationTimeoutMs),
+    recorder,
+    readyTimeoutMs,
+    seed: 3,
   });
   const { misuse } = runner;
   try {
     await runner.open(NODES, misuse);
-    await runner.mainPhase(misuse, misuse);
+    await runner.mainPhase({ stopGenerating: misuse, abortPending: misuse });
     const unread = await runner.finalReads(misuse);
     misuse.throwIfAborted();
     return { events: recorder.events as readonly OperationEvent[], unread, runner };

@@ -3,6 +3,7 @@ import { once, setMaxListeners } from 'node:events';
 import { INTERRUPTED } from '../verdict/check-run.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
+import { connectorOf, finalCheckOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { HistoryEvent, NoteRecord } from '../history/event.ts';
@@ -24,14 +25,15 @@ import { CrashMonitor } from './crash-monitor.ts';
 import type { Experiment } from './experiment.ts';
 import { LiveCheck } from './live-check.ts';
 import { MemoryMonitor } from './memory-monitor.ts';
-import { planWorkload } from './plan-workload.ts';
+import type { Groups } from './plan-groups.ts';
 import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
-const LEADER_TIMEOUT_MS = 30_000;
+const START_TIMEOUT_MS = 30_000;
+export const OPERATION_TIMEOUT_MS = 2000;
 /** How much of the history stays in memory, in characters of its lines. */
 const KEPT_CHARACTERS = 32 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
@@ -46,6 +48,7 @@ export type RunObserver = (
 export interface RunDependencies {
   readonly observer: RunObserver | undefined;
   readonly environment: Environment;
+  readonly groups: Groups;
   readonly guard: CallGuard;
   readonly check: HistoryCheck;
   readonly stopAtFirstViolation: boolean;
@@ -66,7 +69,8 @@ export class Run {
   readonly recorder: Recorder;
   readonly monitor: ClusterMonitor;
   readonly memory = new MemoryMonitor();
-  readonly problems: string[] = [];
+  /** Problems of the run itself, which make it inconclusive. */
+  readonly runErrors: string[] = [];
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
@@ -79,6 +83,7 @@ export class Run {
   readonly #environment: Environment;
   readonly #guard: CallGuard;
   readonly #callTimeoutMs: number;
+  readonly #startTimeoutMs: number;
   readonly #progress: Progress;
   readonly #clients: WorkloadRunner;
   readonly #check: HistoryCheck;
@@ -98,18 +103,18 @@ export class Run {
   #stopObserver = (): Promise<void> => Promise.resolve();
 
   constructor(experiment: Experiment, parts: RunDependencies) {
-    const { guard, folder } = parts;
-    const { timeLimitSeconds, seed } = experiment;
+    const { guard, folder, groups } = parts;
+    const { timeLimitSeconds, seed, operationTimeoutMs = OPERATION_TIMEOUT_MS } = experiment;
     this.#experiment = experiment;
     this.#guard = guard;
     this.#callTimeoutMs = parts.callTimeoutMs;
+    this.#startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
     this.#folder = folder;
     this.#observer = parts.observer;
     this.nemeses = experiment.nemesis?.names ?? [];
     this.#minOperations = parts.minOperations;
-    const work = planWorkload(experiment);
-    this.#workload = work.workload;
-    const keysSink = (work.keys ?? work.transactions) === undefined ? null : fileSink(folder.file('keys'));
+    this.#workload = groups[0].workload;
+    const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
     const { environment } = new CrashMonitor({ environment: parts.environment, recorder: this.recorder });
     this.#environment = environment;
@@ -125,14 +130,10 @@ export class Run {
     });
     this.recorder.subscribe((event) => this.#announceSkipped(event));
     this.#clients = new WorkloadRunner({
-      ...work,
+      groups,
+      connector: connectorOf(experiment, operationTimeoutMs, folder.path),
       recorder: this.recorder,
-      client: experiment.client,
-      makeClient: experiment.makeClient,
-      readyTimeoutMs: experiment.leaderTimeoutMs,
-      directory: folder.path,
-      ratePerSecond: experiment.ratePerSecond,
-      operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
+      readyTimeoutMs: this.#startTimeoutMs,
       seed,
     });
     const stop = new AbortController();
@@ -168,16 +169,16 @@ export class Run {
 
   /** Stops everything that is still running; each step runs even if an earlier one fails. */
   async tearDown(): Promise<void> {
-    if (this.#interrupted.aborted) this.problems.push(INTERRUPTED);
+    if (this.#interrupted.aborted) this.runErrors.push(INTERRUPTED);
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
     const steps = [
-      () => this.#clients.close().catch((error: unknown) => void this.problems.push(messageOf(error))),
+      () => this.#clients.close().catch((error: unknown) => void this.runErrors.push(messageOf(error))),
       () => this.monitor.stop(),
       () => this.#stopObserver(),
       () => this.#environment.stop(),
       async () => this.#guard.close(),
-      () => this.#callWindUp(),
+      () => this.#callFinalCheck(),
       async () => this.#noteEnd(),
       () => this.recorder.end(),
     ];
@@ -197,7 +198,7 @@ export class Run {
   }
 
   #noteEnd(): void {
-    this.problems.push(...this.#guard.problems);
+    this.runErrors.push(...this.#guard.problems);
     const { misuse } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)
@@ -209,7 +210,7 @@ export class Run {
         events: this.#check.tally.events.main,
         nemeses,
         minOperations,
-        troubles: [...this.problems, ...mistakes, ...(isComplete ? [] : ['the run failed'])],
+        troubles: [...this.runErrors, ...mistakes, ...(isComplete ? [] : ['the run failed'])],
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
       },
@@ -217,7 +218,7 @@ export class Run {
   }
 
   #describe(): RunStart {
-    const { nodes, waive = [], leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
+    const { nodes, waive = [] } = this.#experiment;
     const { name, reads = DEFAULT_READS } = this.#workload;
     const options = builtInOptions(this.#workload);
     return {
@@ -226,7 +227,7 @@ export class Run {
       reads,
       nodes,
       leadership: this.#environment.system.leadership ?? 'elected',
-      recoveryMs: leaderTimeoutMs,
+      recoveryMs: this.#startTimeoutMs,
       waived: [...new Set(waive)],
     };
   }
@@ -235,18 +236,18 @@ export class Run {
     return this.#experiment.waive?.includes(rule) === true;
   }
 
-  async #callWindUp(): Promise<void> {
+  async #callFinalCheck(): Promise<void> {
     const limits = { timeoutMs: this.#callTimeoutMs };
+    const { name, run } = finalCheckOf(this.#experiment);
     try {
-      const troubles = await new CallGuard().call('windUp()', limits, () => this.#experiment.windUp?.());
-      this.problems.push(...(troubles ?? []));
+      this.runErrors.push(...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
     } catch (error) {
-      this.problems.push(`the experiment's windUp failed: ${messageOf(error)}`);
+      this.runErrors.push(`the experiment's ${name} failed: ${messageOf(error)}`);
     }
   }
 
   async #setUp(): Promise<void> {
-    const { nemesis, seed, timeLimitSeconds, leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
+    const { nemesis, seed, timeLimitSeconds } = this.#experiment;
     const environment = this.#environment;
     const limits = { timeoutMs: this.#callTimeoutMs };
     this.#phase('set-up', 'starting the nodes', { run: this.#describe() });
@@ -257,13 +258,13 @@ export class Run {
     this.monitor.start();
     if (this.#observer !== undefined)
       this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
-    await awaitStart(environment, leaderTimeoutMs, [this.#interrupted, this.#guard.misuse]);
+    await awaitStart(environment, this.#startTimeoutMs, [this.#interrupted, this.#guard.misuse]);
     this.#guard.misuse.throwIfAborted();
     if (this.#interrupted.aborted) return;
     const hasLeader = environment.system.leadership !== 'none';
-    const leader = hasLeader ? await this.#awaitLeader(leaderTimeoutMs) : undefined;
+    const leader = hasLeader ? await this.#awaitLeader(this.#startTimeoutMs) : undefined;
     if (hasLeader && leader === undefined) return;
-    const absent = await awaitNodes(environment, leaderTimeoutMs, this.#interrupted);
+    const absent = await awaitNodes(environment, this.#startTimeoutMs, this.#interrupted);
     const [first] = absent;
     if (first !== undefined && !hasLeader && absent.length === environment.nodes.length)
       throw new ChaosError(
@@ -272,7 +273,7 @@ export class Run {
       );
     for (const { node, why } of absent) {
       this.#neverUp.add(node);
-      this.problems.push(`${node} never came up: ${why}`);
+      this.runErrors.push(`${node} never came up: ${why}`);
       this.#progress.print(`${node} never came up: ${why}.`);
     }
     const running = environment.nodes.length - this.#neverUp.size;
@@ -328,7 +329,7 @@ export class Run {
     const timer = setTimeout(() => faults.abort(), timeLimitSeconds * 1000 + (nemesis?.overtimeMs ?? 0));
     if (this.#stopsAtViolation) this.#violated.signal.addEventListener('abort', endAll, { once: true });
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
-    const work = this.#clients.mainPhase(end.signal, this.#interrupted);
+    const work = this.#clients.mainPhase({ stopGenerating: end.signal, abortPending: this.#interrupted });
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
     try {
@@ -350,9 +351,8 @@ export class Run {
   }
 
   async #awaitWrites(work: Promise<void>, signal: AbortSignal): Promise<void> {
-    const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
     this.#progress.phase('waiting for writes');
-    await awaitWrites(this.#check.tally, work, leaderTimeoutMs, signal);
+    await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, signal);
   }
 
   #announceUnsupported(faults: FaultPlan['leftOut'] = []): void {
@@ -401,22 +401,21 @@ export class Run {
       await Promise.race([running, isOver]);
       await new CallGuard().call('nemesis.run()', { timeoutMs: this.#callTimeoutMs }, () => running);
     } catch (error) {
-      this.problems.push(`the nemesis failed: ${messageOf(error)}`);
+      this.runErrors.push(`the nemesis failed: ${messageOf(error)}`);
     }
     warnOfUnprovedFaults(this.#check.tally.nemesisEvents);
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
   async #awaitRecovery(): Promise<void> {
-    const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
     const awaited = this.#environment.nodes.filter(({ id }) => !this.#neverUp.has(id));
     for (const { node, why } of await awaitNodes(
       this.#environment,
-      leaderTimeoutMs,
+      this.#startTimeoutMs,
       this.#interrupted,
       awaited,
     ))
-      this.problems.push(`${node} is down after all faults were repaired: ${why}`);
+      this.runErrors.push(`${node} is down after all faults were repaired: ${why}`);
   }
 
   async #finalReads(): Promise<void> {
@@ -427,9 +426,9 @@ export class Run {
     const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;
     const unread = await this.#clients.finalReads(this.#interrupted, compared);
     if (unread > 0 && !this.#interrupted.aborted)
-      this.problems.push(`${unread} keys could not be read at the end, after all faults were repaired`);
+      this.runErrors.push(`${unread} keys could not be read at the end, after all faults were repaired`);
     if (!(await this.#clients.drain(this.#interrupted)))
-      this.problems.push('leases did not end, or a watch did not catch up, after all faults were repaired');
+      this.runErrors.push('leases did not end, or a watch did not catch up, after all faults were repaired');
   }
 
   async #checkConvergence(): Promise<void> {

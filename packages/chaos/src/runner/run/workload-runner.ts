@@ -1,65 +1,61 @@
+// Lets the client processes of a run work. Each belongs to a group, asks that group's generator for an operation,
+// records the invocation, calls its connection, and records and validates the outcome. `Run` calls the phases in order:
+// `open`, `mainPhase`, `finalReads`, `drain` and `close`.
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
-import type { KeysCompletion, MakeClient } from '../clients/client.ts';
-import type { Client } from '../clients/connection.ts';
+import type { Connector } from '../clients/connector.ts';
 import type { NodeAddress } from '../environment/environment.ts';
-import { ChaosError, describeClientError, messageOf } from '../../errors.ts';
+import { ChaosError, describeClientError } from '../../errors.ts';
 import { isWait, type GeneratorContext } from '../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../history/completed-operation.ts';
 import { KILLS, type FaultRecord, type OperationEvent } from '../history/event.ts';
 import type { Operation } from '../history/operation.ts';
-import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
+import type { Completion, Recorder } from '../history/recorder.ts';
 import { isReadOnlyTransaction } from '../history/writes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
-import { completionOf } from '../workloads/ordered-keys/keys-generator.ts';
-import type { KeysWorkload } from '../workloads/ordered-keys/keys-workload.ts';
-import { makeStoreGenerator } from '../workloads/single-key/make-store-generator.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
-import { transactionModelOf } from '../workloads/resolve-workload.ts';
+import { completionOf } from '../workloads/ordered-keys/keys-generator.ts';
 import { RunningWorkload } from '../workloads/running-workload.ts';
 import { Stagger } from '../workloads/stagger.ts';
-import { DEFAULT_READS, type Workload } from '../workloads/workload.ts';
-import { RETRY_MS, type ClientPool } from './client-pool.ts';
+import { DEFAULT_READS, type ClientActivity } from '../workloads/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
-import { ConnectionPool } from './connection-pool.ts';
+import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { NodeComparer } from './node-comparer.ts';
-import { TestClientPool } from './test-client-pool.ts';
+
+/** A workload, and the client processes that perform it. */
+export interface Group {
+  readonly workload: ClientActivity;
+  readonly processes: number;
+  /** Operations per second, all its processes together. */
+  readonly ratePerSecond: number;
+  /** How many keys the workload uses at a time. */
+  readonly keys?: number | undefined;
+  /** Marks its events as `beside`, so that they reach other checkers than those of the main group. */
+  readonly isBeside?: boolean;
+}
 
 export interface WorkloadRunnerOptions {
-  readonly workload: Workload;
-  /** Extra processes that use ordered keys. They are numbered after the main ones and have their own rate. */
-  readonly keys?: {
-    readonly workload: KeysWorkload;
-    readonly processes: number;
-    readonly ratePerSecond: number;
-  };
-  /** Extra processes that perform transactions. They are numbered last and have their own rate. */
-  readonly transactions?:
-    { readonly workload: Workload; readonly processes: number; readonly ratePerSecond: number } | undefined;
-  /** How many keys the workload uses at a time. */
-  readonly keyCount?: number | undefined;
+  /** Processes are numbered in this order. The first group is the main one: the nodes are compared by its final reads. */
+  readonly groups: readonly [Group, ...Group[]];
+  readonly connector: Connector;
   readonly recorder: Recorder;
-  /** Exactly one of `client` and `makeClient`. */
-  readonly client?: Client | undefined;
-  readonly makeClient?: MakeClient | undefined;
-  readonly concurrency: number;
-  /** Operations per second, all processes together. */
-  readonly ratePerSecond: number;
-  readonly operationTimeoutMs: number;
   /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
   readonly readyTimeoutMs?: number | undefined;
-  /** The folder of the run. */
-  readonly directory?: string;
   readonly seed: number;
 }
 
-/** A workload in a run, and the processes that perform it. */
-interface Group {
-  readonly workload: Workload;
-  readonly running: RunningWorkload;
+export interface MainPhaseSignals {
+  /** No further operation begins once it is aborted. */
+  readonly stopGenerating: AbortSignal;
+  /** Aborts the operations that are under way. */
+  readonly abortPending: AbortSignal;
+}
+
+interface RunningGroup extends Omit<Group, 'processes'> {
   readonly processes: readonly number[];
-  readonly ratePerSecond: number;
+  readonly running: RunningWorkload;
+  readonly validator: CompletionValidator;
 }
 
 /** The nodes that final reads are compared on. */
@@ -81,12 +77,10 @@ const FINAL_MS = 120_000;
 /** Runs the workload through the phases of a run, with one client per process. */
 export class WorkloadRunner {
   readonly #options: WorkloadRunnerOptions;
-  readonly #clients: ConnectionPool | TestClientPool;
-  readonly #main: Group;
-  /** The main group, and that of the transactions beside it. */
-  readonly #groups: readonly Group[];
-  readonly #processes: readonly number[];
-  readonly #validator: CompletionValidator;
+  readonly #clients: ConnectionPool;
+  readonly #groups: readonly RunningGroup[];
+  readonly #main: RunningGroup;
+  readonly #processes: number[] = [];
   readonly #misuse = new AbortController();
   readonly #readyTimeoutMs: number;
   #faults = { begun: 0, ended: 0, kills: 0, isInjecting: false };
@@ -95,40 +89,29 @@ export class WorkloadRunner {
   #hasSucceeded = false;
 
   constructor(options: WorkloadRunnerOptions) {
-    const { workload, client, concurrency, operationTimeoutMs, readyTimeoutMs = 30_000, seed } = options;
+    const { connector, readyTimeoutMs = 30_000, seed } = options;
     const onMisuse = (error: unknown): void => this.#misuse.abort(error);
     this.#options = options;
     this.#readyTimeoutMs = readyTimeoutMs;
-    this.#validator = new CompletionValidator(makeStoreGenerator(workload.storeModel ?? 'kv', { seed }));
-    const { transactions, keyCount, ratePerSecond } = options;
-    const keysProcesses = options.keys?.processes ?? 0;
-    const length = concurrency + keysProcesses + (transactions?.processes ?? 0);
-    this.#processes = Array.from({ length }, (_, process) => process);
-    const group = (of: Omit<Group, 'running' | 'processes'>, processes: number[], keys?: number): Group => ({
-      ...of,
-      processes,
-      running: new RunningWorkload(of.workload, { seed, processes, keys }, onMisuse),
+    this.#groups = options.groups.map((group) => {
+      const { workload, keys } = group;
+      const processes = Array.from({ length: group.processes }, (_, at) => this.#processes.length + at);
+      this.#processes.push(...processes);
+      return {
+        ...group,
+        processes,
+        running: new RunningWorkload(workload, { seed, processes, keys }, onMisuse),
+        validator: new CompletionValidator(workload, connector.acceptsDriverBooleans),
+      };
     });
-    this.#main = group({ workload, ratePerSecond }, this.#processes.slice(0, concurrency), keyCount);
-    const beside = transactions && group(transactions, this.#processes.slice(concurrency + keysProcesses));
-    this.#groups = beside === undefined ? [this.#main] : [this.#main, beside];
-    const models = this.#processes
-      .map((process) => this.#groupOf(process))
-      .map((each) => each && transactionModelOf(each.workload));
-    this.#clients =
-      client === undefined
-        ? new TestClientPool({
-            makeClient: options.makeClient as MakeClient,
-            ...{ concurrency, keysProcesses, models, operationTimeoutMs },
-          })
-        : new ConnectionPool({
-            client,
-            operationTimeoutMs,
-            readyTimeoutMs,
-            directory: options.directory,
-            isolation: workload.isolation,
-            onMisuse,
-          });
+    this.#main = this.#groups[0] as RunningGroup;
+    this.#clients = new ConnectionPool({
+      connector,
+      processes: this.#processes.length,
+      workloadOf: (process) => this.#groupOf(process).workload,
+      readyTimeoutMs,
+      onMisuse,
+    });
     this.#followFaults();
   }
 
@@ -146,48 +129,51 @@ export class WorkloadRunner {
   }
 
   /** Sets the clients up and performs the initial operations. */
-  async open(nodes: readonly NodeAddress[], now: AbortSignal = new AbortController().signal): Promise<void> {
+  async open(
+    nodes: readonly NodeAddress[],
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<void> {
     this.#nodes = nodes.length;
     for (const { running } of this.#groups) running.start();
     this.misuse.throwIfAborted();
-    await this.#clients.open(nodes, now);
+    await this.#clients.open(nodes, signal);
     for (const operation of this.#main.running.initial()) {
-      const outcome = await this.#retry(0, operation, {}, this.#readyTimeoutMs, now);
+      const outcome = await this.#retry(0, operation, {}, this.#readyTimeoutMs, signal);
       this.misuse.throwIfAborted();
-      if (outcome.type !== 'ok' && !now.aborted)
+      if (outcome.type !== 'ok' && !signal.aborted)
         throw new ChaosError(
           'environment_failed',
           `the initial operation ${operation.f} did not succeed within ${this.#readyTimeoutMs} ms: ${outcome.error ?? outcome.type}`,
         );
     }
-    if (this.#clients instanceof ConnectionPool) this.#clients.moveBack();
+    this.#clients.moveBack();
   }
 
-  /** Runs all processes until `end` is aborted, then waits for pending operations. `now` aborts those too. */
-  async mainPhase(end: AbortSignal, now: AbortSignal): Promise<void> {
-    setMaxListeners(0, end, now);
-    await Promise.all(this.#processes.map((process) => this.#runProcess(process, end, now)));
-    if (!now.aborted) this.#validate(() => this.#validator.expectValues());
+  /** Runs all processes until `stopGenerating` is aborted, then waits for pending operations. */
+  async mainPhase(signals: MainPhaseSignals): Promise<void> {
+    setMaxListeners(0, signals.stopGenerating, signals.abortPending);
+    await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals)));
+    if (!signals.abortPending.aborted) this.#expectValues();
   }
 
   /**
    * Performs the final operations, spread over all processes; returns the number of those that did not succeed. Each of
    * them that only reads is first compared on the nodes of `compared`.
    */
-  async finalReads(now: AbortSignal, compared?: ComparedNodes): Promise<number> {
-    const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, now) : undefined;
+  async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
+    const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
     const end = performance.now() + this.#main.running.timeMs + FINAL_MS;
     // A client that never worked will not begin to.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
     let unread = 0;
     const run = async (running: RunningWorkload, process: number): Promise<void> => {
-      while (!now.aborted && !this.misuse.aborted) {
+      while (!signal.aborted && !this.misuse.aborted) {
         const next = running.nextFinal(process);
         if (next === null) return;
         if (performance.now() > end) return this.#misuse.abort(running.endlessFinal());
         if (running === this.#main.running && !isWait(next) && this.#onlyReads(next)) await comparer?.(next);
-        if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), now);
-        else if ((await this.#retry(process, next, { final: true }, patienceMs, now)).type !== 'ok') {
+        if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
+        else if ((await this.#retry(process, next, { final: true }, patienceMs, signal)).type !== 'ok') {
           // The generator might give the same operation for ever, and the run is inconclusive already.
           unread++;
           running.abandonFinal();
@@ -199,24 +185,21 @@ export class WorkloadRunner {
     await Promise.all(
       this.#groups.flatMap(({ running, processes }) => processes.map((process) => run(running, process))),
     );
-    if (!now.aborted) this.#validate(() => this.#validator.expectValues());
+    if (!signal.aborted) this.#expectValues();
     return unread;
   }
 
   /** Waits for leases to expire and watches to catch up; returns false on timeout. */
-  async drain(now: AbortSignal): Promise<boolean> {
-    const { keys, concurrency } = this.#options;
-    if (keys === undefined) return true;
+  async drain(signal: AbortSignal): Promise<boolean> {
     const end = performance.now() + DRAIN_MS;
-    const processes = Array.from({ length: keys.processes }, (_, position) => concurrency + position);
-    while (!now.aborted) {
-      const last = processes.flatMap((process) => {
-        const invocation = keys.workload.last(process);
-        return invocation === null ? [] : [this.#useKeys(process, invocation, now)];
+    while (!signal.aborted) {
+      const last = this.#processes.flatMap((process) => {
+        const next = this.#groupOf(process).running.nextOfDrain(process);
+        return next === null || isWait(next) ? [] : [this.#perform(process, next, {}, signal)];
       });
       if (last.length === 0) return true;
       if (performance.now() > end) return false;
-      await Promise.all([...last, pauseFor(100, now)]);
+      await Promise.all([...last, pauseFor(100, signal)]);
     }
     return true;
   }
@@ -231,7 +214,8 @@ export class WorkloadRunner {
   }
 
   #changeFaults(change: Partial<GeneratorContext['faults']>): void {
-    this.#main.running.observeFaults((this.#faults = { ...this.#faults, ...change }));
+    this.#faults = { ...this.#faults, ...change };
+    for (const { running } of this.#groups) running.observeFaults(this.#faults);
   }
 
   #followFaults(): void {
@@ -257,52 +241,42 @@ export class WorkloadRunner {
   }
 
   /** Each node gets a further process, whose number leads to that node as those of the others do. They open on first use. */
-  #comparerOf({ nodes, required }: ComparedNodes, now: AbortSignal): (read: Operation) => Promise<void> {
+  #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): (read: Operation) => Promise<void> {
     const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
     const comparer = new NodeComparer({
       processes: new Map(nodes.map(({ id }, at) => [id, first + at])),
       required,
       convergenceMs,
-      read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, now),
-      signal: now,
+      read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, signal),
+      signal,
     });
-    let opened: Promise<unknown> | undefined;
-    return async (read) => {
-      // A client that cannot be opened fails its reads, which leaves its node out.
-      await (opened ??= Promise.allSettled(
-        nodes.map((_, at) =>
-          this.#clients.addReader(first + at, [...nodes.slice(at), ...nodes.slice(0, at)]),
-        ),
-      ));
-      await comparer.compare(read);
-    };
+    for (const at of nodes.keys())
+      this.#clients.addReader(first + at, [...nodes.slice(at), ...nodes.slice(0, at)]);
+    return (read) => comparer.compare(read);
   }
 
-  /** Undefined for a process that uses ordered keys. */
-  #groupOf(process: number): Group | undefined {
-    return this.#groups.find(({ processes }) => processes.includes(process));
+  /** The readers that compare the nodes belong to the main group. */
+  #groupOf(process: number): RunningGroup {
+    return this.#groups.find(({ processes }) => processes.includes(process)) ?? this.#main;
   }
 
-  async #runProcess(process: number, end: AbortSignal, now: AbortSignal): Promise<void> {
-    const { keys, seed } = this.#options;
-    const { running, processes, ratePerSecond } = this.#groupOf(process) ?? this.#main;
-    const part = processes.includes(process) || keys === undefined ? null : keys;
-    const rate = part === null ? ratePerSecond / processes.length : part.ratePerSecond / part.processes;
-    const pace = new Stagger(seed + process, rate, performance.now());
+  async #runProcess(process: number, { stopGenerating, abortPending }: MainPhaseSignals): Promise<void> {
+    const { running, processes, ratePerSecond } = this.#groupOf(process);
+    const pace = new Stagger(
+      this.#options.seed + process,
+      ratePerSecond / processes.length,
+      performance.now(),
+    );
     let waitMs: number | undefined;
-    while (!end.aborted) {
-      await pauseFor(waitMs ?? pace.next(performance.now()), end);
-      if (end.aborted) return;
-      if (part !== null) {
-        await this.#useKeys(process, part.workload.next(process), now);
-        continue;
-      }
+    while (!stopGenerating.aborted) {
+      await pauseFor(waitMs ?? pace.next(performance.now()), stopGenerating);
+      if (stopGenerating.aborted) return;
       const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);
       if (next === null) return;
       waitMs = isWait(next) ? next.waitMs : undefined;
-      if (!isWait(next)) await this.#perform(process, next, {}, now);
+      if (!isWait(next)) await this.#perform(process, next, {}, abortPending);
     }
   }
 
@@ -312,15 +286,15 @@ export class WorkloadRunner {
     operation: Operation,
     phase: Marks,
     patienceMs: number,
-    now: AbortSignal,
+    signal: AbortSignal,
   ): Promise<CompletedOperation> {
     const end = performance.now() + patienceMs;
     for (let attempt = 1; ; attempt++) {
-      const outcome = await this.#perform(process, operation, phase, now);
+      const outcome = await this.#perform(process, operation, phase, signal);
       if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
       this.#clients.moveOn(process);
-      await pauseFor(RETRY_MS * Math.ceil(attempt / (this.#nodes + 1)), now);
-      if (now.aborted || this.misuse.aborted) return outcome;
+      await pauseFor(RETRY_MS * Math.ceil(attempt / (this.#nodes + 1)), signal);
+      if (signal.aborted || this.misuse.aborted) return outcome;
     }
   }
 
@@ -328,55 +302,37 @@ export class WorkloadRunner {
     process: number,
     operation: Operation,
     phase: Marks,
-    now: AbortSignal,
+    signal: AbortSignal,
   ): Promise<CompletedOperation> {
     const { recorder } = this.#options;
-    const group = this.#groupOf(process) ?? this.#main;
-    const { workload, running } = group;
-    const { name, storeModel, reads = DEFAULT_READS } = workload;
-    const clients: ClientPool = this.#clients;
+    const { workload, running, validator, isBeside = false } = this.#groupOf(process);
+    const { name, storeModel, usesOrderedKeys = false, reads = DEFAULT_READS } = workload;
     const { f, key = '', value = null } = operation;
     const marks = {
-      ...(storeModel === undefined && { workload: name }),
-      ...(group !== this.#main && { beside: true }),
+      ...(storeModel === undefined && !usesOrderedKeys && { workload: name }),
+      ...(isBeside && { beside: true }),
       ...phase,
     };
-    const node = clients.nodeOf(process);
-    const invoked = recorder.invoke(process, { f, key, value, ...marks }, node);
+    const node = this.#clients.nodeOf(process);
+    const invoked = recorder.invoke(process, { ...operation, key, value, ...marks }, node);
     // The client gets a copy, so that it cannot change what was recorded.
-    const completion: Completion = await clients.invoke(process, structuredClone(operation), now).then(
-      (returned) => this.#validate(() => this.#completionOf(workload, operation, returned)) ?? UNRECORDABLE,
+    const outcome: Completion = await this.#clients.invoke(process, structuredClone(operation), signal).then(
+      (returned) => this.#validate(() => validator.validate(operation, returned)) ?? UNRECORDABLE,
       (error: unknown) => ({ type: reads.includes(f) ? 'fail' : 'info', error: describeClientError(error) }),
     );
+    const completion = completionOf(outcome);
     const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
     const completed = completedOperation(invoked, ended);
-    this.#hasSucceeded ||= completed.type === 'ok';
-    if (phase.comparison === undefined) running.observe(completed);
-    else running.observeComparison(completed);
+    // The polls of a watch succeed even if the cluster does not work.
+    this.#hasSucceeded ||= completed.type === 'ok' && !usesOrderedKeys;
+    if (phase.comparison !== undefined) running.observeComparison(completed);
+    // The generators of ordered keys also need the request and the whole answer.
+    else running.observe(usesOrderedKeys ? { ...outcome, ...operation, ...completed } : completed);
     return completed;
   }
 
-  #completionOf(workload: Workload, operation: Operation, returned: unknown): Completion {
-    const { client } = this.#options;
-    if (workload.storeModel === undefined) return this.#validator.ofOperation(operation, returned, workload);
-    const invocation = { value: null, ...operation } as Invocation;
-    return client === undefined
-      ? this.#validator.ofKey(invocation, returned)
-      : this.#validator.ofConnectionKey(invocation, returned);
-  }
-
-  async #useKeys(process: number, invocation: KeysInvocation, now: AbortSignal): Promise<void> {
-    const { recorder, keys } = this.#options;
-    recorder.invoke(process, invocation);
-    // Only a `TestClient` gets workloads of ordered keys.
-    const completion: KeysCompletion = await (this.#clients as TestClientPool)
-      .call(process, invocation.request, now)
-      .then(
-        (returned) => this.#validate(() => this.#validator.ofKeys(invocation, returned)) ?? UNRECORDABLE,
-        (error: unknown) => ({ type: 'info', error: messageOf(error) }),
-      );
-    recorder.complete(process, completionOf(completion));
-    keys?.workload.observe(process, invocation, completion);
+  #expectValues(): void {
+    for (const { validator } of this.#groups) this.#validate(() => validator.expectValues());
   }
 
   #validate<Result>(validate: () => Result): Result | undefined {

@@ -100,7 +100,11 @@ describe('a test', () => {
         rate: true,
       },
       ...{ concurrency: true, seed: true, keys: true, minOperations: true, diskSize: true },
-      ...{ operationTimeoutMs: true, startTimeoutMs: true, isolation: true, waive: true },
+      operationTimeoutMs: true,
+      startTimeoutMs: true,
+      callTimeoutMs: true,
+      isolation: true,
+      waive: true,
     };
     const listed = ManualPage.read('reference/chaos-test-file.md').section('Fields').names();
     expect(listed).toEqual(Object.keys(fields).sort());

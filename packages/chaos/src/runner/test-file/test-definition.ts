@@ -13,7 +13,8 @@ import type { Nemesis } from '../nemesis/nemesis.ts';
 import { SETTINGS, whole } from '../run/settings.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
 import { isolationLevel } from '../workloads/options.ts';
-import type { BuiltInWorkloadName, Workload } from '../workloads/workload.ts';
+import type { Workload } from '../workloads/workload.ts';
+import type { BuiltInWorkloadName } from '../workloads/workloads.ts';
 
 /** A number of seconds, or a text such as `'90s'` or `'6h'`. */
 export type Duration = number | string;
@@ -67,6 +68,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly operationTimeoutMs?: number;
   /** How long the cluster may take to start, and to recover at the end. Default 30,000. */
   readonly startTimeoutMs?: number;
+  /** The deadline of each call of a function of the system or of a fault. Default 60,000. */
+  readonly callTimeoutMs?: number;
 }
 
 const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null;
@@ -86,6 +89,7 @@ const schema = z
     env: z.enum(ENVIRONMENT_CHOICES),
     operationTimeoutMs: milliseconds,
     startTimeoutMs: milliseconds,
+    callTimeoutMs: milliseconds,
   })
   .partial()
   .extend({

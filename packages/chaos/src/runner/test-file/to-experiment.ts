@@ -55,7 +55,8 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
       minOperations,
       operationTimeoutMs,
       waive: test.waive,
-      leaderTimeoutMs: test.startTimeoutMs,
+      startTimeoutMs: test.startTimeoutMs,
+      callTimeoutMs: test.callTimeoutMs,
     }),
   };
   checkExperiment(experiment);

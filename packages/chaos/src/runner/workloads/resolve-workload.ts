@@ -2,9 +2,9 @@ import { TRANSACTION_MODELS, type TransactionModel } from '@seaworthy/porcupine'
 
 import { ChaosError } from '../../errors.ts';
 import type { Json } from '../history/operation.ts';
-import { KEYS_WORKLOAD_NAMES } from './workload-names.ts';
-import { defineWorkload, type BuiltInWorkloadName, type Workload, type WorkloadName } from './workload.ts';
-import { workloads } from './workloads.ts';
+import { isOrderedKeysName, ORDERED_KEYS_WORKLOAD_NAMES, type WorkloadName } from './workload-names.ts';
+import { defineWorkload, type Workload } from './workload.ts';
+import { workloads, type BuiltInWorkloadName } from './workloads.ts';
 
 /** The built-in workload of that name, if there is one. */
 export function builtInWorkload(
@@ -15,7 +15,10 @@ export function builtInWorkload(
 }
 
 /** The model of `list-append` and `rw-register`, whose operations a `TestClient` can perform too. */
-export function transactionModelOf({ name, storeModel }: Workload): TransactionModel | undefined {
+export function transactionModelOf({
+  name,
+  storeModel,
+}: Pick<Workload, 'name' | 'storeModel'>): TransactionModel | undefined {
   return storeModel === undefined ? TRANSACTION_MODELS.find((model) => model === name) : undefined;
 }
 
@@ -28,7 +31,7 @@ export function resolveWorkload(experiment: {
   readonly client?: unknown;
 }): Workload | undefined {
   const { workload: given, client } = experiment;
-  if (client === undefined && KEYS_WORKLOAD_NAMES.some((name) => name === given)) return undefined;
+  if (client === undefined && isOrderedKeysName(given)) return undefined;
   const workload = typeof given === 'string' ? builtInWorkload(given) : defineWorkload(given);
   if (workload === undefined)
     throw new ChaosError(
@@ -38,7 +41,7 @@ export function resolveWorkload(experiment: {
   if (client === undefined && workload.storeModel === undefined && transactionModelOf(workload) === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${[...KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
+      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${[...ORDERED_KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
     );
   return workload;
 }

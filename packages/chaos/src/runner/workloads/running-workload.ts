@@ -14,25 +14,26 @@ import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';
 import { toJson } from '../history/to-json.ts';
 import { startFinal } from './start-final.ts';
-import type { Workload } from './workload.ts';
+import type { ClientActivity } from './workload.ts';
 
 /** Timers cannot wait much longer than 24 days; the generator is asked again. */
 const MAX_WAIT_MS = 3_600_000;
 
 /** The generators of a workload in one run. If one fails, `onMisuse` gets a `bad_test` error and all of them end. */
 export class RunningWorkload {
-  readonly #workload: Workload;
+  readonly #workload: ClientActivity;
   readonly #setting: GeneratorSetting;
   readonly #onMisuse: (error: ChaosError) => void;
   readonly #randoms: ProcessRandoms;
   readonly #previous = new Map<number, CompletedOperation>();
   #main: Required<OperationSource> | undefined;
   #final: Required<OperationSource> | undefined;
+  #drain: Required<OperationSource> | undefined;
   #startedAt: number | undefined;
   #lastUnique = 0;
   #faults: GeneratorContext['faults'];
 
-  constructor(workload: Workload, setting: GeneratorSetting, onMisuse: (error: ChaosError) => void) {
+  constructor(workload: ClientActivity, setting: GeneratorSetting, onMisuse: (error: ChaosError) => void) {
     this.#workload = workload;
     this.#setting = setting;
     this.#onMisuse = onMisuse;
@@ -46,10 +47,11 @@ export class RunningWorkload {
   }
 
   start(): void {
-    const { generator, final = [] } = this.#workload;
+    const { generator, final = [], drain = [] } = this.#workload;
     this.#guard(() => {
       this.#main = startGenerator(generator, this.#setting);
       this.#final = startFinal(final, this.#setting);
+      this.#drain = startGenerator(drain, this.#setting);
     });
   }
 
@@ -63,6 +65,10 @@ export class RunningWorkload {
 
   nextFinal(process: number): Operation | Wait | null {
     return this.#ask(this.#final, process);
+  }
+
+  nextOfDrain(process: number): Operation | Wait | null {
+    return this.#ask(this.#drain, process);
   }
 
   abandonFinal(): void {
@@ -106,7 +112,9 @@ export class RunningWorkload {
         faults: this.#faults,
       });
       if (next === undefined || next === null) return null;
-      return isWait(next) ? { waitMs: Math.min(Math.max(next.waitMs, 0), MAX_WAIT_MS) } : recordable(next);
+      if (isWait(next)) return { waitMs: Math.min(Math.max(next.waitMs, 0), MAX_WAIT_MS) };
+      // The history has a field for the request of an operation on ordered keys.
+      return this.#workload.usesOrderedKeys === true ? next : recordable(next);
     });
   }
 
@@ -114,7 +122,7 @@ export class RunningWorkload {
     try {
       return act();
     } catch (cause) {
-      this.#main = this.#final = undefined;
+      this.#main = this.#final = this.#drain = undefined;
       const message = `the generator of ${this.#workload.name} failed: ${messageOf(cause)}`;
       this.#onMisuse(new ChaosError('bad_test', message, { cause }));
       return null;

@@ -1,10 +1,30 @@
-import type { KeysWorkloadName, KeyWorkloadName, WorkloadName } from './workload.ts';
-import { workloads } from './workloads.ts';
+import type { OrderedKeysWorkloadName, SingleKeyWorkloadName } from './workload.ts';
+import { workloads, type BuiltInWorkloadName } from './workloads.ts';
 
-export const KEY_WORKLOAD_NAMES: readonly KeyWorkloadName[] = ['kv', 'register'];
-export const KEYS_WORKLOAD_NAMES: readonly KeysWorkloadName[] = ['txn', 'watch', 'lease', 'lock'];
+/** `lock` names the built-in workload with a `client`, and `fenced-lock` with `makeClient`. */
+export type WorkloadName = BuiltInWorkloadName | OrderedKeysWorkloadName | 'fenced-lock';
+
+/** The workloads that can run beside the main one. */
+export type ExtraWorkloadName = OrderedKeysWorkloadName | 'fenced-lock' | 'list-append';
+
+export const SINGLE_KEY_WORKLOAD_NAMES: readonly SingleKeyWorkloadName[] = ['kv', 'register'];
+export const ORDERED_KEYS_WORKLOAD_NAMES: readonly OrderedKeysWorkloadName[] = [
+  'txn',
+  'watch',
+  'lease',
+  'lock',
+];
 export const WORKLOAD_NAMES: readonly WorkloadName[] = [
-  ...new Set([...KEY_WORKLOAD_NAMES, ...KEYS_WORKLOAD_NAMES, ...(Object.keys(workloads) as WorkloadName[])]),
+  ...new Set<WorkloadName>([
+    ...SINGLE_KEY_WORKLOAD_NAMES,
+    ...ORDERED_KEYS_WORKLOAD_NAMES,
+    ...(Object.keys(workloads) as BuiltInWorkloadName[]),
+    'fenced-lock',
+  ]),
 ];
 /** The workloads that take an isolation level. */
 export const ISOLATION_WORKLOAD_NAMES: readonly string[] = ['list-append', 'rw-register', 'bank'];
+
+export function isOrderedKeysName(name: unknown): boolean {
+  return name === 'fenced-lock' || ORDERED_KEYS_WORKLOAD_NAMES.some((each) => each === name);
+}

@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest';
 
 import { toCompletion, toStoreOperation } from '../clients/client.ts';
+import { decode as decodeStored } from './single-key/decode.ts';
 import { makeStoreGenerator } from './single-key/make-store-generator.ts';
-import { KEY_WORKLOAD_NAMES } from './workload-names.ts';
+import { SINGLE_KEY_WORKLOAD_NAMES } from './workload-names.ts';
 import { Stagger } from './stagger.ts';
 
 const values = (count: number, next: () => { value: unknown }) => Array.from({ length: count }, next);
 
-describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
+describe.each(SINGLE_KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
   it('is determined by its seed', () => {
     const take = (seed: number) => {
       const workload = makeStoreGenerator(name, { seed });
@@ -76,8 +77,7 @@ describe('kv', () => {
 
 describe('between the workload and the store', () => {
   it('numbers travel as text and come back as numbers', () => {
-    const workload = makeStoreGenerator('register', { seed: 1 });
-    const decode = (stored: string | null) => workload.decode(stored);
+    const decode = (stored: string | null) => decodeStored('register', stored);
     expect(toStoreOperation({ f: 'write', key: 'r', value: 3 })).toEqual({ f: 'put', key: 'r', value: '3' });
     expect(toStoreOperation({ f: 'cas', key: 'r', value: [null, 0] })).toEqual({
       f: 'cas',

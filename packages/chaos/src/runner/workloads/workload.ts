@@ -1,4 +1,4 @@
-import { ISOLATION_LEVELS, type IsolationLevel, type TransactionModel } from '@seaworthy/porcupine';
+import { ISOLATION_LEVELS, type IsolationLevel } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import type { Checker } from '../checkers/checker.ts';
@@ -15,15 +15,10 @@ import type { Json, Operation } from '../history/operation.ts';
 import { functionSchema, parseDefinition } from '../../util/parse-definition.ts';
 
 /** Workloads of single keys, whose histories are checked key by key. */
-export type KeyWorkloadName = 'kv' | 'register';
+export type SingleKeyWorkloadName = 'kv' | 'register';
 
 /** Workloads of ordered keys, whose histories are checked by their revisions. */
-export type KeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
-
-export type BuiltInWorkloadName =
-  KeyWorkloadName | TransactionModel | 'set' | 'queue' | 'counter' | 'lock' | 'bank' | 'unique-ids' | 'log';
-
-export type WorkloadName = BuiltInWorkloadName | KeysWorkloadName;
+export type OrderedKeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
 
 /** An operation is performed once. A function is called once, with all keys that the workload has used. */
 export type FinalOperations =
@@ -61,7 +56,15 @@ export interface Workload {
   /** Of a built-in workload: its part in the rules of a run, each checker with the name of its rule. */
   readonly rules?: readonly Checker[];
   /** Of `kv` and `register`, whose operations a `TestClient` can perform too. */
-  readonly storeModel?: KeyWorkloadName;
+  readonly storeModel?: SingleKeyWorkloadName;
+}
+
+/** The part of a workload that client processes perform. A workload of ordered keys has no checkers of its own. */
+export interface ClientActivity extends Omit<Workload, 'checker'> {
+  /** Set if its operations carry a `request` on ordered keys, and its outcomes an `answer`. */
+  readonly usesOrderedKeys?: boolean;
+  /** Asked in rounds after the final operations, until it has nothing for any process. Its operations are not retried. */
+  readonly drain?: OperationGenerator;
 }
 
 export const DEFAULT_READS: readonly string[] = ['read', 'get'];

@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 
 import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 
+import { testClientConnector } from '../../runner/compat/test-client.ts';
 import type { Environment } from '../../runner/environment/environment.ts';
 import type { OperationSource } from '../../runner/generators/generator.ts';
 import { isOfKeys, type HistoryEvent } from '../../runner/history/event.ts';
@@ -9,6 +10,7 @@ import { Recorder } from '../../runner/history/recorder.ts';
 import { WorkloadRunner } from '../../runner/run/workload-runner.ts';
 import { StaleReadClient } from '../system/stale-read-client.ts';
 import { storeSource } from '../../runner/workloads/single-key/store-workload.ts';
+import type { Workload } from '../../runner/workloads/workload.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';
 
 /** A key whose history is not linearizable. */
@@ -58,23 +60,21 @@ export class CheckedLoad {
     this.#seed = seed;
     this.#source = this.#newSource();
     this.#recorder.subscribe((event) => this.#onEvent(event));
-    this.#run = new WorkloadRunner({
-      workload: {
-        ...workloads.kv(),
-        generator: {
-          start: () => ({
-            next: (context) => this.#source.next(context),
-            observe: (operation) => this.#source.observe?.(operation),
-          }),
-        },
-        // The load has no end, so the keys for final reads would pile up.
-        final: [],
+    const workload: Workload = {
+      ...workloads.kv(),
+      generator: {
+        start: () => ({
+          next: (context) => this.#source.next(context),
+          observe: (operation) => this.#source.observe?.(operation),
+        }),
       },
-      concurrency: PROCESSES,
+      // The load has no end, so the keys for final reads would pile up.
+      final: [],
+    };
+    this.#run = new WorkloadRunner({
+      groups: [{ workload, processes: PROCESSES, ratePerSecond }],
+      connector: testClientConnector(() => new StaleReadClient(() => this.usesStaleReads), TIMEOUT_MS),
       recorder: this.#recorder,
-      makeClient: () => new StaleReadClient(() => this.usesStaleReads),
-      ratePerSecond,
-      operationTimeoutMs: TIMEOUT_MS,
       seed,
     });
   }
@@ -82,7 +82,7 @@ export class CheckedLoad {
   /** Resolves when `end` was aborted and all clients are closed. */
   async run(environment: Environment, end: AbortSignal): Promise<void> {
     await this.#run.open(environment.nodes);
-    await this.#run.mainPhase(end, end);
+    await this.#run.mainPhase({ stopGenerating: end, abortPending: end });
     await this.#run.close();
   }
 

@@ -11,6 +11,7 @@ import { EtcdClient } from '../../runner/clients/etcd-client.ts';
 import { gen } from '../../runner/generators/gen.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
 import { judge } from '../../runner/run/run-workload.test.support.ts';
+import { testClientConnector } from '../../runner/compat/test-client.ts';
 import { WorkloadRunner } from '../../runner/run/workload-runner.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
@@ -41,15 +42,17 @@ it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same
   const workload = workloads[model]({ keys: 3 });
   const recorder = new Recorder(null);
   let made = 0;
+  const limited = { ...workload, generator: gen.limit(200, workload.generator) };
   const runner = new WorkloadRunner({
-    workload: { ...workload, generator: gen.limit(200, workload.generator) },
+    groups: [{ workload: limited, processes: 6, ratePerSecond: 1e6 }],
     // By their routings, processes 0 and 2 use the library, and 1 and 3 HTTP.
-    makeClient: () => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()),
-    ...{ recorder, concurrency: 6, ratePerSecond: 1e6, operationTimeoutMs: 60_000, seed: 1 },
+    connector: testClientConnector(() => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()), 60_000),
+    recorder,
+    seed: 1,
   });
   onTestFinished(() => runner.close());
   await runner.open([{ id: 'n1', clientUrl }]);
-  await runner.mainPhase(runner.misuse, runner.misuse);
+  await runner.mainPhase({ stopGenerating: runner.misuse, abortPending: runner.misuse });
   expect(await runner.finalReads(runner.misuse)).toBe(0);
   runner.misuse.throwIfAborted();
 

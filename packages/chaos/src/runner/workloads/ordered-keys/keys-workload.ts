@@ -1,7 +1,7 @@
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { ProcessRandoms } from '../../generators/process-randoms.ts';
-import type { KeysWorkloadName } from '../workload.ts';
+import type { OrderedKeysWorkloadName } from '../workload.ts';
 import type { KeysGenerator, SharedState } from './keys-generator.ts';
 import { LeaseGenerator } from './lease-generator.ts';
 import { LockGenerator } from './lock-generator.ts';
@@ -14,7 +14,7 @@ export interface KeysWorkloadOptions extends Partial<TxnOptions> {
    * The workload of each process, from `first` on. The first one watches all keys, which yields the change
    * log.
    */
-  readonly roles: readonly KeysWorkloadName[];
+  readonly roles: readonly OrderedKeysWorkloadName[];
   readonly first: number;
 }
 
@@ -31,7 +31,7 @@ export class KeysWorkload {
     const shared = this.#shared;
     this.#leases = new LeaseGenerator(shared);
     this.#first = first;
-    const parts: Readonly<Record<KeysWorkloadName, KeysGenerator>> = {
+    const parts: Readonly<Record<OrderedKeysWorkloadName, KeysGenerator>> = {
       txn: new TxnGenerator(shared, { keys, bulk, compaction }),
       watch: new WatchGenerator(shared, first),
       lease: this.#leases,

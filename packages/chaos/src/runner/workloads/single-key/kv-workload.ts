@@ -20,8 +20,6 @@ const REMEMBERED_KEYS = 64;
  * once in a run, so a read tells which writes it saw.
  */
 export class KvWorkload implements StoreGenerator {
-  readonly name = 'kv';
-  readonly model = 'kv';
   readonly #pool: KeyPool;
   readonly #randoms: ProcessRandoms;
   /** What each process saw last, by key: a guess for its next compare-and-set. */
@@ -68,10 +66,6 @@ export class KvWorkload implements StoreGenerator {
 
   finalReads(): Invocation[] {
     return this.#pool.all().map((key) => ({ f: 'get', key, value: null }));
-  }
-
-  decode(stored: string | null): Value {
-    return stored;
   }
 
   #token(): string {

@@ -1,4 +1,3 @@
-import type { Value } from '../../history/event.ts';
 import type { Completion, Invocation } from '../../history/recorder.ts';
 import { KeyPool } from '../../generators/key-pool.ts';
 import { mix, type Choice } from '../../generators/mix.ts';
@@ -15,8 +14,6 @@ const VALUES = 5;
 
 /** `read`, `write` and `cas` of small whole numbers over several registers: Jepsen's classic. */
 export class RegisterWorkload implements StoreGenerator {
-  readonly name = 'register';
-  readonly model = 'register';
   readonly #pool: KeyPool;
   readonly #randoms: ProcessRandoms;
 
@@ -52,13 +49,5 @@ export class RegisterWorkload implements StoreGenerator {
 
   finalReads(): Invocation[] {
     return this.#pool.all().map((key) => ({ f: 'read', key, value: null }));
-  }
-
-  decode(stored: string | null): Value {
-    if (stored === null) return null;
-    // A string that is no number was never written: as it is, it makes the history invalid.
-    const isNumber =
-      /^\d+$/.test(stored) || (String(Number(stored)) === stored && Number.isFinite(Number(stored)));
-    return isNumber ? Number(stored) : stored;
   }
 }

@@ -1,6 +1,4 @@
-import type { Value } from '../../history/event.ts';
 import type { Completion, Invocation } from '../../history/recorder.ts';
-import type { KeyWorkloadName } from '../workload.ts';
 
 export interface StoreGeneratorOptions {
   readonly seed: number;
@@ -16,17 +14,12 @@ export interface StoreGeneratorOptions {
   readonly repeatChance?: number;
 }
 
-/** The generator of `kv` or `register`. */
+/** The generator of `kv` or `register`, which the simulator calls directly. A run reaches it through `storeSource`. */
 export interface StoreGenerator {
-  readonly name: KeyWorkloadName;
-  /** The model that its history must follow. */
-  readonly model: KeyWorkloadName;
   /** The next operation of `process`, determined by the seed and the order of the calls. */
   next(process: number): Invocation;
   /** Lets the workload learn from a completion. */
   observe(process: number, invocation: Invocation, completion: Completion): void;
   /** A read of every key that was ever touched. */
   finalReads(): Invocation[];
-  /** The value that a stored string stands for. */
-  decode(stored: string | null): Value;
 }

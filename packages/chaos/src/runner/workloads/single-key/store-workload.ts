@@ -7,7 +7,7 @@ import type { Completion, Invocation } from '../../history/recorder.ts';
 import { makeStoreGenerator } from './make-store-generator.ts';
 import { KEY_OPTIONS, parseOptions, type KeyOptions } from '../options.ts';
 import type { StoreGeneratorOptions } from './store-generator.ts';
-import type { KeyWorkloadName, Workload } from '../workload.ts';
+import type { SingleKeyWorkloadName, Workload } from '../workload.ts';
 
 /**
  * Each indeterminate append multiplies the states that the search must try. While all nodes are down there are dozens,
@@ -18,8 +18,16 @@ const INDETERMINATE_PER_KEY = 3;
 /** A register shows a lost update only if a compare-and-set races with a write, which is rare on keys drawn evenly. */
 const REPEAT_CHANCE = 0.85;
 
+export function kvWorkload(given?: KeyOptions): Workload {
+  return storeWorkload('kv', given);
+}
+
+export function registerWorkload(given?: KeyOptions): Workload {
+  return storeWorkload('register', given);
+}
+
 /** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
-export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Workload {
+function storeWorkload(name: SingleKeyWorkloadName, given?: KeyOptions): Workload {
   const options = parseOptions(name, z.strictObject(KEY_OPTIONS), given);
   return {
     name,
@@ -34,7 +42,7 @@ export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Worklo
   };
 }
 
-export function storeSource(name: KeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
+export function storeSource(name: SingleKeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
   const generator = makeStoreGenerator(name, {
     indeterminatePerKey: INDETERMINATE_PER_KEY,
     repeatChance: REPEAT_CHANCE,

@@ -38,8 +38,16 @@ const schema = z.strictObject({
   maxSteps: z.int().min(1).max(1000).optional(),
 });
 
+export function listAppendWorkload(given?: TransactionOptions): Workload {
+  return transactionWorkload('list-append', given);
+}
+
+export function rwRegisterWorkload(given?: TransactionOptions): Workload {
+  return transactionWorkload('rw-register', given);
+}
+
 /** `txn`: a list of steps that read and write lists or registers, as one transaction. */
-export function transactionWorkload(model: TransactionModel, given?: TransactionOptions): Workload {
+function transactionWorkload(model: TransactionModel, given?: TransactionOptions): Workload {
   const options = parseOptions(model, schema, given);
   const { isolation: level = 'strict-serializable', convergenceMs = CONVERGENCE_MS, ...shape } = options;
   const start = ({ keys }: GeneratorSetting): OperationSource => {

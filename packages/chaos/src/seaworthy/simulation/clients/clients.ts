@@ -253,7 +253,7 @@ export class Clients {
       `client ${number} ${invocation.f} ${invocation.key} ${JSON.stringify(invocation.value)}`,
     );
     void client.invoke(operation, this.#signalForCall(signal)).then((answer) => {
-      const completion = toCompletion(invocation, answer, (stored) => this.#workload.decode(shorten(stored)));
+      const completion = toCompletion(invocation, answer, shorten);
       this.#open--;
       this.#recorder.complete(number, completion);
       this.#workload.observe(number, invocation, completion);

@@ -6,7 +6,7 @@ import type { EventLoop } from '../../../simulator/engine/world/event-loop.ts';
 import { completionOf } from '../../../runner/workloads/ordered-keys/keys-generator.ts';
 import { KeysWorkload } from '../../../runner/workloads/ordered-keys/keys-workload.ts';
 import { Stagger } from '../../../runner/workloads/stagger.ts';
-import type { KeysWorkloadName } from '../../../runner/workloads/workload.ts';
+import type { OrderedKeysWorkloadName } from '../../../runner/workloads/workload.ts';
 import type { KeysLoad } from '../plan.ts';
 import type { StoreWorld } from '../store-world.ts';
 
@@ -14,7 +14,7 @@ import type { StoreWorld } from '../store-world.ts';
  * The workload of each client. Clients at odd positions talk to one node, leader or not; the others use the
  * client library.
  */
-const ROLES: readonly KeysWorkloadName[] = [
+const ROLES: readonly OrderedKeysWorkloadName[] = [
   'watch',
   'txn',
   'txn',

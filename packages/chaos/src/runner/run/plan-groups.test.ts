@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest';
+
+import type { Experiment } from './experiment.ts';
+import { planGroups } from './plan-groups.ts';
+
+/** The name, the processes and the rate of each group. */
+function groupsOf(fields: object): (string | number)[][] {
+  const experiment = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
+  return planGroups(experiment).map((group) => [group.workload.name, group.processes, group.ratePerSecond]);
+}
+
+it.each(['extraWorkloads', 'besides'])(
+  '%s adds a group for ordered keys and one for transactions',
+  (field) => {
+    expect(groupsOf({ [field]: ['txn', 'watch', 'lease', 'fenced-lock', 'list-append'] })).toEqual([
+      ['kv', 9, 100],
+      ['ordered-keys', 7, 42],
+      ['list-append', 6, 20],
+    ]);
+  },
+);
+
+it.each(['lock', 'fenced-lock'])(
+  '%s alone gets all processes, and one more that watches all keys',
+  (workload) => {
+    expect(groupsOf({ workload })).toEqual([
+      ['kv', 0, 0],
+      ['ordered-keys', 10, 100],
+    ]);
+  },
+);
+
+it('with a client, lock is the general workload', () => {
+  expect(groupsOf({ workload: 'lock', client: () => undefined })).toEqual([['lock', 9, 100]]);
+});
