@@ -1,5 +1,4 @@
 // Former public names. Each stays as an alias, so that code written against an earlier release still compiles.
-import type { RunCheckInput } from './runner/verdict/check-run.ts';
 import type { RunRequirements } from './runner/verdict/efficacy.ts';
 import type { FinalState, LeaderTerm } from './runner/verdict/results.ts';
 import type { KeysCheckInput } from './runner/workloads/ordered-keys/checker/check-keys.ts';
@@ -10,6 +9,7 @@ import type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
 import type { FailureReport } from './seaworthy/simulation/run-seeds.ts';
 import type { ShrinkResult } from './seaworthy/simulation/shrink.ts';
 import type { SeedNote } from './seaworthy/simulation/tally.ts';
+import type { RunCheckInput } from './seaworthy/system/check-run.ts';
 import type { Fault as SimulatedFault } from './simulator/engine/plan.ts';
 import type { InvariantChecker } from './simulator/engine/world/world.ts';
 

@@ -32,7 +32,8 @@ export {
   type ShrinkFaultsOptions,
   type ShrunkFaults,
 } from './runner/run/shrink-faults.ts';
-export { analyzeRun, type AnalyzeOptions } from './runner/run/analyze.ts';
+export { analyzeRun } from './seaworthy/system/analyze-run.ts';
+export type { AnalyzeOptions } from './runner/run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/run-folder.ts';
 export { EXIT, exitCodeOf } from './runner/run/exit-codes.ts';
 export { repeatTest, type RepeatOptions, type RepeatOutcome } from './runner/run/repeat-test.ts';
@@ -151,9 +152,9 @@ export {
   type KeysResults,
 } from './runner/workloads/ordered-keys/checker/check-keys.ts';
 export type { KeysCheck, KeysViolation } from './runner/workloads/ordered-keys/checker/violation.ts';
-export { checkInvariants } from './runner/verdict/invariants.ts';
-export { parseNodeLog, type NodeLog, type RaftEvent } from './runner/verdict/node-log.ts';
-export { checkRun, type RunCheckInput } from './runner/verdict/check-run.ts';
+export { checkInvariants } from './seaworthy/system/raft-log/invariants.ts';
+export { parseNodeLog, type NodeLog, type RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
+export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';
 export type { RunRequirements } from './runner/verdict/efficacy.ts';
 export type {
   Anomaly,

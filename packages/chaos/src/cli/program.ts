@@ -151,7 +151,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--variant <name>', 'with --test: a test that the file exports by name')
     .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
-      const { analyzeRun } = await import('../runner/run/analyze.ts');
+      const { analyzeRun } = await import('../seaworthy/system/analyze-run.ts');
       const { summarize } = await import('../runner/run/summary.ts');
       const { loadTest } = await import('../runner/test-file/load-test.ts');
       const { workloadOf } = await import('../runner/test-file/to-experiment.ts');

@@ -1,7 +1,7 @@
 import type { IsolationLevel } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
 
-import { concludeRun } from '../verdict/check-run.ts';
+import { concludeRun } from '../verdict/conclude-run.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import type { OperationEvent } from '../history/event.ts';
@@ -48,7 +48,9 @@ async function resultsOf(checker: Checker, events: readonly OperationEvent[]): P
   for (const event of events) check.observe(event);
   return concludeRun({
     ...{ tally: check.tally, checks: await check.finish(), keysHistory: [], hasRaftLogs: false },
-    ...{ logs: [], clocks: [], troubles: [], demands: { nemeses: [], minOperations: 0 } },
+    clocks: [],
+    runErrors: [],
+    requirements: { nemeses: [], minOperations: 0 },
   });
 }
 

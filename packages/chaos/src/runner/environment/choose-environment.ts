@@ -61,7 +61,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
   const { system } = options;
   warnOfUnknownOptions('the system under test', system, {
     ...{ name: true, electionTimeoutMs: true, runtime: true, command: true },
-    ...{ container: true, status: true, look: true, members: true },
+    ...{ container: true, status: true, look: true, members: true, checkLogs: true },
     ...{ hasStatus: true, leadership: true, ports: true, setUp: true, user: true, requires: true },
   });
   if (system.container === undefined) return;

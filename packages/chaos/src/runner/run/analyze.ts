@@ -4,8 +4,9 @@ import { readFile } from 'node:fs/promises';
 import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
-import { TRUNCATED } from '../verdict/check-run.ts';
+import { TRUNCATED } from '../verdict/conclude-run.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
+import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { ChaosError, HistoryFormatError } from '../../errors.ts';
 import { finalState } from '../history/schema.ts';
@@ -70,10 +71,11 @@ const clockSample = z.object({
   monotonicOffsetMs: z.number(),
 });
 
-/** Checks a stored run again, from its folder alone unless the test defined the workload. Throws {@link ChaosError}. */
-export async function analyzeRun(
+/** The general part of the public `analyzeRun`, which documents it. */
+export async function analyzeFolder(
   folder: RunFolder,
-  options: AnalyzeOptions = {},
+  options: AnalyzeOptions,
+  checkLogs: CheckLogs,
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const json = await folder.readText('experiment');
   const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
@@ -98,9 +100,13 @@ export async function analyzeRun(
   if (Object.keys(check.tally.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
   const { events, last, run } = check.tally;
-  const troubles = [...(events.all > last.index ? [] : [TRUNCATED]), ...(experiment.troubles ?? [])];
+  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...(experiment.troubles ?? [])];
   const records = { experiment, workload, check, history, clocks };
-  const results = await finishCheck(folder, { ...records, experiment: { ...experiment, troubles } });
+  const results = await finishCheck(
+    folder,
+    { ...records, experiment: { ...experiment, troubles: runErrors } },
+    checkLogs,
+  );
   if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
   // The stored results may be all that is left of the missing events.
   if (!results.reasons.includes(TRUNCATED)) await storeResults(folder, records, results);

@@ -11,7 +11,7 @@ import type { TestClient } from '../clients/client.ts';
 import { performSteps } from '../clients/stored-transaction.ts';
 import { readHistoryFile } from '../history/reader.ts';
 import { Recorder } from '../history/recorder.ts';
-import { analyzeRun } from './analyze.ts';
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';

@@ -1,8 +1,8 @@
 import { allChecks } from '../verdict/all-checks.ts';
-import { concludeRun } from '../verdict/check-run.ts';
+import { concludeRun } from '../verdict/conclude-run.ts';
 import { findFirstViolation } from '../verdict/first-violation.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
-import { readNodeLog } from '../verdict/node-log.ts';
+import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../verdict/results.ts';
 import { findFaults } from '../verdict/timeline.ts';
 import { messageOf } from '../../errors.ts';
@@ -25,18 +25,34 @@ export interface RunRecords {
 }
 
 /** Finishes the check of a run. */
-export async function finishCheck(folder: RunFolder, records: RunRecords): Promise<Results> {
+export async function finishCheck(
+  folder: RunFolder,
+  records: RunRecords,
+  checkLogs: CheckLogs | undefined,
+): Promise<Results> {
   const { experiment, check, history, clocks } = records;
-  const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true, troubles = [] } = experiment;
+  const {
+    nodes,
+    laterNodes = [],
+    minOperations = 0,
+    hasRaftLogs = true,
+    troubles: runErrors = [],
+  } = experiment;
   const { ending, stoppedAtSeconds, memory } = experiment;
   const { tally } = check;
   const checks = await check.finish();
   const allNodes = [...nodes, ...laterNodes];
-  const logs = await Promise.all(allNodes.map((node) => readNodeLog(node, folder.logFile(node))));
+  const logs = await checkLogs?.(allNodes.map((node) => ({ node, path: folder.logFile(node) })));
   const concluded = concludeRun({
-    ...{ tally, checks, logs, clocks, hasRaftLogs, troubles, ending },
+    tally,
+    checks,
+    logs,
+    clocks,
+    hasRaftLogs,
+    runErrors,
+    ending,
     rules: check.finishRules(),
-    demands: { nemeses: demandedKinds(experiment, tally.nemesisEvents), minOperations },
+    requirements: { nemeses: requiredKinds(experiment, tally.nemesisEvents), minOperations },
     keysHistory: check.hasOrderedKeys ? history : [],
     wasStopped: stoppedAtSeconds !== undefined,
   });
@@ -69,7 +85,7 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
  * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
  * injected kinds count, or all of them if none was injected.
  */
-function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
+function requiredKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
   const { nemeses, demandsEveryKind = false } = experiment;
   if (demandsEveryKind) return nemeses;
   const { windows } = findFaults(history);

@@ -12,7 +12,7 @@ import type { Nemesis } from '../nemesis/nemesis.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import { planFaults, type PlanOptions } from '../nemesis/schedule.ts';
 import { runExperiment } from '../../seaworthy/system/run-experiment.ts';
-import { analyzeRun } from './analyze.ts';
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';

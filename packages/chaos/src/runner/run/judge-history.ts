@@ -1,4 +1,4 @@
-import { concludeRun } from '../verdict/check-run.ts';
+import { concludeRun } from '../verdict/conclude-run.ts';
 import type { CheckLimits } from '../verdict/guarded-check.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { Results } from '../verdict/results.ts';
@@ -38,12 +38,11 @@ export async function judgeHistory(
     checks: await check.finish(),
     rules: check.finishRules(),
     tally,
-    logs: [],
     clocks: [],
     hasRaftLogs: false,
-    troubles,
+    runErrors: troubles,
     ending,
-    demands: { nemeses, minOperations },
+    requirements: { nemeses, minOperations },
     keysHistory: [],
     wasStopped,
   });

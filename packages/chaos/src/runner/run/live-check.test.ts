@@ -10,7 +10,7 @@ import type { Nemesis } from '../nemesis/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
-import { analyzeRun } from './analyze.ts';
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
 import { recordOfWorkload } from './recorded-workload.ts';

@@ -3,7 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { register, startingAt } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
 
-import { checkRun, TRUNCATED } from '../verdict/check-run.ts';
+import { checkRun } from '../../seaworthy/system/check-run.ts';
+import { TRUNCATED } from '../verdict/conclude-run.ts';
 import type { Results } from '../verdict/results.ts';
 import { linearizable } from '../checkers/linearizable.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -11,7 +12,7 @@ import { readHistoryFile } from '../history/reader.ts';
 import { noteOf } from '../history/run-notes.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
-import { analyzeRun } from './analyze.ts';
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
 import { judgeHistory } from './judge-history.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 import type { RunOutcome } from './run-experiment.ts';
@@ -39,10 +40,10 @@ function run(workload: Workload, forgets: boolean): Promise<RunOutcome> {
 /** The results of `analyze`, of `checkRun` and of `check`. */
 async function judgeAgain({ folder }: RunOutcome): Promise<Pick<Results, 'verdict' | 'reasons'>[]> {
   const history = await readHistoryFile(folder.file('history'));
-  const demands = { nemeses: ['kill'], minOperations: 1 };
+  const requirements = { nemeses: ['kill'], minOperations: 1 };
   const all = [
     (await analyzeRun(folder)).results,
-    checkRun({ history, logs: [], clocks: [], model: 'kv', demands, hasRaftLogs: false, troubles: [] }),
+    checkRun({ history, logs: [], clocks: [], model: 'kv', requirements, hasRaftLogs: false }),
     ...(noteOf(history[0] as HistoryEvent)?.run === undefined ? [] : [await judgeHistory(history)]),
   ];
   return all.map(({ verdict, reasons }) => ({ verdict, reasons }));

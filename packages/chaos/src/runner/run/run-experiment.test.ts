@@ -7,15 +7,23 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { readHistoryFile } from '../history/reader.ts';
 import { runExperiment } from '../../seaworthy/system/run-experiment.ts';
-import { analyzeRun } from './analyze.ts';
+import { checkRaftLogs } from '../../seaworthy/system/raft-log/invariants.ts';
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster, killTheLeader } from './fake-system.test.support.ts';
 import type { Output } from './progress.ts';
+import { executeExperiment } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 
 let store: string;
 let cluster: FakeCluster;
+
+/** As a test file runs `seaworthyServer`. */
+const withOwnLogCheck: typeof runExperiment = (given, options) => {
+  Object.assign(cluster.system, { checkLogs: checkRaftLogs });
+  return executeExperiment(given, options);
+};
 
 beforeEach(async () => {
   store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
@@ -162,7 +170,10 @@ describe('runExperiment', () => {
     expect(anomaly?.sentence).toMatch(/read/);
   });
 
-  it('finds a node that forgot its vote', async () => {
+  it.each([
+    ['runExperiment', runExperiment],
+    ['the general runner, if the system brings the check', withOwnLogCheck],
+  ])('finds a node that forgot its vote, through %s', async (_, run) => {
     const forgetful = {
       names: ['kill-leader'],
       run: async (context: Parameters<typeof killTheLeader.run>[0]) => {
@@ -172,7 +183,7 @@ describe('runExperiment', () => {
         await killTheLeader.run(context);
       },
     };
-    const { results } = await runExperiment(experiment({ nemesis: forgetful }), { store });
+    const { results } = await run(experiment({ nemesis: forgetful }), { store });
     expect(results.verdict).toBe('invalid');
     expect(results.invariants.violations).toMatchObject([
       { invariant: 'votes are remembered', nodes: ['n3'] },

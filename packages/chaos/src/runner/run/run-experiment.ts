@@ -1,6 +1,10 @@
+// Takes an experiment from its description to its verdict. It validates the experiment, makes the folder of the run and
+// the environment, and lets a `Run` perform the phases. Then it stores the records, finishes the checks, and writes the
+// results and the report. `analyze.ts` repeats those last steps from the folder alone.
 import { randomBytes } from 'node:crypto';
 
 import { HistoryCheck } from '../verdict/history-check.ts';
+import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { extraWorkloadsOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
@@ -47,13 +51,20 @@ export interface RunOutcome {
   readonly history: readonly HistoryEvent[];
 }
 
+/** What a particular system adds to a run. */
+export interface RunExtensions {
+  readonly observer?: RunObserver;
+  /** Default: the system's own, if it has one. */
+  readonly checkLogs?: CheckLogs;
+}
+
 const CALL_TIMEOUT_MS = 60_000;
 
 /** The general runner behind the public `runExperiment`, which documents it. */
 export async function executeExperiment(
   experiment: Experiment,
   options: RunOptions,
-  observer?: RunObserver,
+  { observer, checkLogs }: RunExtensions = {},
 ): Promise<RunOutcome> {
   warnOfUnknownOptions('runExperiment', options, {
     ...{ store: true, output: true, signal: true },
@@ -137,7 +148,7 @@ export async function executeExperiment(
   const history = events ?? folder.history();
   const { clocks } = run.monitor;
   const records = { experiment: final, workload, check, history, clocks };
-  const results = await finishCheck(folder, records);
+  const results = await finishCheck(folder, records, checkLogs ?? made.system.checkLogs);
   await storeResults(folder, records, results);
   return {
     ...{ folder, experiment: final, results },

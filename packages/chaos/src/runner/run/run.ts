@@ -1,6 +1,6 @@
 import { once, setMaxListeners } from 'node:events';
 
-import { INTERRUPTED } from '../verdict/check-run.ts';
+import { INTERRUPTED } from '../verdict/conclude-run.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { connectorOf, finalCheckOf, startTimeoutOf } from '../compat/experiment-fields.ts';

@@ -133,11 +133,11 @@ function firstViolation(
 }
 
 function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
-  const { elections, terms, invariants, reigns } = results;
+  const { elections, terms, invariants, reigns: leaderTerms } = results;
   if (hasRaftLogs !== false)
     return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
-  if (hasLeader === false || reigns.length === 0) return [];
-  const names = reigns.map(({ node }) => node);
+  if (hasLeader === false || leaderTerms.length === 0) return [];
+  const names = leaderTerms.map(({ node }) => node);
   return [
     `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}`,
   ];

@@ -1,30 +1,55 @@
+// Every check of a run has one form, the `CheckReport`, from which the verdict and all reports are made. Three fields of
+// `results.json` are older than that form and keep their own: `linearizability`, `keys` and `invariants`. This file
+// converts between the two.
 import type { CheckReport, ExperimentRecord, Results } from './results.ts';
 
-/** Every check of a run in one form: those of the workload, of the rules, of ordered keys, and of the nodes' logs. */
-export function allChecks(experiment: ExperimentRecord, results: Results): CheckReport[] {
-  const { keys, invariants } = results;
-  const checks = [...workloadChecks(results), ...(results.rules ?? [])];
-  if (keys !== undefined) {
-    const { verdict, reason, operations, revisions } = keys;
-    checks.push({
-      ...{ name: 'ordered keys', verdict, counts: { operations, revisions } },
+/** Every check of a run: those of the workload, of the rules, of ordered keys, and of the invariants. */
+export function allChecks({ hasRaftLogs = true }: ExperimentRecord, results: Results): CheckReport[] {
+  return [
+    ...workloadChecks(results),
+    ...(results.rules ?? []),
+    ...keysChecks(results),
+    ...invariantChecks(results, hasRaftLogs),
+  ];
+}
+
+/** The check of ordered keys, if the run used any. */
+export function keysChecks({ keys }: Pick<Results, 'keys'>): CheckReport[] {
+  if (keys === undefined) return [];
+  const { verdict, reason, operations, revisions } = keys;
+  const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
+    sentence: `wrong ${check}: ${sentence}.`,
+    operations: indices,
+  }));
+  return [
+    {
+      name: 'ordered keys',
+      verdict,
+      counts: { operations, revisions },
       ...(reason === undefined ? {} : { reason }),
-      violations: keys.violations.map(({ check, sentence, operations: indices }) => ({
-        sentence: `wrong ${check}: ${sentence}.`,
-        operations: indices,
-      })),
-    });
-  }
-  if (experiment.hasRaftLogs !== false || invariants.verdict === 'invalid')
-    checks.push({
+      violations,
+    },
+  ];
+}
+
+/** The check of the invariants. Of a system that need not log anything, only a violation counts. */
+export function invariantChecks(
+  { invariants }: Pick<Results, 'invariants'>,
+  hasRaftLogs: boolean,
+): CheckReport[] {
+  const { verdict } = invariants;
+  if (!hasRaftLogs && verdict !== 'invalid') return [];
+  const violations = invariants.violations.map(({ invariant, sentence }) => ({
+    sentence: `violated invariant (${invariant}): ${sentence}`,
+  }));
+  return [
+    {
       name: INVARIANTS,
-      verdict: invariants.verdict,
-      ...(invariants.verdict === 'unknown' ? { reason: 'no node logged any Raft events' } : {}),
-      violations: invariants.violations.map(({ invariant, sentence }) => ({
-        sentence: `${invariant}: ${sentence}`,
-      })),
-    });
-  return checks;
+      verdict,
+      ...(verdict === 'unknown' ? { reason: 'no node logged any Raft events' } : {}),
+      violations,
+    },
+  ];
 }
 
 /** The name of the check of the nodes' logs and final states. */
@@ -36,6 +61,30 @@ export function workloadChecks({ checks, linearizability, keys }: Results): read
   const all = checks ?? [{ name: 'linearizable', ...rest, violations: anomalies, counts: { operations } }];
   // A run of ordered keys alone has no single-key operations.
   return keys !== undefined && operations === 0 ? all.filter(({ model }) => model === undefined) : all;
+}
+
+/** The result of a linearizability checker, in the form that `results.json` stores. */
+export function toLinearizability({
+  model = 'none',
+  verdict,
+  violations,
+  reason,
+  counts,
+  milliseconds = 0,
+}: Omit<CheckReport, 'name'>): Results['linearizability'] {
+  return {
+    verdict,
+    model,
+    operations: counts?.['operations'] ?? 0,
+    anomalies: violations.map(({ key = '', sentence, operations = [], minimal = false }) => ({
+      key,
+      sentence,
+      operations,
+      minimal,
+    })),
+    ...(reason === undefined ? {} : { reason }),
+    milliseconds,
+  };
 }
 
 /** The figures of a check, such as `1200 acknowledged, 3 lost`. */

@@ -5,7 +5,8 @@ import { kv, register } from '@seaworthy/porcupine';
 import type { Checker, CheckerResult } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
-import type { CheckReport, Results } from './results.ts';
+import { toLinearizability } from './all-checks.ts';
+import type { Results } from './results.ts';
 
 export type ModelName = 'kv' | 'register';
 
@@ -32,28 +33,4 @@ export function checkLinearizability(
 
 export function checkerOfModel(model: ModelName, windowEvents?: number): Checker {
   return linearizable(model === 'kv' ? kv : register, windowEvents === undefined ? {} : { windowEvents });
-}
-
-/** The result of a linearizability checker, in the form that `results.json` stores. */
-export function toLinearizability({
-  model = 'none',
-  verdict,
-  violations,
-  reason,
-  counts,
-  milliseconds = 0,
-}: Omit<CheckReport, 'name'>): Results['linearizability'] {
-  return {
-    verdict,
-    model,
-    operations: counts?.['operations'] ?? 0,
-    anomalies: violations.map(({ key = '', sentence, operations = [], minimal = false }) => ({
-      key,
-      sentence,
-      operations,
-      minimal,
-    })),
-    ...(reason === undefined ? {} : { reason }),
-    milliseconds,
-  };
 }

@@ -1,5 +1,5 @@
 import type { FaultRecord, HistoryEvent, NemesisEvent, NoteRecord } from '../history/event.ts';
-import { hasOwnTerm, type NodeLog } from './node-log.ts';
+import type { LogFindings } from './invariants.ts';
 import type { LeaderTerm, Results } from './results.ts';
 
 type Windows = Results['faults']['windows'];
@@ -53,16 +53,10 @@ export function findLeaderTerms(history: readonly HistoryEvent[], end: number): 
 
 /** The number of elections won and the highest term, from both the nodes' logs and status polls. */
 export function countElections(
-  logs: readonly NodeLog[],
+  { leaders, highestTerm }: LogFindings,
   leaderTerms: readonly LeaderTerm[],
 ): { elections: number; terms: number } {
-  const won = new Set(leaderTerms.map(({ node, term }) => `${term} ${node}`));
-  let terms = leaderTerms.reduce((highest, { term }) => Math.max(highest, term), 0);
-  for (const { node, events } of logs) {
-    for (const event of events) {
-      if (hasOwnTerm(event)) terms = Math.max(terms, event.term);
-      if (event.type === 'role' && event.role === 'leader') won.add(`${event.term} ${node}`);
-    }
-  }
+  const won = new Set([...leaderTerms, ...leaders].map(({ node, term }) => `${term} ${node}`));
+  const terms = leaderTerms.reduce((highest, { term }) => Math.max(highest, term), highestTerm);
   return { elections: won.size, terms };
 }

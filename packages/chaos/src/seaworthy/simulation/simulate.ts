@@ -145,13 +145,13 @@ function judge(world: StoreWorld, recorder: Recorder, watchers: NodeWatchers): s
 function checkOrderedKeys(
   world: StoreWorld,
   { events }: Recorder,
-  { watchLogs: tellings }: NodeWatchers,
+  { watchLogs }: NodeWatchers,
 ): string | null {
   const { faults, durationMs, limits } = world.plan;
   const rates = faults.map((fault) => (fault.type === 'clock-rate' ? fault.rate : 1));
   const clocks = { rate: Math.max(1, ...rates), faults: [], healedAt: durationMs * 1e6 };
-  const isForgetful = limits?.historyMs !== undefined || limits?.historyBytes !== undefined;
-  const results = checkKeys({ history: events, tellings, clocks, isForgetful });
+  const mayHaveCompacted = limits?.historyMs !== undefined || limits?.historyBytes !== undefined;
+  const results = checkKeys({ history: events, watchLogs, clocks, mayHaveCompacted });
   if (results === null) return null;
   world.exercised.leaseEnds += results.leaseEnds;
   const [first] = results.violations;

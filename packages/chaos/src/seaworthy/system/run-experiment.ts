@@ -1,6 +1,7 @@
 import type { Experiment } from '../../runner/run/experiment.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../../runner/run/run-experiment.ts';
 import { recordLiveFeed } from './live-recording.ts';
+import { checkRaftLogs } from './raft-log/invariants.ts';
 
 /**
  * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
@@ -8,5 +9,5 @@ import { recordLiveFeed } from './live-recording.ts';
  * environment failed, or a client returned what cannot be recorded.
  */
 export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
-  return await executeExperiment(experiment, options, recordLiveFeed);
+  return await executeExperiment(experiment, options, { observer: recordLiveFeed, checkLogs: checkRaftLogs });
 }

@@ -11,6 +11,7 @@ import { ChaosError } from '../../errors.ts';
 import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
 import { memberOperations } from './members.ts';
 import { hasOutdatedBundle } from './outdated-bundle.ts';
+import { checkRaftLogs } from './raft-log/invariants.ts';
 import { fetchStatus } from './status.ts';
 
 // Declared here because its result is a type of the server, which the general runner must not import.
@@ -88,6 +89,7 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
     look: async (clientUrl, since, signal) =>
       (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as NodeReport,
     members: memberOperations(reach),
+    checkLogs: checkRaftLogs,
   };
 }
 

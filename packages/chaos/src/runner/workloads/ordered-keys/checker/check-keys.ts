@@ -13,9 +13,13 @@ import { checkWatch } from './watches.ts';
 export interface KeysCheckInput {
   readonly history: readonly HistoryEvent[];
   /** Logs of watchers that are not processes of the history. */
-  readonly tellings?: readonly WatchLog[];
+  readonly watchLogs?: readonly WatchLog[];
   readonly clocks: Clocks;
   /** Whether the store may compact without a client's request. Default false. */
+  readonly mayHaveCompacted?: boolean;
+  /** @deprecated Use `watchLogs`. */
+  readonly tellings?: readonly WatchLog[];
+  /** @deprecated Use `mayHaveCompacted`. */
   readonly isForgetful?: boolean;
 }
 
@@ -37,14 +41,25 @@ export interface KeysResults {
  * Checks operations on ordered keys against the change log that the watches on all keys reported. Null if the
  * history has no such operations.
  */
-export function checkKeys({ history, ...options }: KeysCheckInput): KeysResults | null {
-  return checkKeysIn(history, options);
+export function checkKeys(input: KeysCheckInput): KeysResults | null {
+  const older: { readonly tellings?: readonly WatchLog[]; readonly isForgetful?: boolean } = input;
+  const {
+    history,
+    clocks,
+    watchLogs = older.tellings ?? [],
+    mayHaveCompacted = older.isForgetful ?? false,
+  } = input;
+  return checkKeysIn(history, { clocks, watchLogs, mayHaveCompacted });
 }
 
 /** Like {@link checkKeys}, for a history that need not be in memory. It is iterated twice. */
 export function checkKeysIn(
   history: Iterable<HistoryEvent>,
-  { tellings: others = [], clocks, isForgetful = false }: Omit<KeysCheckInput, 'history'>,
+  {
+    watchLogs: others = [],
+    clocks,
+    mayHaveCompacted = false,
+  }: Pick<KeysCheckInput, 'watchLogs' | 'clocks' | 'mayHaveCompacted'>,
 ): KeysResults | null {
   const operations = keysOperationsIn(history);
   if (operations.length === 0) return null;
@@ -60,7 +75,7 @@ export function checkKeysIn(
       ...checkOrder(operations, writes, replayed, observations),
       ...checkWithoutRevision(operations, writes, replayed, observations, changeLog),
       ...watchLogs.flatMap((watchLog) => checkWatch(watchLog, replayed, changeLog) ?? []),
-      ...(isForgetful || changeLog.through < changeLog.since
+      ...(mayHaveCompacted || changeLog.through < changeLog.since
         ? []
         : checkCompaction(operations, changeLog.since - 1)),
       ...checkLeases(operations, replayed, observations, clocks, changeLog.through),

@@ -1,5 +1,5 @@
+import type { InvariantViolation } from '../../../runner/verdict/results.ts';
 import type { NodeLog, RaftEvent } from './node-log.ts';
-import type { InvariantViolation } from './results.ts';
 
 interface State {
   readonly role: string;
