@@ -3,7 +3,7 @@ import { loadTest } from '../runner/test-file/load-test.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { definedOf } from '../util/defined-of.ts';
-import { ISOLATION_WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
+import { isolationWorkloadNames } from '../runner/workloads/workload-names.ts';
 import { examplePath, findPath, isFile } from './files.ts';
 import { EXAMPLE_SYSTEMS, faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';
@@ -44,7 +44,7 @@ export async function testOfSettings(
     );
   const { isolation: _level, ...levelless } = base;
   // The test's own level does not apply to a workload that has none.
-  const keepsLevel = settings.workload === undefined || ISOLATION_WORKLOAD_NAMES.includes(settings.workload);
+  const keepsLevel = settings.workload === undefined || isolationWorkloadNames().includes(settings.workload);
   const test = override(keepsLevel ? base : levelless, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
@@ -53,7 +53,7 @@ export async function testOfSettings(
 /** The example whose client serves transactions, if the settings name such a workload or only a level. */
 function transactionalExample({ system, workload, isolation, client }: RunSettings): string | undefined {
   const isAsked =
-    workload === undefined ? isolation !== undefined : ISOLATION_WORKLOAD_NAMES.includes(workload);
+    workload === undefined ? isolation !== undefined : isolationWorkloadNames().includes(workload);
   if (client !== undefined || !isAsked) return undefined;
   return system === 'postgres' ? 'postgres-transactions' : system === 'mariadb' ? system : undefined;
 }

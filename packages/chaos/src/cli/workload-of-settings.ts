@@ -2,10 +2,9 @@ import { ChaosError } from '../errors.ts';
 import { atIsolation } from '../runner/run/recorded-workload.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
+import { consistencyWorkloadNames } from '../runner/workloads/workload-names.ts';
 import { workloads, type BuiltInWorkloadName } from '../runner/workloads/workloads.ts';
 import type { RunSettings } from './options.ts';
-
-const WITH_CONSISTENCY = ['set', 'queue', 'counter'];
 
 /** The workload that `--workload`, `--consistency` and `--isolation` make of a test's own. */
 export function workloadOfSettings(
@@ -18,10 +17,11 @@ export function workloadOfSettings(
     return atIsolation(found ?? workloads.kv(), isolation, '--isolation');
   }
   if (consistency === undefined) return workload;
-  if (isolation === undefined && typeof workload === 'string' && WITH_CONSISTENCY.includes(workload))
+  const names = consistencyWorkloadNames();
+  if (isolation === undefined && typeof workload === 'string' && names.includes(workload))
     return builtInWorkload(workload, { consistency });
   throw new ChaosError(
     'bad_arguments',
-    `--consistency: requires --workload ${WITH_CONSISTENCY.join(', ')}${isolation === undefined ? '' : ', and no --isolation'}`,
+    `--consistency: requires --workload ${names.join(', ')}${isolation === undefined ? '' : ', and no --isolation'}`,
   );
 }

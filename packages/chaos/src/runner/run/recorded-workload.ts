@@ -4,7 +4,7 @@ import type { ExperimentRecord } from '../verdict/results.ts';
 import { ChaosError } from '../../errors.ts';
 import { builtInFinal, builtInOptions } from '../workloads/built-in.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
-import { ISOLATION_WORKLOAD_NAMES } from '../workloads/workload-names.ts';
+import { isolationWorkloadNames } from '../workloads/workload-names.ts';
 import { defineWorkload, type Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
 
@@ -21,11 +21,11 @@ export function recordOfWorkload(workload: Workload | undefined): WorkloadFields
 /** The workload with the checker for another isolation level. `source` names the option in a `bad_arguments` error. */
 export function atIsolation(workload: Workload, isolation: IsolationLevel, source: string): Workload {
   const { name } = workload;
-  const known = ISOLATION_WORKLOAD_NAMES.includes(name) ? builtInOptions(workload) : undefined;
+  const known = isolationWorkloadNames().includes(name) ? builtInOptions(workload) : undefined;
   if (known === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `${source}: requires one of the built-in workloads ${ISOLATION_WORKLOAD_NAMES.join(', ')}, with its checker unchanged`,
+      `${source}: requires one of the built-in workloads ${isolationWorkloadNames().join(', ')}, with its checker unchanged`,
     );
   const options = { ...known, isolation };
   const { checker, rules = [], final } = builtInWorkload(name, options) as Workload;

@@ -69,7 +69,10 @@ describe('a test', () => {
     [{ nodes: ['../a'] }, 'test.nodes'],
     [{ compose: 'compose.yml' }, 'with compose, expected the names of its services'],
     [{ env: 'local', ssh: { hosts: ['db1'] } }, 'expected one of ssh and env, found both'],
-    [{ isolation: 'serializable' }, 'isolation: requires one of the built-in workloads list-append'],
+    [
+      { isolation: 'serializable' },
+      'isolation: requires one of the built-in workloads bank, list-append, rw-register,',
+    ],
     [{ workload: 'bank', isolation: 'snapshot' }, 'test.isolation: expected one of read-uncommitted'],
     [{ workload: { ...workloads.bank(), checker: () => [] }, isolation: 'causal' }, 'isolation: requires'],
     [{ port: 80 }, 'port: requires compose'],

@@ -22,8 +22,28 @@ export const WORKLOAD_NAMES: readonly WorkloadName[] = [
     'fenced-lock',
   ]),
 ];
-/** The workloads that take an isolation level. */
-export const ISOLATION_WORKLOAD_NAMES: readonly string[] = ['list-append', 'rw-register', 'bank'];
+
+/** The built-in workloads that take an isolation level. */
+export function isolationWorkloadNames(): string[] {
+  return namesAccepting({ isolation: 'serializable' });
+}
+
+/** The built-in workloads that take the option `consistency`. */
+export function consistencyWorkloadNames(): string[] {
+  return namesAccepting({ consistency: 'eventual' });
+}
+
+/** Each workload refuses the options that it does not know, so no second list has to name them. */
+function namesAccepting(options: object): string[] {
+  return Object.entries(workloads).flatMap(([name, make]) => {
+    try {
+      (make as (given: object) => unknown)(options);
+      return [name];
+    } catch {
+      return [];
+    }
+  });
+}
 
 export function isOrderedKeysName(name: unknown): boolean {
   return name === 'fenced-lock' || ORDERED_KEYS_WORKLOAD_NAMES.some((each) => each === name);
