@@ -1,3 +1,5 @@
+// The interface of all checkers, built in or not. A `Checker` starts one `Check` for each history. That receives the
+// events in order, while the run goes on or from a stored run, and gives its result at the end.
 import type { AnomalyType, Dependency, IsolationLevel, IsolationResult } from '@seaworthy/porcupine';
 
 import type { CompletedOperation } from '../history/completed-operation.ts';

@@ -1,3 +1,5 @@
+// The client interface. A `Client` connects one process to one node, and its `Connection` performs that process's
+// operations one at a time. Client programs are connections too, and `runner/compat` makes one of a `TestClient`.
 import type { IsolationLevel } from '@seaworthy/porcupine';
 
 import type { Endpoint } from '../environment/endpoint.ts';

@@ -1,3 +1,6 @@
+// Generators decide what the clients do. A test may write one as an operation, a list, a function or an object with
+// `start`. `startGenerator` turns each form into an `OperationSource`, which is all that the runner calls: a process
+// asks it for the next operation, and it learns of every completed one.
 import { ChaosError } from '../../errors.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';

@@ -1,3 +1,6 @@
+// The events of a history, as `history.jsonl` stores them. A client process records an `invoke`, and later an `ok`, a
+// `fail` or an `info` for the same operation. The nemesis records faults and notes between them. The order of the
+// indices is the order in which the runner saw the events.
 import type { KeysAnswer, KeysRequest } from './keys.ts';
 import type { Json } from './operation.ts';
 import type { Phase, RunEnd, RunStart } from './run-notes.ts';
@@ -76,7 +79,7 @@ export function isOfKeys(event: HistoryEvent): boolean {
   return KEYS_FUNCTIONS.some((name) => name === event.f);
 }
 
-/** Whether an event is of a workload in `besides`, or of ordered keys. It is kept out of `history.jsonl` and the main check. */
+/** Whether an event is of a workload in `extraWorkloads`, or of ordered keys. It is kept out of `history.jsonl` and the main check. */
 export function isCheckedApart(event: HistoryEvent): boolean {
   return event.process !== 'nemesis' && (event.beside === true || isOfKeys(event));
 }

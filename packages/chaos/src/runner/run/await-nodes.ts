@@ -2,7 +2,7 @@ import { askStatus } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress, ProcessStatus } from '../environment/environment.ts';
 import { messageOf } from '../../errors.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 
 const POLL_MS = 100;
 const RESPONSE_TIMEOUT_MS = 2000;
@@ -22,26 +22,25 @@ export async function awaitNodes(
   signal: AbortSignal,
   nodes: readonly NodeAddress[] = environment.nodes,
 ): Promise<AbsentNode[]> {
-  const end = performance.now() + withinMs;
   const awaitNode = async (address: NodeAddress): Promise<AbsentNode[]> => {
     const node = address.id;
-    while (!signal.aborted) {
+    let why = '';
+    const ask = async (): Promise<AbsentNode[] | undefined> => {
       try {
         await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => askStatus(environment, address, late));
-        break;
+        return [];
       } catch (error) {
-        if (signal.aborted) break;
+        if (signal.aborted) return [];
         const { runs = true, exitCode } = (await fateOf(environment, node)) ?? {};
-        const ended = describeEnd(exitCode);
+        why = runs ? `it does not answer status (${messageOf(error)})` : describeEnd(exitCode);
         // A launcher that exits with 0 may have left a server that is still starting.
-        if (!runs && exitCode !== 0) return [{ node, why: ended }];
-        if (performance.now() > end)
-          return [{ node, why: runs ? `it does not answer status (${messageOf(error)})` : ended }];
+        return !runs && exitCode !== 0 ? [{ node, why }] : undefined;
       }
-      await pauseFor(POLL_MS, signal);
-    }
-    return [];
+    };
+    const absent = await poll(ask, { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
+    return absent ?? (signal.aborted ? [] : [{ node, why }]);
   };
+  if (signal.aborted) return [];
   return (await Promise.all(nodes.map(awaitNode))).flat();
 }
 

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { Environment } from '../environment/environment.ts';
 import { readLastLines } from '../environment/process/exits/log-tail.ts';
 import { ChaosError } from '../../errors.ts';
-import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 import { awaitNodes, findEnded, type AbsentNode } from './await-nodes.ts';
 
 const POLL_MS = 100;
@@ -37,13 +37,12 @@ export async function awaitStart(
 
 async function awaitEnded(environment: Environment, signal: AbortSignal): Promise<readonly AbsentNode[]> {
   let before: readonly string[] = [];
-  while (!signal.aborted) {
+  const confirm = async (): Promise<AbsentNode[] | undefined> => {
     const ended = await findEnded(environment);
     // One listing of the processes may miss a daemon while it forks.
     const confirmed = ended.filter(({ node }) => before.includes(node));
-    if (confirmed.length > 0) return confirmed;
     before = ended.map(({ node }) => node);
-    await pauseFor(POLL_MS, signal);
-  }
-  return [];
+    return confirmed.length > 0 ? confirmed : undefined;
+  };
+  return (await poll(confirm, { timeoutMs: Infinity, intervalMs: POLL_MS, signal })) ?? [];
 }

@@ -1,5 +1,6 @@
 import type { HistoryTally } from '../verdict/history-tally.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 
 const POLL_MS = 250;
 /** After a late recovery the clients go on for this long, so that they see what the faults have left. */
@@ -14,11 +15,8 @@ export async function awaitWrites(
 ): Promise<void> {
   const isRecovered = (): boolean => tally.liveness.isRecovered(tally.writers());
   if (isRecovered()) return;
-  const end = performance.now() + withinMs;
   const clients = { haveEnded: false };
   void Promise.allSettled([work]).then(() => (clients.haveEnded = true));
-  while (!signal.aborted && !clients.haveEnded && performance.now() < end) {
-    if (isRecovered()) return await pauseFor(AFTER_RECOVERY_MS, signal);
-    await pauseFor(POLL_MS, signal);
-  }
+  await poll(() => clients.haveEnded || isRecovered(), { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
+  if (!clients.haveEnded && isRecovered()) await pauseFor(AFTER_RECOVERY_MS, signal);
 }

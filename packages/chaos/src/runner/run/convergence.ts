@@ -3,7 +3,7 @@ import type { Environment } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { messageOf } from '../../errors.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 
 const POLL_MS = 250;
 const RESPONSE_TIMEOUT_MS = 2000;
@@ -20,18 +20,18 @@ export async function awaitConvergence(
 ): Promise<FinalState | undefined> {
   const { members } = environment.system;
   if (members === undefined) return undefined;
-  const end = performance.now() + withinMs;
-  for (;;) {
-    const ending = await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) =>
+  let ending: FinalState | undefined;
+  const isDecided = async (): Promise<boolean> => {
+    ending = await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) =>
       readFinalState(environment, members, late),
     ).catch((error: unknown): FinalState | undefined =>
       // An older release without this API is not at fault.
       isUnsupported(error) ? undefined : { states: [], missing: [messageOf(error)] },
     );
-    const isDecided = ending === undefined || ending.missing.length === 0;
-    if (isDecided || signal.aborted || performance.now() > end) return ending;
-    await pauseFor(POLL_MS, signal);
-  }
+    return ending === undefined || ending.missing.length === 0;
+  };
+  await poll(isDecided, { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
+  return ending;
 }
 
 async function readFinalState(

@@ -100,7 +100,7 @@ export class FateWatch {
   async #answers(node: string): Promise<boolean> {
     const address = this.#environment.nodes.find(({ id }) => id === node);
     if (address === undefined) return false;
-    return await withDeadline(RESPONSE_TIMEOUT_MS, new AbortController().signal, (signal) =>
+    return await withDeadline(RESPONSE_TIMEOUT_MS, undefined, (signal) =>
       askStatus(this.#environment, address, signal),
     ).then(
       () => true,

@@ -1,3 +1,5 @@
+// `defineTest` is the short form of a test. `toExperiment` validates the definition, fills in the defaults and makes an
+// experiment of it, which the general runner performs. The command line loads a test file and takes the same way.
 import { AssertionError } from 'node:assert';
 import { randomInt } from 'node:crypto';
 

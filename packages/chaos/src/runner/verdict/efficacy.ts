@@ -21,7 +21,12 @@ const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
  * have any bug. Empty if the run is conclusive.
  */
 export function findInconclusiveReasons(
-  { operations, faults, reigns, elections }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
+  {
+    operations,
+    faults,
+    reigns: leaderTerms,
+    elections,
+  }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
   { nemeses, minOperations }: RunRequirements,
   mostCommonError: (f: string) => string | undefined,
 ): string[] {
@@ -69,7 +74,7 @@ export function findInconclusiveReasons(
       reasons.push(
         `the partitioned leader ${nodes.join(', ')} kept leading, so the partitions had no effect`,
       );
-  const changes = Math.max(elections, reigns.length);
+  const changes = Math.max(elections, leaderTerms.length);
   if (changes < 2 && faults.windows.some((fault) => needsElection(fault, faults.windows)))
     reasons.push('the leader was partitioned away, but no other leader was elected');
   return reasons;

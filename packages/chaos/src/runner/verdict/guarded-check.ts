@@ -87,8 +87,7 @@ export class GuardedCheck {
     const timeoutMs = Math.min(this.#timeLimitMs + this.#callTimeoutMs, MAX_TIMER_MS);
     const pending = this.#call('finish()', () => this.#check.finish(), timeoutMs);
     const start = performance.now();
-    const never = new AbortController().signal;
-    const returned = await withDeadline(timeoutMs, never, async () => await pending).catch(
+    const returned = await withDeadline(timeoutMs, undefined, async () => await pending).catch(
       (cause: unknown) => {
         throw this.#mistake(`finish() failed: ${messageOf(cause)}`, cause);
       },

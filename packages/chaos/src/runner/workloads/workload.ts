@@ -1,3 +1,6 @@
+// A workload says what the clients do and what makes the outcome right: a generator, checkers, and optionally initial
+// and final operations. The built-in ones are values of this same type. Each has a folder here and a line in
+// `workloads.ts`.
 import { ISOLATION_LEVELS, type IsolationLevel } from '@seaworthy/porcupine';
 import { z } from 'zod';
 

@@ -20,7 +20,7 @@ export function judgeExposure({ firstWriteAt }: HistoryTally, { faults }: Facts)
 export function describeExposure(
   run: RunStart,
   tally: HistoryTally,
-  { faults, reigns }: Facts,
+  { faults, reigns: leaderTerms }: Facts,
   rules: readonly CheckReport[],
 ): Exposure {
   const exposure = { exercised: [] as string[], notExercised: [] as string[] };
@@ -38,7 +38,7 @@ export function describeExposure(
     const failovers =
       run.leadership === 'none'
         ? installed.filter(({ measured }) => measured?.['failoverMs'] !== undefined).length
-        : reigns.filter(({ node }, at) => at > 0 && node !== reigns[at - 1]?.node).length;
+        : leaderTerms.filter(({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node).length;
     const mayFailOver = run.nodes.length > 1 && run.leadership !== 'fixed';
     add(failovers, plural(failovers, 'failover'), mayFailOver ? 'no failover seen' : undefined);
     const spared = run.nodes.filter((node) => !hit.has(node));

@@ -1,3 +1,6 @@
+// Checks the workloads of ordered keys by the store's revisions, so no search is needed. A watch on all keys tells
+// what each revision changed. The operations are replayed on a model against that change log, and the replay is the
+// basis for the checks of real-time order, watches, compaction, leases and locks.
 import type { HistoryEvent } from '../../../history/event.ts';
 import { GUARDED, SCOPE } from '../../../history/keys.ts';
 import { changeLogOf } from './change-log.ts';
