@@ -1,4 +1,3 @@
-import type { KeysCompletion } from '../../clients/client.ts';
 import type { OperationSource } from '../../generators/generator.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { definedOf } from '../../../util/defined-of.ts';
@@ -23,11 +22,7 @@ export function orderedKeysWorkload(roles: readonly OrderedKeysWorkloadName[]): 
           next: ({ process }) => generators.next(process),
           // The runner adds the request and the whole answer to each completed operation of this workload.
           observe: (operation) =>
-            generators.observe(
-              operation.process,
-              operation as unknown as KeysInvocation,
-              operation as KeysCompletion,
-            ),
+            generators.observe(operation.process, operation as unknown as KeysInvocation, operation),
         };
       },
     },
