@@ -201,7 +201,13 @@ describe('the rule durability', () => {
       onlyWrites(operation) ? { type: 'ok', value: operation.value } : store.apply(operation),
     );
     const { results, history } = await runInMemory({
-      workload: workloads['list-append']({ isolation: 'read-committed', convergenceMs: 0 }),
+      // A check keeps its first ten losses. With more keys, the first final read to end may have only late ones.
+      workload: workloads['list-append']({
+        isolation: 'read-committed',
+        convergenceMs: 0,
+        keys: 2,
+        writesPerKey: 1000,
+      }),
       client,
     });
     expect(results).toMatchObject({ verdict: 'invalid', checks: [{ verdict: 'valid' }] });

@@ -17,7 +17,7 @@ it.each([
 ])('the workload of the manual is %s on a set that loses %i elements', async (verdict, lost) => {
   const [sample = ''] = page.blocks('js');
   const body = sample
-    .replace(/^import (.*) from '@seaworthy\/chaos'/, 'const $1 = chaos')
+    .replace(/^import (.*) from '@seaworthy\/chaos\/runner'/, 'const $1 = chaos')
     .replace('export default', 'return');
   const workload = (compileFunction(body, ['chaos']) as (chaos: object) => Workload)({ defineWorkload, gen });
   const tags: Json[] = [];
