@@ -61,6 +61,21 @@ export const STEP_MS = 5_000;
 const RETRY_MS = 1_000;
 let feed = new AbortController();
 
+let isRenderDue = false;
+
+/**
+ * Renders once for all ticks that arrive before the next frame. Ticks queue up while the browser is busy, and a render
+ * for each would keep a slow browser behind the feed, with little time left for a resize or a click.
+ */
+function renderAtNextFrame(): void {
+  if (isRenderDue) return;
+  isRenderDue = true;
+  window.requestAnimationFrame(() => {
+    isRenderDue = false;
+    updates.value++;
+  });
+}
+
 /** Follows the cluster until a file is opened. */
 export async function follow(): Promise<void> {
   const { signal: end } = feed;
@@ -69,8 +84,8 @@ export async function follow(): Promise<void> {
       for await (const line of linesOf('v1/live', end)) {
         recording.add(line as LiveLine);
         lostSince.value = null;
-        // Render once per tick, not once per line.
-        if ((line as LiveLine).kind === 'tick' && !document.hidden) updates.value++;
+        // Render after a tick, not after each line.
+        if ((line as LiveLine).kind === 'tick' && !document.hidden) renderAtNextFrame();
       }
     } catch {
       // The loop reconnects.

@@ -47,10 +47,17 @@ describeInBrowser('the live page with faults', (browser) => {
       'document.documentElement.scrollHeight <= innerHeight && document.documentElement.scrollWidth <= innerWidth',
     );
   /** The left and right edges of the elements that match a selector. */
-  const spansOf = (selector: string, within: Page = page): Promise<[left: number, right: number][]> =>
-    within.evaluate(
+  const spansOf = (selector: string): Promise<[left: number, right: number][]> =>
+    page.evaluate(
       `[...document.querySelectorAll('${selector}')].map((each) => each.getBoundingClientRect()).map((box) => [box.left, box.right])`,
     );
+  /** Expects four nodes to the left of the cut and one to its right. Returns where the cut is. */
+  const expectFourAndOne = async (): Promise<number> => {
+    const [[cut]] = (await spansOf('.divider.cut')) as [[number, number]];
+    expect((await spansOf('.node')).filter(([, right]) => right < cut)).toHaveLength(4);
+    expect((await spansOf('.node')).filter(([left]) => left > cut)).toHaveLength(1);
+    return cut;
+  };
   const learned = async (): Promise<void> => {
     try {
       await page.locator('.learned').waitFor();
@@ -123,9 +130,7 @@ describeInBrowser('the live page with faults', (browser) => {
     await press('Isolate the leader');
     await headline(/leads term \d+\. All 5 nodes up, n\d cut off; 1 more may fail/);
     await picture(/Majority, 4 of 5: .*Minority, 1 of 5: n\d$/).waitFor();
-    const [[cut]] = (await spansOf('.divider.cut')) as [[number, number]];
-    expect((await spansOf('.node')).filter(([, right]) => right < cut)).toHaveLength(4);
-    expect((await spansOf('.node')).filter(([left]) => left > cut)).toHaveLength(1);
+    const cut = await expectFourAndOne();
     // The isolated node asks for pre-votes for as long as the partition lasts.
     const arrows = await until('a message to stop', () => spansOf('.message.stopped'), {
       accept: (found) => found.length > 0,
@@ -136,13 +141,20 @@ describeInBrowser('the live page with faults', (browser) => {
     );
     expect(await fitsTheScreen()).toBe(true);
     expect(await axeViolations(page)).toEqual([]);
-    const phone = await browser.open(page.url(), { viewport: SCREENS.phone, reducedMotion: 'reduce' });
-    await until('the nodes to fit a phone at their full size', () => spansOf('.node-box', phone), {
+    // The picture is first scaled with the window, and laid out again a frame later.
+    const widthOfPicture = (): Promise<number> =>
+      page.evaluate(`document.querySelector('.cluster-picture > svg').viewBox.baseVal.width`);
+    const desktopWidth = await widthOfPicture();
+    await page.setViewportSize(SCREENS.phone);
+    await until('the nodes to fit a phone at their full size', () => spansOf('.node-box'), {
       accept: (boxes) =>
         boxes.length === 5 &&
         boxes.every(([left, right]) => right - left > 90 && right < SCREENS.phone.width),
     });
-    await phone.close();
+    await page.setViewportSize(SCREENS.desktop);
+    await until('the layout for a desktop', widthOfPicture, { accept: (width) => width === desktopWidth });
+    await expectFourAndOne();
+    expect(await fitsTheScreen()).toBe(true);
     await press('Pause process');
     await headline(/4 of 5 nodes up/);
     await page.locator('[data-node=n1]').getByText('paused', { exact: true }).waitFor();
