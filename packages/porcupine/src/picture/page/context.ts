@@ -1,5 +1,5 @@
 import { onThemeChange, View } from '../../page/index.ts';
-import type { Span } from '../../page/index.ts';
+import type { Span, Spot } from '../../page/index.ts';
 import type { OrderData } from '../data.ts';
 import { packLanes, place } from './annotations.ts';
 import type { AnnotationLane, Placed } from './annotations.ts';
@@ -15,13 +15,6 @@ import { readTheme } from './theme.ts';
 import type { Theme } from './theme.ts';
 
 type Change = 'theme' | 'filter';
-
-/** Where an operation is drawn. */
-export interface Spot {
-  readonly row: number;
-  readonly from: number;
-  readonly to: number;
-}
 
 /** What the parts of the page share, and how they hear of changes. */
 export class Context {

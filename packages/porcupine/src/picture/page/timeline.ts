@@ -1,5 +1,5 @@
-import { callout, drawChoice, drawEdges, h, outline, Pane } from '../../page/index.ts';
-import type { Description, Point, Shown } from '../../page/index.ts';
+import { drawChoice, drawEdges, h, OperationPane, outline } from '../../page/index.ts';
+import type { Box, Description, Point, Shown, Spot } from '../../page/index.ts';
 import type { OrderData } from '../data.ts';
 import type { Context } from './context.ts';
 import { describeAnnotation, describeOperation, describeTransaction } from './describe.ts';
@@ -23,11 +23,8 @@ import { axisHeight, gutter, layOut, padRight } from './layout.ts';
 import type { Layout } from './layout.ts';
 import { placeOf, textOf } from './model.ts';
 
-/** More marked operations than this are framed but not named. */
-const mostCallouts = 12;
-
 /** The big picture of the history. Its rows scroll. */
-export class Timeline extends Pane<Target> {
+export class Timeline extends OperationPane<Target> {
   readonly element: HTMLElement;
   readonly context: Context;
   readonly #scroller: HTMLElement;
@@ -60,26 +57,29 @@ export class Timeline extends Pane<Target> {
     this.#scroller.scrollTop += pixels;
   }
 
-  /** Pins an operation for those who use the keyboard, and says what it is. */
-  pinOperation(number: number): void {
-    const { view } = this.context;
-    const spot = this.context.spotOf(number);
-    if (spot === undefined) return;
-    if (spot.from < view.from || Math.min(spot.to, spot.from + view.span / 2) > view.to) {
-      view.show({ from: spot.from - view.span / 2, to: spot.from + view.span / 2 });
-    }
-    this.#reveal(spot.row);
-    const box = boxOf(this.#frame(), number)!;
-    this.pin({ kind: 'operation', number }, { x: box.x, y: box.y + box.height });
-  }
-
   /** Scrolls to the first of the rows that these operations are in. */
   revealOperations(numbers: readonly number[]): void {
     const rows = numbers.flatMap((number) => this.context.spotOf(number)?.row ?? []);
-    if (rows.length > 0) this.#reveal(Math.min(...rows));
+    if (rows.length > 0) this.revealRow(Math.min(...rows));
   }
 
-  #reveal(row: number): void {
+  protected beginOf(number: number): number {
+    return this.context.axis.begin(number);
+  }
+
+  protected spotOf(number: number): Spot | undefined {
+    return this.context.spotOf(number);
+  }
+
+  protected boxOf(number: number): Box | undefined {
+    return boxOf(this.#frame(), number);
+  }
+
+  protected firstStepAt(): number {
+    return this.view.from;
+  }
+
+  protected revealRow(row: number): void {
     const { rowHeight, top, height } = this.#layout;
     const y = row * rowHeight;
     const scroll = this.#scroller.scrollTop;
@@ -172,17 +172,19 @@ export class Timeline extends Pane<Target> {
     drawEdges(frame, drawn);
   }
 
+  /** Marks those of the operations that are in view and that the filter admits. */
   #mark(frame: Frame, operations: readonly number[]): void {
-    const { model, theme, selection } = this.context;
-    for (const number of operations) {
-      const box = selection.mask[number] === 1 ? boxOf(frame, number) : undefined;
-      if (box === undefined || box.x > frame.right || box.x + box.width < frame.left) continue;
-      outline(frame, box, theme.alarm);
-      // The steps of a transaction would cover the arrows.
-      const text =
-        model.noun === 'operation' ? textOf(model, number) : `T${model.data.operations.id[number]}`;
-      if (operations.length <= mostCallouts) callout(frame, box, format.clip(text, 40));
-    }
+    this.mark(frame, operations, (number) => {
+      const box = this.context.selection.mask[number] === 1 ? boxOf(frame, number) : undefined;
+      return box === undefined || box.x > frame.right || box.x + box.width < frame.left ? undefined : box;
+    });
+  }
+
+  protected calloutOf(number: number): string {
+    const { model } = this.context;
+    // The steps of a transaction would cover the arrows.
+    const text = model.noun === 'operation' ? textOf(model, number) : `T${model.data.operations.id[number]}`;
+    return format.clip(text, 40);
   }
 
   /** The order that is shown without being asked for: that of the only partition there is, or is looked at. */
@@ -195,13 +197,8 @@ export class Timeline extends Pane<Target> {
 
   /** The order of the operation that is pointed at. */
   #orderAsked(): OrderData | undefined {
-    const number = this.#shownOperation();
+    const number = this.shownOperation;
     return number === undefined ? undefined : placeOf(this.context.model, number)?.order;
-  }
-
-  #shownOperation(): number | undefined {
-    const target = this.shown?.target;
-    return target?.kind === 'operation' ? target.number : undefined;
   }
 
   protected drawOverlay(): void {
@@ -210,7 +207,7 @@ export class Timeline extends Pane<Target> {
     if (this.choosing !== undefined) drawChoice(frame, this.choosing, height);
     this.#drawCursor(frame);
     const asked = this.#orderAsked();
-    const number = this.#shownOperation();
+    const number = this.shownOperation;
     this.within(frame, top, height, () => {
       if (number !== undefined) this.#veilOthers(frame, number);
       if (asked !== undefined) drawPath(frame, asked);
@@ -248,9 +245,9 @@ export class Timeline extends Pane<Target> {
     const spot = target.kind === 'operation' ? this.context.spotOf(target.number) : undefined;
     const box = target.kind === 'operation' ? boxOf(frame, target.number) : undefined;
     if (spot === undefined || box === undefined) return point;
-    const { layout, right } = frame;
+    const { layout } = frame;
     return {
-      x: Math.min(Math.max(box.x + Math.min(box.width, 40), gutter), right),
+      x: this.cardXOf(box),
       y: Math.min(Math.max(rowTop(frame, spot.row), 0) + layout.rowHeight, layout.height),
     };
   }

@@ -6,7 +6,6 @@ import { ExampleTour } from './example-tour.ts';
 import { everything } from './filter.ts';
 import type { Filter } from './filter.ts';
 import * as format from './format.ts';
-import { step } from './keyboard.ts';
 import { laneName } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import type { Tour } from './tour.ts';
@@ -31,7 +30,7 @@ export function makeToolbar(context: Context, timeline: Timeline, tour: Tour | E
     'all processes',
     processes.map((number) => [String(number), format.clip(laneName(model, number), 40)]),
   );
-  const walk = (direction: 1 | -1): void => step(timeline, direction);
+  const walk = (direction: 1 | -1): void => timeline.step(direction);
   const search = searchBox('Search', `Search ${model.noun}s by value or key`, () => update(), walk);
   const types = chips(
     'Types',

@@ -1,14 +1,13 @@
 import {
-  callout,
   drawChoice,
   drawEdges,
   h,
+  OperationPane,
   outline,
-  Pane,
   reducedMotion,
   toX,
 } from '@seaworthy/porcupine/page';
-import type { Box, Description, EdgeType, Point, Shown, Span } from '@seaworthy/porcupine/page';
+import type { Box, Description, EdgeType, Point, Shown, Span, Spot } from '@seaworthy/porcupine/page';
 import type { Context } from './context.ts';
 import { describe } from './describe.ts';
 import { drawAxis, drawShades, drawTitles } from './draw-background.ts';
@@ -29,8 +28,6 @@ import { coreOf, info, operationAt, operationsByIndex, type Anomaly } from './mo
 import { around } from './span.ts';
 import { stepsOf } from './steps.ts';
 
-/** More marked operations than this are framed but not named. */
-const mostCallouts = 12;
 /** A view so many times as long as a highlight does not show it. */
 const FAR = 4;
 
@@ -42,7 +39,7 @@ interface Highlight {
 }
 
 /** The big picture of the run. */
-export class Timeline extends Pane<Target> {
+export class Timeline extends OperationPane<Target> {
   readonly element: HTMLElement;
   readonly context: Context;
   readonly lanes: Lanes;
@@ -127,16 +124,24 @@ export class Timeline extends Pane<Target> {
     super.unpin();
   }
 
-  /** Pins an operation for keyboard users, and announces it. */
-  pinOperation(number: number): void {
-    const { model, view } = this.context;
-    const [start, end] = [model.start[number]!, model.end[number]!];
-    if (start < view.from || Math.min(end, start + view.span / 2) > view.to) {
-      view.show({ from: start - view.span / 2, to: start + view.span / 2 });
-    }
-    const box = this.#box(this.#frame(), number);
-    this.pin({ kind: 'operation', number }, { x: box.x, y: box.y + box.height });
+  protected beginOf(number: number): number {
+    return this.context.model.start[number]!;
   }
+
+  protected spotOf(number: number): Spot {
+    return { row: this.#rowOf[number]!, from: this.beginOf(number), to: this.context.model.end[number]! };
+  }
+
+  protected boxOf(number: number): Box {
+    return this.#box(this.#frame(), number);
+  }
+
+  protected firstStepAt(): number {
+    return this.view.from + this.view.span / 2;
+  }
+
+  /** All rows are always visible. */
+  protected revealRow(): void {}
 
   #resize(): void {
     const width = this.element.clientWidth;
@@ -178,8 +183,7 @@ export class Timeline extends Pane<Target> {
       drawNotes(frame, lanes);
       drawViolationFlags(frame, lanes, inView);
       const others = highlight === undefined ? inView.flatMap((mark) => mark.operations) : [];
-      const marked = [...others, ...this.#marked];
-      for (const number of marked) this.#mark(frame, number, marked.length <= mostCallouts);
+      this.mark(frame, [...others, ...this.#marked], (number) => this.#box(frame, number));
       const edges = highlight?.edges ?? [];
       drawEdges(
         frame,
@@ -196,13 +200,10 @@ export class Timeline extends Pane<Target> {
     return isNear ? this.#highlight : undefined;
   }
 
-  #mark(frame: Frame, number: number, isNamed: boolean): void {
-    const box = this.#box(frame, number);
-    outline(frame, box, frame.theme.alarm);
-    if (!isNamed) return;
+  protected calloutOf(number: number): string {
     const operation = operationAt(this.context.model, number);
     // The steps of a transaction would cover the arrows.
-    callout(frame, box, stepsOf(operation) === undefined ? format.summary(operation) : `T${operation.index}`);
+    return stepsOf(operation) === undefined ? format.summary(operation) : `T${operation.index}`;
   }
 
   protected drawOverlay(): void {
@@ -210,8 +211,8 @@ export class Timeline extends Pane<Target> {
     const frame = this.#frame(this.wipe(this.overlay, lanes.height));
     if (this.choosing !== undefined) drawChoice(frame, this.choosing, lanes.height);
     drawCursor(frame, lanes, context.cursor);
-    const target = this.shown?.target;
-    if (target?.kind === 'operation') outline(frame, this.#box(frame, target.number), frame.theme.ink);
+    const number = this.shownOperation;
+    if (number !== undefined) outline(frame, this.#box(frame, number), frame.theme.ink);
   }
 
   protected describe(target: Target): Description {
@@ -235,10 +236,7 @@ export class Timeline extends Pane<Target> {
 
   /** What is pinned to an operation moves with it, as far as the edge. */
   protected follow({ target, point }: Shown<Target>): Point {
-    if (target.kind !== 'operation') return point;
-    const frame = this.#frame();
-    const { x, width } = this.#box(frame, target.number);
-    return { x: Math.min(Math.max(x + Math.min(width, 40), gutter), frame.right), y: point.y };
+    return target.kind === 'operation' ? { x: this.cardXOf(this.boxOf(target.number)), y: point.y } : point;
   }
 
   #box(frame: Frame, number: number): Box {

@@ -3,7 +3,6 @@ import type { Context } from './context.ts';
 import { button, chips, h, searchBox, select, walkButtons } from '@seaworthy/porcupine/page';
 import { everything, type Filter } from './filter.ts';
 import * as format from './format.ts';
-import { step } from './keyboard.ts';
 import { spanOfViolation } from './span.ts';
 import { keysOfSteps } from './steps.ts';
 import type { Timeline } from './timeline.ts';
@@ -29,7 +28,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     'all processes',
     named(processes, (name) => `process ${name}`),
   );
-  const walk = (direction: 1 | -1): void => step(timeline, direction);
+  const walk = (direction: 1 | -1): void => timeline.step(direction);
   const search = searchBox('Search values', 'Search operations by value', () => update(), walk);
   const functions = chips('Functions', model.data.operations.functions, () => update());
   const types = chips('Outcomes', outcomes, () => update(), 'mark-');
