@@ -9,8 +9,10 @@ import { parseArgs } from 'node:util';
 import { createClient } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
 
+import { MIB } from '../bench/numbers.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
-import { baseImage, Containers, MIB, NODES } from './memory/containers.mjs';
+import { NODES, offlineBaseImage } from './container-cluster.mjs';
+import { Containers } from './memory/containers.mjs';
 
 const BUNDLE = fileURLToPath(
   new URL('../../packages/kv-server/bundle/seaworthy-server.mjs', import.meta.url),
@@ -181,7 +183,8 @@ const SCENARIOS = {
 async function play(name, { first, run }, directory) {
   const ports =
     options.port === undefined ? await freePorts(3) : NODES.map((_, at) => Number(options.port) + at);
-  const cluster = new Containers(await baseImage(), ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
+  const image = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
+  const cluster = new Containers(image, ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
   const kv = createClient({ endpoints: cluster.endpoints, timeoutMs: 90_000 });
   const began = performance.now();
   const say = async (text) => {

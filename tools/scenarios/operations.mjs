@@ -16,15 +16,14 @@ import { freePorts, until } from '@seaworthy/test-support';
 
 import { spawnProgram, stop } from '../bench/processes.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
+import { ContainerCluster, docker, NODES, offlineBaseImage, PEERS } from './container-cluster.mjs';
 
 const SERVER = fileURLToPath(new URL('../../packages/kv-server/dist/cli.js', import.meta.url));
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const NODES = ['n1', 'n2', 'n3'];
 const WRITERS = 4;
 const PASSWORD = randomBytes(12).toString('hex');
 
 const run = promisify(execFile);
-const docker = async (...args) => (await run('docker', args)).stdout.trim();
 const certs = (...args) => run(process.execPath, [SERVER, 'certs', ...args]);
 
 /** Appends a letter to a key again and again, and reads what it wrote. */
@@ -54,54 +53,41 @@ async function fingerprint(port, ca) {
   }
 }
 
-class Cluster {
+/** Servers from the real image, with TLS. */
+class Cluster extends ContainerCluster {
+  #directory;
+  #image;
+
   constructor(directory, image, ports) {
-    Object.assign(this, { directory, image, ports, name: `seaworthy-operations-${process.pid}` });
+    super('operations', ports);
+    this.#directory = directory;
+    this.#image = image;
   }
 
   async start() {
-    await docker('network', 'create', this.name);
-    for (const node of NODES) await docker('volume', 'create', `${this.name}-${node}`);
+    await this.createNetwork();
     await Promise.all(NODES.map((node) => this.boot(node)));
-  }
-
-  container(node) {
-    return `${this.name}-${node}`;
   }
 
   async boot(node) {
     const variables = {
-      SEAWORTHY_CLUSTER: NODES.map((each) => `${each}=${each}:7500`).join(','),
+      SEAWORTHY_CLUSTER: PEERS,
       SEAWORTHY_TLS_DIR: '/tls',
-      SEAWORTHY_ADVERTISE_CLIENTS: `https://127.0.0.1:${this.ports[NODES.indexOf(node)]}`,
+      SEAWORTHY_ADVERTISE_CLIENTS: `https://${this.endpointOf(node)}`,
     };
-    await docker(
-      ...['run', '-d', '--init', '--name', this.container(node), '--hostname', node],
-      ...['--network', this.name, '--network-alias', node],
-      ...['-p', `127.0.0.1:${this.ports[NODES.indexOf(node)]}:7400`],
-      ...['-v', `${this.container(node)}:/data`, '-v', `${this.directory}/tls/${node}:/tls:ro`],
-      ...Object.entries(variables).flatMap((pair) => ['-e', pair.join('=')]),
-      this.image,
-    );
+    const environment = Object.entries(variables).flatMap((pair) => ['-e', pair.join('=')]);
+    await this.run(node, [
+      '--init',
+      '-v',
+      `${this.#directory}/tls/${node}:/tls:ro`,
+      ...environment,
+      this.#image,
+    ]);
   }
 
   async untilReady(node) {
-    await until(
-      `${node} to be ready`,
-      async () => {
-        const state = await docker('inspect', '-f', '{{.State.Health.Status}}', this.container(node));
-        return state === 'healthy';
-      },
-      { retryOnError: true },
-    );
-  }
-
-  async remove() {
-    for (const node of NODES) {
-      await docker('rm', '-f', this.container(node)).catch(() => undefined);
-      await docker('volume', 'rm', this.container(node)).catch(() => undefined);
-    }
-    await docker('network', 'rm', this.name).catch(() => undefined);
+    const isHealthy = async () => (await this.inspect(node, '{{.State.Health.Status}}')) === 'healthy';
+    await until(`${node} to be ready`, isHealthy, { retryOnError: true });
   }
 }
 
@@ -116,10 +102,8 @@ async function makeCertificates(directory, ...who) {
 }
 
 async function buildImage() {
-  const base = await docker('image', 'inspect', '-f', '{{.Id}}', 'seaworthy-base:bookworm').then(
-    () => ['--build-arg', 'BASE_IMAGE=seaworthy-base:bookworm'],
-    () => [],
-  );
+  const offline = await offlineBaseImage();
+  const base = offline === undefined ? [] : ['--build-arg', `BASE_IMAGE=${offline}`];
   const tag = 'seaworthy-server:operations';
   const bundle = join(ROOT, 'packages/kv-server/bundle');
   const env = { ...process.env, DOCKER_BUILDKIT: '0' };
@@ -138,7 +122,7 @@ await inDirectory(undefined, async (directory) => {
   const cluster = new Cluster(directory, image, ports);
   const clients = [];
   const open = (options) => {
-    const endpoints = ports.map((port) => `127.0.0.1:${port}`);
+    const { endpoints } = cluster;
     const client = createClient({ endpoints, tls: { ca }, timeoutMs: 15_000, ...options });
     clients.push(client);
     return client;
@@ -263,6 +247,6 @@ await inDirectory(undefined, async (directory) => {
     );
   } finally {
     for (const client of clients) await client.close();
-    await cluster.remove();
+    cluster.remove();
   }
 });

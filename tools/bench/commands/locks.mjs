@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import { until } from '@seaworthy/test-support';
 
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
+import { median } from '../numbers.mjs';
 import { inDirectory } from '../workplace.mjs';
 
 const { values: flags } = parseArgs({
@@ -93,7 +94,7 @@ async function measure(endpoint, proxy, recipe, waiters) {
   await client.close();
   await until('all to have left', async () => (await metric(endpoint, 'seaworthy_watches')) === 0, PATIENT);
   return {
-    'median bytes': bytes.sort((a, b) => a - b)[bytes.length >> 1],
+    'median bytes': median(bytes),
     'mean bytes': Math.round(bytes.reduce((sum, each) => sum + each) / bytes.length),
     'server CPU, ms': Number(cpuMs.toFixed(1)),
   };

@@ -12,9 +12,9 @@ import { until } from '@seaworthy/test-support';
 import { startNode, systemClock, systemRandom } from '../../../packages/core/dist/index.js';
 import { MemoryHub } from '../../../packages/core/dist/testing/index.js';
 import { openStorage } from '../../../packages/storage-fs/dist/index.js';
+import { median, MIB } from '../numbers.mjs';
 
 const ROUNDS = 9;
-const MIB = 1 << 20;
 const ENTRY_BYTES = 256;
 /** Header, term and index of an entry stand before its data. */
 const RECORD_BYTES = 24 + 16 + ENTRY_BYTES;
@@ -29,10 +29,6 @@ let directories = 0;
 function open(options = {}) {
   const directory = join(root, `data-${directories++}`);
   return openStorage({ directory, clusterId: 'bench', nodeId: 'n1', segmentBytes: 64 * MIB, ...options });
-}
-
-function median(values) {
-  return [...values].sort((a, b) => a - b)[values.length >> 1];
 }
 
 async function timed(count, run) {

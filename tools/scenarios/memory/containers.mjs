@@ -1,54 +1,28 @@
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
 
-export const MIB = 1_048_576;
-export const NODES = ['n1', 'n2', 'n3'];
-
-const run = promisify(execFile);
-const docker = async (...args) => (await run('docker', args, { maxBuffer: 64 * MIB })).stdout.trim();
-
-/** The image of `offline-base-image.sh` where it was built, or else that of Node.js. */
-export function baseImage() {
-  const offline = 'seaworthy-base:bookworm';
-  return docker('image', 'inspect', offline).then(
-    () => offline,
-    () => 'node:24-bookworm-slim',
-  );
-}
+import { ContainerCluster, docker, NODES, PEERS } from '../container-cluster.mjs';
 
 /** Three servers in containers that have a memory limit and no swap. */
-export class Containers {
+export class Containers extends ContainerCluster {
   /** The most resident memory that a server had, in bytes. It includes the code of Node.js, which the container may not be charged for. */
   peakBytes = 0;
-  #name = `seaworthy-memory-${process.pid}`;
   #image;
-  #ports;
   #defaults;
 
   /** `defaults`: the `bundle` of the server, `mebibytes` of memory, and further `flags`. */
   constructor(image, ports, defaults) {
+    super('memory', ports);
     this.#image = image;
-    this.#ports = ports;
     this.#defaults = defaults;
   }
 
-  get endpoints() {
-    return this.#ports.map((port) => `127.0.0.1:${port}`);
-  }
-
-  endpointOf(node) {
-    return this.endpoints[NODES.indexOf(node)];
-  }
-
   async create(options) {
-    process.once('exit', this.remove);
-    await docker('network', 'create', this.#name);
+    await this.createNetwork();
     await this.start(NODES, options);
   }
 
@@ -64,34 +38,28 @@ export class Containers {
     await this.discard(nodes);
   }
 
-  /** Removes containers, whether they run or not, and keeps their data. */
-  async discard(nodes) {
-    await docker('rm', '-f', ...nodes.map((node) => this.#container(node)));
-  }
-
   /** Fails if the server has ended, and notes the most memory that it had. */
   async measure(node) {
     assert.equal(await this.stateOf(node), 'running', `${node} has ended`);
-    const status = await docker('exec', this.#container(node), 'cat', '/proc/1/status');
+    const status = await docker('exec', this.container(node), 'cat', '/proc/1/status');
     this.peakBytes = Math.max(this.peakBytes, Number(/VmHWM:\s+(\d+) kB/.exec(status)[1]) * 1024);
   }
 
   stateOf(node) {
-    const format = '{{if .State.OOMKilled}}out of memory{{else}}{{.State.Status}}{{end}}';
-    return docker('inspect', '-f', format, this.#container(node));
+    return this.inspect(node, '{{if .State.OOMKilled}}out of memory{{else}}{{.State.Status}}{{end}}');
   }
 
   logOf(node) {
-    return docker('logs', this.#container(node));
+    return docker('logs', this.container(node));
   }
 
   /** Stops the process of a server without ending it. */
   pause(node) {
-    return docker('pause', this.#container(node));
+    return docker('pause', this.container(node));
   }
 
   unpause(node) {
-    return docker('unpause', this.#container(node));
+    return docker('unpause', this.container(node));
   }
 
   async metric(node, name) {
@@ -109,30 +77,13 @@ export class Containers {
     return { ok: response.statusCode < 300, body: await text(response) };
   }
 
-  /** Removes containers, data and network. It is synchronous, so that it also works when the process exits. */
-  remove = () => {
-    process.off('exit', this.remove);
-    const names = NODES.map((node) => this.#container(node));
-    spawnSync('docker', ['rm', '-f', ...names]);
-    spawnSync('docker', ['volume', 'rm', ...names]);
-    spawnSync('docker', ['network', 'rm', this.#name]);
-  };
-
-  #container(node) {
-    return `${this.#name}-${node}`;
-  }
-
   #run(node, { bundle, mebibytes, flags = [] }) {
-    return docker(
-      ...['run', '-d', '--name', this.#container(node), '--hostname', node],
-      ...['--memory', `${mebibytes}m`, '--memory-swap', `${mebibytes}m`],
-      ...['--network', this.#name, '--network-alias', node, '-p', `${this.endpointOf(node)}:7400`],
-      ...['-v', `${this.#container(node)}:/data`, '-v', `${bundle}:/server.mjs:ro`],
+    return this.run(node, [
+      ...['--memory', `${mebibytes}m`, '--memory-swap', `${mebibytes}m`, '-v', `${bundle}:/server.mjs:ro`],
       ...[this.#image, 'node', '/server.mjs', '--insecure', '--data-dir', '/data'],
       ...['--listen-clients', '0.0.0.0:7400', '--listen-peers', '0.0.0.0:7500'],
-      ...['--advertise-clients', `http://${this.endpointOf(node)}`],
-      ...['--cluster', NODES.map((each) => `${each}=${each}:7500`).join(','), ...flags],
-    );
+      ...['--advertise-clients', `http://${this.endpointOf(node)}`, '--cluster', PEERS, ...flags],
+    ]);
   }
 
   async #untilReady(node) {

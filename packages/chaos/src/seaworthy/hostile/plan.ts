@@ -1,5 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
+import { shuffle } from '../../runner/nemesis/shuffle.ts';
 import { KIND_NAMES, type KindName } from './kinds/index.ts';
 
 /** Estimates of the time to start the servers, and to check them at the end. */
@@ -35,20 +36,13 @@ export function planHostile(
   const mixed = only.length < MIXED_KINDS ? 0 : MIXED_STEPS;
   if (only.length + mixed > most) {
     const size = Math.ceil(only.length / most);
-    return { aloneMs, stepsEndMs, steps: inGroups(shuffled(only, random), size) };
+    return { aloneMs, stepsEndMs, steps: inGroups(shuffle(only, random), size) };
   }
-  const together = Array.from({ length: mixed }, () => shuffled(only, random).slice(0, MIXED_KINDS));
+  const together = Array.from({ length: mixed }, () => shuffle(only, random).slice(0, MIXED_KINDS));
   return { aloneMs, stepsEndMs, steps: [...only.map((kind) => [kind]), ...together] };
 }
 
 function inGroups<Item>(items: readonly Item[], size: number): Item[][] {
   const count = Math.ceil(items.length / size);
   return Array.from({ length: count }, (_, group) => items.slice(group * size, (group + 1) * size));
-}
-
-function shuffled<Item>(items: readonly Item[], random: SeededRandom): Item[] {
-  return items
-    .map((item) => ({ item, rank: random.uint32() }))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ item }) => item);
 }
