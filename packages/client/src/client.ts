@@ -33,6 +33,7 @@ import { onlyOutcome } from './keys/transaction-results.ts';
 import { isSerializable, checkTimeout, resolveOptions } from './options.ts';
 import type { CallOptions, ClientOptions, GetOptions, Settings } from './options.ts';
 import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
+import { callAborted } from './system/timeouts.ts';
 import { traceCall } from './system/tracing.ts';
 import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from './system/unknown-options.ts';
 import { Emitter } from './util/emitter.ts';
@@ -424,8 +425,7 @@ export class Client extends Keyspace {
   /** Throws if no further call may start; otherwise returns the call's timeout. */
   #admit({ timeoutMs = this.#settings.timeoutMs, signal }: CallOptions): number {
     if (this.closed) throw new SeaworthyError('closed', 'the client is closed');
-    if (signal?.aborted === true)
-      throw new SeaworthyError('aborted', 'the call was aborted', { cause: signal.reason });
+    if (signal?.aborted === true) throw callAborted(signal);
     if (this.#open.size >= this.#settings.maxPending)
       throw new SeaworthyError('busy', `${this.#settings.maxPending} calls are open already`);
     return checkTimeout(timeoutMs);

@@ -52,7 +52,7 @@ export const DEFAULT_TRANSPORT_LIMITS: TransportLimits = {
 export const MAX_SNAPSHOT_CHUNK_BYTES: number = 1024 * 1024;
 
 /** The longest time that a timer of Node.js keeps; it takes a longer one for a single millisecond. */
-export const MAX_TIME_MS: number = 2 ** 31 - 1;
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /** Fills in the defaults and checks the rest. Fails with `invalid_argument`. */
 export function resolveLimits(given: Partial<TransportLimits>): TransportLimits {
@@ -61,8 +61,8 @@ export function resolveLimits(given: Partial<TransportLimits>): TransportLimits 
     if (!(name in DEFAULT_TRANSPORT_LIMITS)) throw invalid(`unknown limit "${name}"`);
     if (typeof value !== 'number' || !(value > 0) || !Number.isFinite(value))
       throw invalid(`limit "${name}": expected a number above 0, got ${String(value)}`);
-    if (name.endsWith('Ms') && value > MAX_TIME_MS)
-      throw invalid(`limit "${name}": expected at most ${MAX_TIME_MS} milliseconds, got ${value}`);
+    if (name.endsWith('Ms') && value > MAX_TIMER_MS)
+      throw invalid(`limit "${name}": expected at most ${MAX_TIMER_MS} milliseconds, got ${value}`);
   }
   if (limits.maxQueueBytes < limits.maxFrameBytes)
     throw invalid('expected maxQueueBytes to be at least maxFrameBytes');

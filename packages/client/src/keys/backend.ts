@@ -1,6 +1,5 @@
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { Cancel, ClientClock, ClientRandom } from '../system/ports.ts';
-import { linkSignals } from '../util/abort.ts';
+import type { ClientClock, ClientRandom } from '../system/ports.ts';
 import {
   encodeTransaction,
   toTransaction,
@@ -76,46 +75,3 @@ export function bodyOf(plan: TransactionPlan, encoding: Encoding<Bytes>): Uint8A
 }
 
 const NOTHING = new Uint8Array(0);
-
-/** A signal that is aborted after `timeoutMs`, which may be Infinity, unless the caller cancels it before. */
-export function abortAfter(
-  clock: ClientClock,
-  timeoutMs: number,
-): { readonly signal: AbortSignal; readonly cancel: Cancel } {
-  const late = new AbortController();
-  const cancel = timeoutMs === Infinity ? () => undefined : clock.schedule(timeoutMs, () => late.abort());
-  return { signal: late.signal, cancel };
-}
-
-/** Calls `onTimeout` after the caller's `timeoutMs`, or without one after the client's, which a slow transfer extends. */
-export function startTimeout(backend: Backend, timeoutMs: number | undefined, onTimeout: () => void): Cancel {
-  const periodMs = timeoutMs ?? backend.timeoutMs;
-  let extensions = timeoutMs === undefined ? backend.extensions : 0;
-  let cancel: Cancel | undefined;
-  const wait = (): void => {
-    cancel = backend.clock.schedule(periodMs, () =>
-      extensions-- > 0 && backend.isTransferring() ? wait() : onTimeout(),
-    );
-  };
-  if (periodMs !== Infinity) wait();
-  return () => cancel?.();
-}
-
-/** Resolves after `delayMs`, or at once when a signal is aborted. */
-export function sleepUnlessAborted(
-  clock: ClientClock,
-  delayMs: number,
-  ...signals: readonly (AbortSignal | undefined)[]
-): Promise<void> {
-  if (signals.some((signal) => signal?.aborted)) return Promise.resolve();
-  return new Promise((resolve) => {
-    const { signal, unlink } = linkSignals(...signals);
-    const done = (): void => {
-      cancel();
-      unlink();
-      resolve();
-    };
-    const cancel = clock.schedule(delayMs, done);
-    signal.addEventListener('abort', done, { once: true });
-  });
-}

@@ -1,9 +1,10 @@
 import { forCaller, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
+import { callAborted, sleepUnlessAborted } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
-import { bodyOf, sleepUnlessAborted, type Backend, type TransactionPlan } from './backend.ts';
+import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { remainderOf } from './put-keys.ts';
 import { backOff, isTransient } from './retry.ts';
@@ -97,9 +98,7 @@ export class Lease implements AsyncDisposable {
     { timeoutMs, signal }: CallOptions,
   ): Promise<Lease> {
     const { clock } = backend;
-    const aborted = (): SeaworthyError =>
-      new SeaworthyError('aborted', 'the call was aborted', { cause: signal?.reason });
-    if (signal?.aborted === true) throw aborted();
+    if (signal?.aborted === true) throw callAborted(signal);
     const sentAt = clock.monotonicNow();
     const request = new AbortController();
     const granted = backend
@@ -115,7 +114,7 @@ export class Lease implements AsyncDisposable {
         unlink =
           signal &&
           onAbort(signal, () => {
-            reject(aborted());
+            reject(callAborted(signal));
             const cancel = clock.schedule(ABORTED_GRANT_MS, () => request.abort());
             granted.finally(cancel).then(
               (lease) => lease.#revokeInBackground(),

@@ -1,9 +1,10 @@
 import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
+import { abortAfter } from '../system/timeouts.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
 import { pinnedToScope } from '../wire/plain.ts';
-import { abortAfter, bodyOf, type Backend } from './backend.ts';
+import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { withGrace } from './grace.ts';
 import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';

@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 
 import { SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
+import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { decodeTransaction, encodeOutcomes, type Answer } from '../wire/index.ts';
-import { sleepUnlessAborted, type Backend } from './backend.ts';
+import type { Backend } from './backend.ts';
 import type { Draft } from './draft.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { found, item, PLAIN, scripted } from './scripted-backend.test.support.ts';

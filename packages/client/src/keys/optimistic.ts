@@ -1,7 +1,8 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
+import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { encodeTransaction, isReadOnly, type Encoding, type Transaction } from '../wire/index.ts';
-import { sleepUnlessAborted, type Backend } from './backend.ts';
+import type { Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { ConflictQueue, type Ticket } from './conflict-queue.ts';
 import { Draft } from './draft.ts';

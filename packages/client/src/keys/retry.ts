@@ -1,5 +1,6 @@
 import { isSeaworthyError, type SeaworthyErrorCode } from '../errors.ts';
-import { sleepUnlessAborted, type Backend } from './backend.ts';
+import { sleepUnlessAborted } from '../system/timeouts.ts';
+import type { Backend } from './backend.ts';
 import { backoffDelay } from '../system/backoff.ts';
 
 const BACKOFF = { initialMs: 50, maxMs: 2_000 };

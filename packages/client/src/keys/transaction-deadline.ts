@@ -1,5 +1,6 @@
 import { formatMs, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
+import { callAborted } from '../system/timeouts.ts';
 import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
 
@@ -82,8 +83,7 @@ export class TransactionDeadline {
 
   #error(): SeaworthyError {
     if (this.#backend.end.aborted) return new SeaworthyError('closed', 'the client is closed');
-    if (this.signal?.aborted === true)
-      return new SeaworthyError('aborted', 'the call was aborted', { cause: this.signal.reason });
+    if (this.signal?.aborted === true) return callAborted(this.signal);
     const limit = formatMs(this.#timeoutMs);
     return new SeaworthyError(
       'timeout',

@@ -1,7 +1,9 @@
-import { forCaller, SeaworthyError } from '../errors.ts';
+import { forCaller, type SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
+import type { Cancel } from '../system/ports.ts';
+import { callAborted, untilAborted } from '../system/timeouts.ts';
 import { onAbort } from '../util/abort.ts';
-import { startTimeout, type Backend } from './backend.ts';
+import type { Backend } from './backend.ts';
 
 /**
  * Waits for `promise` as a call does: until its timeout, which by default is the client's, or its signal. The work
@@ -14,19 +16,30 @@ export async function waitWithin<Result>(
   tooLate: (timeoutMs: number) => SeaworthyError,
 ): Promise<Result> {
   const limitMs = checkTimeout(timeoutMs === undefined ? backend.timeoutMs : timeoutMs);
-  const aborted = (): SeaworthyError =>
-    new SeaworthyError('aborted', 'the call was aborted', { cause: signal?.reason });
-  if (signal?.aborted === true) throw aborted();
-  const cancels: (() => void)[] = [];
+  if (signal?.aborted === true) throw callAborted(signal);
+  const stop = new AbortController();
+  const stopListening = signal && onAbort(signal, () => stop.abort(callAborted(signal)));
+  const cancel = startTimeout(backend, timeoutMs, () => stop.abort(tooLate(limitMs)));
   try {
-    return await new Promise<Result>((resolve, reject) => {
-      promise.then(resolve, reject);
-      if (signal !== undefined) cancels.push(onAbort(signal, () => reject(aborted())));
-      cancels.push(startTimeout(backend, timeoutMs, () => reject(tooLate(limitMs))));
-    });
+    return await untilAborted(promise, stop.signal);
   } catch (error) {
     throw forCaller(error);
   } finally {
-    for (const cancel of cancels) cancel();
+    stopListening?.();
+    cancel();
   }
+}
+
+/** Calls `onTimeout` after the caller's `timeoutMs`, or without one after the client's, which a slow transfer extends. */
+export function startTimeout(backend: Backend, timeoutMs: number | undefined, onTimeout: () => void): Cancel {
+  const periodMs = timeoutMs ?? backend.timeoutMs;
+  let extensions = timeoutMs === undefined ? backend.extensions : 0;
+  let cancel: Cancel | undefined;
+  const wait = (): void => {
+    cancel = backend.clock.schedule(periodMs, () =>
+      extensions-- > 0 && backend.isTransferring() ? wait() : onTimeout(),
+    );
+  };
+  if (periodMs !== Infinity) wait();
+  return () => cancel?.();
 }

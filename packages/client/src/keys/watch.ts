@@ -1,5 +1,6 @@
 import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
+import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import {
@@ -12,7 +13,7 @@ import {
 } from '../wire/index.ts';
 import { ItemInPlace } from '../wire/outcome.ts';
 import { decodeChangesWith } from '../wire/watch.ts';
-import { sleepUnlessAborted, type Backend, type WatchHandle } from './backend.ts';
+import type { Backend, WatchHandle } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { IdleTimer } from './idle-timer.ts';
 import { toKeyEvent, type KeyValue } from './key-value.ts';

@@ -1,5 +1,4 @@
 import { formatMs, SeaworthyError } from '../errors.ts';
-import { abortAfter } from '../keys/backend.ts';
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { LeaseOptions } from '../keys/lease.ts';
@@ -10,6 +9,7 @@ import { asItem } from '../keys/plain-item.ts';
 import { readRevision } from '../keys/read-range.ts';
 import { checkLease } from '../keys/validate.ts';
 import type { CallOptions } from '../options.ts';
+import { abortAfter } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import { Leadership } from './leadership.ts';

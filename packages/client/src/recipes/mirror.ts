@@ -6,7 +6,7 @@ import {
   messageOf,
   SeaworthyError,
 } from '../errors.ts';
-import { sleepUnlessAborted, type Backend } from '../keys/backend.ts';
+import type { Backend } from '../keys/backend.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { keysIn, type RangeOptions } from '../keys/list.ts';
@@ -16,6 +16,7 @@ import { waitWithin } from '../keys/wait-within.ts';
 import { Watch, type KeyEvent } from '../keys/watch.ts';
 import type { CallOptions } from '../options.ts';
 import { backoffDelay } from '../system/backoff.ts';
+import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { warn } from '../system/warn.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';

@@ -6,7 +6,7 @@ import {
   messageOf,
   SeaworthyError,
 } from '../errors.ts';
-import { bodyOf, startTimeout, type Backend } from '../keys/backend.ts';
+import { bodyOf, type Backend } from '../keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from '../keys/bytes.ts';
 import { withGrace } from '../keys/grace.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -14,7 +14,7 @@ import { Lease, type LeaseOptions, type ReleaseOptions } from '../keys/lease.ts'
 import { untilChanged } from '../keys/lock-queue.ts';
 import { textOf } from '../keys/plain-item.ts';
 import { onlyOutcome } from '../keys/transaction-results.ts';
-import { waitWithin } from '../keys/wait-within.ts';
+import { startTimeout, waitWithin } from '../keys/wait-within.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';

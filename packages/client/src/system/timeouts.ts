@@ -1,5 +1,7 @@
+// The package's waits. Each runs on the client's clock, ends when a signal is aborted, and leaves no timer or listener
+// behind. `untilAborted` bounds the wait for a promise, and `sleepUnlessAborted` is the pause between two attempts.
 import { forCaller, formatMs, messageOf, SeaworthyError } from '../errors.ts';
-import { linkSignals } from '../util/abort.ts';
+import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Cancel, ClientClock } from './ports.ts';
 
@@ -24,62 +26,83 @@ export async function withTimeout<Result>(
 ): Promise<Result> {
   const aborted = signals.find((signal) => signal?.aborted);
   if (aborted !== undefined) throw abortedBy(aborted);
-  const controller = new AbortController();
-  const late = new SeaworthyError('unavailable', `${endpoint} did not answer within ${formatMs(timeoutMs)}`);
-  const cancel =
-    timeoutMs === Infinity
-      ? () => undefined
-      : clock.schedule(timeoutMs, () => {
-          controller.abort(late);
-        });
-  const { signal, unlink } = linkSignals(controller.signal, ...signals);
+  const tooLate = new SeaworthyError(
+    'unavailable',
+    `${endpoint} did not answer within ${formatMs(timeoutMs)}`,
+  );
+  const late = abortAfter(clock, timeoutMs, tooLate);
+  const { signal, unlink } = linkSignals(late.signal, ...signals);
   try {
     return await untilAborted(request(signal), signal);
   } catch (error) {
     if (error instanceof SeaworthyError) throw forCaller(error);
     throw new SeaworthyError('unavailable', `${endpoint}: ${messageOf(error)}`, { cause: error });
   } finally {
-    cancel();
+    late.cancel();
     unlink();
   }
 }
 
-/** The error for a call whose signal was aborted. */
-export function abortedBy(signal: AbortSignal): SeaworthyError {
-  const reason: unknown = signal.reason;
-  if (reason instanceof SeaworthyError) return reason;
-  return new SeaworthyError('aborted', 'the call was aborted', { cause: reason });
+/** Waits for `work`, which need not heed `signal`. Rejects with {@link abortedBy} as soon as the signal is aborted. */
+export function untilAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
+  return new Promise<Result>((resolve, reject) => {
+    const stop = (): void => reject(abortedBy(signal));
+    if (signal.aborted) stop();
+    const stopListening = signal.aborted ? undefined : onAbort(signal, stop);
+    void work.then(resolve, reject).finally(stopListening);
+  });
 }
 
-/** Waits for `ms` milliseconds. Rejects as soon as a signal is aborted. */
+/** A signal that is aborted with `reason` after `timeoutMs`, which may be Infinity, unless the caller cancels it before. */
+export function abortAfter(
+  clock: ClientClock,
+  timeoutMs: number,
+  reason?: SeaworthyError,
+): { readonly signal: AbortSignal; readonly cancel: Cancel } {
+  const late = new AbortController();
+  const cancel =
+    timeoutMs === Infinity ? () => undefined : clock.schedule(timeoutMs, () => late.abort(reason));
+  return { signal: late.signal, cancel };
+}
+
+/** The error `aborted`, whose cause is the reason of the caller's signal. */
+export function callAborted(signal: AbortSignal | undefined): SeaworthyError {
+  return new SeaworthyError('aborted', 'the call was aborted', { cause: signal?.reason });
+}
+
+/** The signal's reason if that is a {@link SeaworthyError}, such as `closed`, and otherwise {@link callAborted}. */
+export function abortedBy(signal: AbortSignal): SeaworthyError {
+  const reason: unknown = signal.reason;
+  return reason instanceof SeaworthyError ? reason : callAborted(signal);
+}
+
+/** Resolves after `delayMs`, or at once when a signal is aborted. */
+export function sleepUnlessAborted(
+  clock: ClientClock,
+  delayMs: number,
+  ...signals: readonly (AbortSignal | undefined)[]
+): Promise<void> {
+  if (signals.some((signal) => signal?.aborted)) return Promise.resolve();
+  return new Promise((resolve) => {
+    const { signal, unlink } = linkSignals(...signals);
+    const done = (): void => {
+      cancel();
+      unlink();
+      resolve();
+    };
+    const cancel = clock.schedule(delayMs, done);
+    signal.addEventListener('abort', done, { once: true });
+  });
+}
+
+/** Like {@link sleepUnlessAborted}, but rejects with {@link abortedBy} if a signal is aborted. */
 export async function pause(
   clock: ClientClock,
   ms: number,
   ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {
   const { signal, unlink } = linkSignals(...signals);
-  let cancel: Cancel | undefined;
-  const passed = new Promise<void>((resolve) => {
-    cancel = clock.schedule(ms, resolve);
-  });
-  try {
-    await untilAborted(passed, signal);
-  } finally {
-    cancel?.();
-    unlink();
-  }
-}
-
-/** Does not rely on `work` to heed the signal. */
-async function untilAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
-  return await new Promise<Result>((resolve, reject) => {
-    const onAbort = (): void => {
-      reject(abortedBy(signal));
-    };
-    if (signal.aborted) onAbort();
-    signal.addEventListener('abort', onAbort, { once: true });
-    void work.then(resolve, reject).finally(() => {
-      signal.removeEventListener('abort', onAbort);
-    });
-  });
+  await sleepUnlessAborted(clock, ms, signal);
+  unlink();
+  if (signal.aborted) throw abortedBy(signal);
 }

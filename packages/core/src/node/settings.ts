@@ -1,4 +1,5 @@
 import { RaftError } from '../errors.ts';
+import { MAX_TIMER_MS } from '../ports/clock.ts';
 import { DEFAULT_LIMITS, type RaftConfig } from '../raft/config.ts';
 import { configuration } from '../raft/configuration.ts';
 import type { Restored } from '../raft/state.ts';
@@ -8,8 +9,6 @@ import type { NodeOptions } from './types.ts';
 
 const DEFAULT_HEARTBEAT_MS = 100;
 const DEFAULT_ELECTION_TIMEOUT_MS = 500;
-/** What the timers of a clock may take at most: those of Node.js take more for one millisecond. */
-const MAX_TIME_MS = 2 ** 31 - 1;
 
 /** A node applies for at most a tenth of the election timeout before it looks at timers and messages. */
 export function applierPaceOf({ clock, applyGate }: NodeOptions<unknown>, electionMs: number): ApplierPace {
@@ -75,8 +74,8 @@ function check(options: NodeOptions<unknown>): void {
         `expected addresses of voters, got ${JSON.stringify(address)} for ${JSON.stringify(name)}`,
       );
   for (const [name, value] of Object.entries({ heartbeatMs, electionTimeoutMs }))
-    if (value !== undefined && !(value > 0 && value <= MAX_TIME_MS))
-      throw invalid(`expected ${name} to be milliseconds above 0 and up to ${MAX_TIME_MS}, got ${value}`);
+    if (value !== undefined && !(value > 0 && value <= MAX_TIMER_MS))
+      throw invalid(`expected ${name} to be milliseconds above 0 and up to ${MAX_TIMER_MS}, got ${value}`);
   if (leases !== undefined && !(leases.maxClockDrift >= 0 && leases.maxClockDrift < 1))
     throw invalid(`expected leases.maxClockDrift from 0 to below 1, got ${leases.maxClockDrift}`);
 }

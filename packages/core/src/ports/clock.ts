@@ -1,3 +1,6 @@
+/** The longest delay of a Node.js timer, almost 25 days. A timer with a longer delay fires after one millisecond. */
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
+
 /** Stops a timer; calling it twice, or after the timer fired, does nothing. */
 export type Cancel = () => void;
 

@@ -1,9 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
-import type { Clock } from '../ports/clock.ts';
-
-/** The longest delay that a timer of Node.js keeps, in milliseconds; it takes a longer one for a single millisecond. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
+import { MAX_TIMER_MS, type Clock } from '../ports/clock.ts';
 
 /** The clock of this machine. */
 export const systemClock: Clock = {
@@ -13,8 +10,8 @@ export const systemClock: Clock = {
     let timer: NodeJS.Timeout;
     const wait = (restMs: number): void => {
       timer =
-        restMs > MAX_DELAY_MS
-          ? setTimeout(() => wait(restMs - MAX_DELAY_MS), MAX_DELAY_MS)
+        restMs > MAX_TIMER_MS
+          ? setTimeout(() => wait(restMs - MAX_TIMER_MS), MAX_TIMER_MS)
           : setTimeout(run, restMs);
     };
     wait(delayMs);

@@ -1,5 +1,5 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
-import { DEFAULT_SCRUB_EVERY_MS } from '@seaworthy/replica/internal';
+import { DEFAULT_SCRUB_EVERY_MS, MAX_TIMER_MS } from '@seaworthy/replica/internal';
 import { z } from 'zod';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
@@ -27,8 +27,6 @@ import {
 } from './option-types.ts';
 
 const MIB = 1_048_576;
-/** The longest delay of a timer: 24 days. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Every option of a server, once: flags, environment, file, help and reference are all made from this. */
 export const configurationSchema = z.strictObject({

@@ -2,9 +2,8 @@ import { performance } from 'node:perf_hooks';
 import { scheduler } from 'node:timers/promises';
 
 import type { Cancel, Clock } from '@seaworthy/core';
+import { MAX_TIMER_MS } from '@seaworthy/replica/internal';
 
-/** The longest delay that a timer of Node.js keeps, 25 days. No test runs that long. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
 /** Fake timers replace the scheduler's method, but not that of its prototype. */
 const wait =
   (Object.getPrototypeOf(scheduler) as Partial<typeof scheduler>).wait ?? scheduler.wait.bind(scheduler);
@@ -37,7 +36,7 @@ export class StoppableClock implements Clock {
     };
     this.#timers.add(timer);
     wait
-      .call(scheduler, Math.min(delayMs, MAX_DELAY_MS), { signal: timer.signal })
+      .call(scheduler, Math.min(delayMs, MAX_TIMER_MS), { signal: timer.signal })
       .then(runUnlessCancelled, runUnlessCancelled);
     return () => {
       if (this.#timers.delete(timer)) timer.abort();

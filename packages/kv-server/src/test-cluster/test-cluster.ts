@@ -6,6 +6,7 @@ import {
   type Permission,
 } from '@seaworthy/client';
 import { systemRandom } from '@seaworthy/core';
+import { pause } from '@seaworthy/replica/internal';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
@@ -216,7 +217,7 @@ export class TestCluster {
       if (this.#closed !== null) throw closedError();
       if (this.#clock.monotonicNow() > deadline)
         throw new SeaworthyError('timeout', `the test cluster waited ${WAIT_MS} ms for ${what}`);
-      await new Promise<void>((resolve) => this.#clock.schedule(POLL_MS, resolve));
+      await pause(this.#clock, POLL_MS);
     }
   }
 

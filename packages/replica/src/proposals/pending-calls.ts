@@ -1,11 +1,10 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import { ReplicaError } from '../errors.ts';
+import { MAX_TIMER_MS } from '../util/deadline.ts';
 import type { CallOptions } from './types.ts';
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-/** Node's timers fire at once beyond this delay, which is 24 days; a longer wait has no deadline. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 /** So many calls, with so many bytes of commands, may wait on one member. */
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 64 * 1024 * 1024;
@@ -57,6 +56,7 @@ export class PendingCalls {
         reject: (error) => end(reject, error),
         onInterrupt: null,
       };
+      // A wait that is longer than any timer has no deadline.
       const cancel = timeoutMs > MAX_TIMER_MS ? null : this.#deadline(call, timeoutMs);
       if (signal !== undefined) this.#watch(signal, call);
       this.#calls.add(call);

@@ -8,6 +8,7 @@ import { peerDetectionMsAt } from '../member/member-options.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import { contextOf, isBlank, readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from '../util/address.ts';
+import { MAX_TIMER_MS } from '../util/deadline.ts';
 import { DEFAULT_CLUSTER_ID, type ReplicaSettings } from './settings.ts';
 import type { ReplicaOptions, ReplicaTls } from './types.ts';
 
@@ -22,7 +23,6 @@ const NAME =
 const CLUSTER = "the members' addresses by name, such as { a: '127.0.0.1:7001' }";
 const TLS = '{ directory }, or { cert, key, ca } as PEM';
 const REQUIRED: ReadonlySet<string> = new Set(['id', 'cluster', 'dataDirectory', 'stateMachine']);
-const MAX_TIMER_MS = 2 ** 31 - 1;
 const DEFAULT_HEARTBEAT_MS = 100;
 const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 

@@ -4,7 +4,7 @@ import type { WebSocket } from 'ws';
 import { badFrame } from '../codec/bytes.ts';
 import { checkedFrame, withChecksum } from '../codec/checksum.ts';
 import { TransportError, type TransportErrorCode } from '../errors.ts';
-import { MAX_TIME_MS, type TransportLimits } from '../limits.ts';
+import { MAX_TIMER_MS, type TransportLimits } from '../limits.ts';
 import type { TrafficObserver } from '../traffic-observer.ts';
 import { closeCodeOf, closeReason, errorCodeOf } from './close-codes.ts';
 import type { Pipe } from './pipe.ts';
@@ -124,7 +124,7 @@ export class Connection implements Pipe {
     this.#socket.on('ping', () => {
       if (!this.open) return;
       this.#cancelPing();
-      this.#schedulePing(Math.min(MAX_TIME_MS, PATIENCE_INTERVALS * this.#limits.pingIntervalMs));
+      this.#schedulePing(Math.min(MAX_TIMER_MS, PATIENCE_INTERVALS * this.#limits.pingIntervalMs));
     });
   }
 
@@ -146,7 +146,7 @@ export class Connection implements Pipe {
 
   #waitUntilLeft(queuedBytes: number): void {
     const { closeTimeoutMs, maxSilentPings, pingIntervalMs } = this.#limits;
-    const patienceMs = Math.min(MAX_TIME_MS, Math.max(closeTimeoutMs, maxSilentPings * pingIntervalMs));
+    const patienceMs = Math.min(MAX_TIMER_MS, Math.max(closeTimeoutMs, maxSilentPings * pingIntervalMs));
     this.#cancelDeadline = this.#clock.schedule(patienceMs, () => {
       const leaves = this.queuedBytes < queuedBytes;
       if (leaves) this.#waitUntilLeft(this.queuedBytes);

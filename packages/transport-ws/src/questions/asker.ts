@@ -3,7 +3,7 @@ import type { Clock } from '@seaworthy/core';
 import type { Connection } from '../connection/connection.ts';
 import type { Dialler } from '../connection/dialler.ts';
 import { concerning, TransportError } from '../errors.ts';
-import { MAX_TIME_MS, type TransportLimits } from '../limits.ts';
+import { MAX_TIMER_MS, type TransportLimits } from '../limits.ts';
 import { askOn, questionFrame } from './asking.ts';
 
 /** Asks nodes of which only the address is known. Each question has a connection of its own. */
@@ -25,7 +25,7 @@ export class Asker {
     const connection = this.#dialler.connectToAsk(address);
     this.#open.add(connection);
     void connection.ended.then(() => this.#open.delete(connection));
-    const cancel = this.#clock.schedule(Math.min(timeoutMs, MAX_TIME_MS), () =>
+    const cancel = this.#clock.schedule(Math.min(timeoutMs, MAX_TIMER_MS), () =>
       connection.fail(new TransportError('timeout', `${address} did not respond in ${timeoutMs} ms`)),
     );
     try {

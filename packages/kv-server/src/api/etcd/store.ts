@@ -13,6 +13,7 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
+import { pause } from '@seaworthy/replica/internal';
 
 import { Headroom } from '../../admission/headroom.ts';
 import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
@@ -226,7 +227,7 @@ export class EtcdStore {
         const isBriefly = code === 'busy' && !isFull && attempts < ATTEMPTS;
         if (isLate || !(isBriefly || this.isTransient(result, call))) fail(result);
       }
-      await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve));
+      await pause(clock, RETRY_MS);
     }
   }
 
@@ -289,7 +290,7 @@ export class EtcdStore {
       } catch (error) {
         if (!lacksLeader(error) || this.clock.monotonicNow() >= endsAt) throw error;
       }
-      await new Promise<void>((resolve) => this.clock.schedule(RETRY_MS, resolve));
+      await pause(this.clock, RETRY_MS);
     }
   }
 

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 
 import type { Clock } from '@seaworthy/core';
+import { within } from '@seaworthy/replica/internal';
 
 import type { ServerStatus } from '../../health/status.ts';
 import { readFrom } from './log-file.ts';
@@ -112,10 +113,8 @@ export class ChildNode {
     if (process.platform === 'win32') {
       if (this.#process.connected) this.#process.disconnect();
     } else if (!this.hasEnded) this.#process.kill('SIGTERM');
-    const cancel = this.#options.clock.schedule(timeoutMs, () => this.kill());
-    const exitCode = await this.ended;
-    cancel();
-    return exitCode;
+    if (!(await within(this.#options.clock, timeoutMs, this.ended))) this.kill();
+    return await this.ended;
   }
 
   kill(): void {

@@ -2,6 +2,7 @@ import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Clock } from '@seaworthy/core';
+import { within } from '@seaworthy/replica/internal';
 
 import { ChildNode } from './child-node.ts';
 import { requestMemberChange, MemberChangeError } from './members-client.ts';
@@ -138,8 +139,7 @@ export class LocalCluster {
         // The node has not joined yet, or another client removed it.
         if (!(error instanceof MemberChangeError && error.code === 'member_not_found')) throw error;
       });
-      const timeout = new Promise((resolve) => this.#options.clock.schedule(LEAVE_MS, () => resolve(null)));
-      await Promise.race([child.ended, timeout]);
+      await within(this.#options.clock, LEAVE_MS, child.ended);
       await child.stop(STOP_MS);
       return this.forget(child);
     });
