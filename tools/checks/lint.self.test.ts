@@ -94,7 +94,7 @@ describe('lint guards the shape', () => {
       'storage-fs/src/wal',
       'core/src/node',
       'transport-ws/src',
-      'replica/src/member',
+      'replica/src/node',
       'kv-server/src/admission',
       'kv-server/src/api/shared',
     ]) {

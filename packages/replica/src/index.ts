@@ -6,7 +6,7 @@
 export { StorageError } from '@seaworthy/storage-fs';
 export { TransportError } from '@seaworthy/transport-ws';
 
-export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
+export { MembershipError, type ChangeRefusal, type StartRefusal } from './membership/errors.ts';
 export { recoverReplica, restoreReplica, type Recovery } from './replica/new-cluster.ts';
 export { startReplica } from './replica/start-replica.ts';
 export { ReplicaError, type ReplicaErrorCode } from './errors.ts';

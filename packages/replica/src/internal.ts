@@ -10,30 +10,30 @@ export { ReplicaError } from './errors.ts';
 export { runInSlices } from './util/run-in-slices.ts';
 export { ReplicatedMachine } from './machine/replicated-machine.ts';
 export { whyNotJson } from './machine/strict-json.ts';
-export { diskOf, type Disk } from './member/disk-monitor.ts';
-export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './member/engine-options.ts';
+export { diskOf, type Disk } from './node/disk-monitor.ts';
+export { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from './node/engine-options.ts';
 export {
   DEFAULT_SCRUB_EVERY_MS,
   peerDetectionMsAt,
   type Discovery,
   type OpenStorage,
   type Orchestration,
-} from './member/member-options.ts';
-export { Member, type MemberProgram } from './member/member.ts';
-export { Scrubber } from './member/scrubber.ts';
-export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
-export { laterId, nameOf, roleOfUnstarted, uniquePart, unstartedId } from './members/member-id.ts';
-export type { MemberList, MemberStatus } from './members/member-list.ts';
-export { membersOf } from './members/member-reconciler.ts';
-export type { Note } from './members/member-record-store.ts';
-export { decodeRecord, encodeRecord, newRecord, type MemberIdentity } from './members/member-record.ts';
-export { Membership } from './members/membership.ts';
-export type { Departure } from './members/orchestration/departure.ts';
-export type { ObsoleteData } from './members/orchestration/judge-data.ts';
-export type { Orchestrator } from './members/orchestration/orchestrator.ts';
-export type { Change } from './members/peer-requests.ts';
-export { peerTimeoutsFor } from './members/peer-timeouts.ts';
-export type { PeerHooks } from './members/peers.ts';
+} from './node/member-options.ts';
+export { Member, type MemberProgram } from './node/member.ts';
+export { Scrubber } from './node/scrubber.ts';
+export { MembershipError, type ChangeRefusal, type StartRefusal } from './membership/errors.ts';
+export { laterId, nameOf, roleOfUnstarted, uniquePart, unstartedId } from './membership/member-id.ts';
+export type { MemberList, MemberStatus } from './membership/member-list.ts';
+export { membersOf } from './membership/member-reconciler.ts';
+export type { Note } from './membership/member-record-store.ts';
+export { decodeRecord, encodeRecord, newRecord, type MemberIdentity } from './membership/member-record.ts';
+export { Membership } from './membership/membership.ts';
+export type { Departure } from './membership/orchestration/departure.ts';
+export type { ObsoleteData } from './membership/orchestration/judge-data.ts';
+export type { Orchestrator } from './membership/orchestration/orchestrator.ts';
+export type { Change } from './membership/peer-requests.ts';
+export { peerTimeoutsFor } from './membership/peer-timeouts.ts';
+export type { PeerHooks } from './membership/peers.ts';
 export { doubling, Histogram } from './metrics/histogram.ts';
 export { LeaderChanges } from './metrics/leader-changes.ts';
 export { observeMember, type MemberMetricSources } from './metrics/member-metrics.ts';

@@ -2,10 +2,10 @@ import type { Plan } from '../../src/seaworthy/simulation/plan.ts';
 import type { Fault } from '../../src/simulator/engine/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-const CHANGES = 'replica/src/members/member-changes.ts';
-const RECONCILER = 'replica/src/members/member-reconciler.ts';
-const MEMBERSHIP = 'replica/src/members/membership.ts';
-const BOOTSTRAP = 'replica/src/members/bootstrap.ts';
+const CHANGES = 'replica/src/membership/member-changes.ts';
+const RECONCILER = 'replica/src/membership/member-reconciler.ts';
+const MEMBERSHIP = 'replica/src/membership/membership.ts';
+const BOOTSTRAP = 'replica/src/membership/bootstrap.ts';
 
 /** Repeats the faults of `chosen` every 6 s. */
 function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): readonly Fault[] {
@@ -152,22 +152,22 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'a virtual machine put back to an earlier state',
     edits: [
       {
-        file: 'replica/src/members/incarnation-history.ts',
+        file: 'replica/src/membership/incarnation-history.ts',
         find: '  return recent[index] === seen.start;',
         replace: '  return recent[index] !== null;',
       },
       {
-        file: 'replica/src/members/judge-peer.ts',
+        file: 'replica/src/membership/judge-peer.ts',
         find: 'if (holdsAll && ',
         replace: 'if (',
       },
       {
-        file: 'replica/src/members/stale-data-check.ts',
+        file: 'replica/src/membership/stale-data-check.ts',
         find: 'if (isBehind || ',
         replace: 'if (',
       },
       {
-        file: 'replica/src/members/rollback-guard.ts',
+        file: 'replica/src/membership/rollback-guard.ts',
         find: 'const last = endOfLog();',
         replace: 'const last = undefined;',
       },
@@ -256,7 +256,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'what this server did before its members belonged to the data',
     edits: [
       {
-        file: 'replica/src/member/member.ts',
+        file: 'replica/src/node/member.ts',
         find: '      await this.#takePart(ports, id, Object.keys(founders).map(nodeId));',
         replace:
           '      await this.#takePart(ports, this.#options.id, [...this.#members.keys()].length > 0 ? [...this.#members.keys()] : Object.keys(founders).map(nodeId));',

@@ -1,4 +1,4 @@
-import type { WritesDone } from '../service/proposer.ts';
+import type { WritesDone } from '../service/write-batcher.ts';
 import type { Condition } from './conditions.ts';
 import type { SeenEvent } from './event-ring.ts';
 import type { SeenMessage } from './message-ring.ts';

@@ -23,7 +23,7 @@ import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
-import { Proposer, type Proposals, type WritesDone } from './proposer.ts';
+import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
 import { answerRead, type Read } from './read.ts';
 import {
   notLeading,
@@ -75,7 +75,7 @@ export class KvService extends DeprecatedMethods {
   readonly privileges: Privileges;
   readonly #audit: Audit | null;
   readonly #tracer: Tracer | null;
-  readonly #proposer: Proposer<Read>;
+  readonly #batcher: WriteBatcher<Read>;
   /** Reused to parse the current request. */
   readonly #request = new CommandReader();
   readonly #counters = new RequestCounters();
@@ -124,7 +124,7 @@ export class KvService extends DeprecatedMethods {
         else this.#refuse(respond, why);
       },
     });
-    this.#proposer = new Proposer({
+    this.#batcher = new WriteBatcher({
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
       gate: this.handoverGate,
@@ -146,17 +146,17 @@ export class KvService extends DeprecatedMethods {
 
   /** Requests that wait for their answers. */
   get inFlight(): number {
-    return this.#proposer.inFlight;
+    return this.#batcher.inFlight;
   }
 
   /** @internal */
   get proposals(): Readonly<Proposals> {
-    return this.#proposer.proposals;
+    return this.#batcher.proposals;
   }
 
   /** @internal Counts a write that an API gave up on because there was no leader. */
   countLeaderlessWrite(): void {
-    this.#proposer.proposals.failed++;
+    this.#batcher.proposals.failed++;
   }
 
   /** Watches that are open. */
@@ -212,7 +212,7 @@ export class KvService extends DeprecatedMethods {
   attach(node: KvNode): void {
     this.#node = node;
     this.startup.recoveredAt = this.#options.clock.monotonicNow();
-    this.#proposer.node = node;
+    this.#batcher.node = node;
     node.subscribe((event) => {
       if (event.type === 'role') this.#onRole(node, event.role, event.leader);
       else if (event.type === 'failed' || event.type === 'stopped') this.#stopTimers();
@@ -243,7 +243,7 @@ export class KvService extends DeprecatedMethods {
         const { key, isSerializable } = this.#request;
         const read = { key, isQuery: false, respond, caller, encoded };
         if (isSerializable) this.#answer(read);
-        else this.#proposer.read(read);
+        else this.#batcher.read(read);
         return;
       }
       case 'txn':
@@ -322,7 +322,7 @@ export class KvService extends DeprecatedMethods {
     }
     const whenDue: WhenWritable = usesOrder ? (run) => this.#scans.take(whenWritable, run) : whenWritable;
     const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
-    const go = (): void => (isSerializable ? this.#answer(read) : this.#proposer.read(read));
+    const go = (): void => (isSerializable ? this.#answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
   }
@@ -371,7 +371,7 @@ export class KvService extends DeprecatedMethods {
     const why = this.#whyClosed();
     if (why !== null) return this.#refuse(respond, why);
     if (this.#leads && !this.#leaderTasks.isPending) return run();
-    this.#proposer.barrier((outcome) => {
+    this.#batcher.barrier((outcome) => {
       if (outcome.ok) run();
       else this.#refuseFor(respond, outcome.error);
     });
@@ -390,7 +390,7 @@ export class KvService extends DeprecatedMethods {
   }
 
   /** Whether load shedding would refuse a write of this size now. */
-  readonly isFull = (bytes: number): boolean => this.#proposer.isFull(bytes, true);
+  readonly isFull = (bytes: number): boolean => this.#batcher.isFull(bytes, true);
 
   /** Counts a refusal that an API issued itself. */
   refused<Why extends ErrorReply>(refusal: Why): Why {
@@ -399,7 +399,7 @@ export class KvService extends DeprecatedMethods {
 
   /** Batches the requests that `hand` passes to {@link execute}: their writes share log entries, in order. */
   together(hand: () => void): void {
-    this.#proposer.together(hand);
+    this.#batcher.together(hand);
   }
 
   /** From now on, requests are refused; those in flight go on. */
@@ -417,7 +417,7 @@ export class KvService extends DeprecatedMethods {
 
   /** Resolves when no request is in flight. */
   async drained(): Promise<void> {
-    await this.#proposer.drained();
+    await this.#batcher.drained();
   }
 
   #whyClosed(): ErrorReply | null {
@@ -435,7 +435,7 @@ export class KvService extends DeprecatedMethods {
   }
 
   #whyTooLate(bytes: number, isLightClient: boolean, scanCost = 0): ErrorReply | null {
-    return this.#proposer.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
+    return this.#batcher.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
   }
 
   #admit(encoded: Uint8Array, respond: ReplyCallback): Operation | null {
@@ -463,7 +463,7 @@ export class KvService extends DeprecatedMethods {
     const entry = op === 'open-session' ? 'own' : 'shared';
     const trace = entry === 'shared' && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
     const named = level >= SENDER_LEVEL ? sender : undefined;
-    this.#proposer.write(encoded, respond, isLightClient, entry, scanCost, trace, named);
+    this.#batcher.write(encoded, respond, isLightClient, entry, scanCost, trace, named);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {

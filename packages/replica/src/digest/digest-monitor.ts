@@ -1,7 +1,7 @@
 import type { Cancel, Clock, NodeId, ProposalOutcome, RaftNode } from '@seaworthy/core';
 
-import { membersOf } from '../members/member-reconciler.ts';
-import type { PeerHooks } from '../members/peers.ts';
+import { membersOf } from '../membership/member-reconciler.ts';
+import type { PeerHooks } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 import { DigestExchange, isDigestRequest, type DigestNetwork, type DigestReport } from './digest-exchange.ts';
 import { DigestTable, KEPT_DIGESTS, type Divergence } from './digest-table.ts';

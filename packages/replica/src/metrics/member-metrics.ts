@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@seaworthy/core';
 
 import type { DigestMonitor } from '../digest/digest-monitor.ts';
-import type { Scrubber } from '../member/scrubber.ts';
+import type { Scrubber } from '../node/scrubber.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { LeaderChanges } from './leader-changes.ts';
 import { add, addCounter, addGauge, type MetricRegistry } from './metric-registry.ts';

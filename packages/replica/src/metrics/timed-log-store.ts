@@ -1,6 +1,6 @@
 import type { Clock, LogStore, LogWrite } from '@seaworthy/core';
 
-import { PreloadedLogStore } from '../member/preloaded-log-store.ts';
+import { PreloadedLogStore } from '../node/preloaded-log-store.ts';
 
 /** Wraps a log store to measure its write latency and detect stalls. */
 export class TimedLogStore extends PreloadedLogStore {

@@ -2,7 +2,7 @@ import { nodeId, type NodeStatus } from '@seaworthy/core';
 import { settlePromises, VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
+import type { PeerHooks, PeerNetwork } from '../membership/peers.ts';
 import { announceSnapshots } from './announce-snapshots.ts';
 import { PauseAnnouncer } from './pause-announcer.ts';
 

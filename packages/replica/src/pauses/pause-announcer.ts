@@ -1,8 +1,8 @@
 import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { membersOf } from '../members/member-reconciler.ts';
-import { isConnected, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
+import { membersOf } from '../membership/member-reconciler.ts';
+import { isConnected, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 
 /** An announcement is good for so long. That is also how much later a member is missed that fails during its work. */

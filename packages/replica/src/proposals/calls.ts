@@ -10,7 +10,7 @@ import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import { checkCallOptions, checkProposeOptions, checkSession } from './check-options.ts';
 import { LevelGate } from './level-gate.ts';
 import { PendingCalls, type Call } from './pending-calls.ts';
-import { Proposer } from './proposer.ts';
+import { ProposalRetrier } from './proposal-retrier.ts';
 import { RETRY_MS, type CallNode, type CallOptions, type ProposeOptions } from './types.ts';
 
 export interface CallsOptions<Machine extends AnyStateMachine> {
@@ -34,7 +34,7 @@ export class Calls<Machine extends AnyStateMachine> {
   readonly #machine: ReplicatedMachine<Machine>;
   readonly #clock: Clock;
   readonly #pending: PendingCalls;
-  readonly #proposer: Proposer;
+  readonly #retrier: ProposalRetrier;
   readonly #memberFormat: CallsOptions<Machine>['memberFormat'];
   /** They raise the library's format and the state machine's level. */
   readonly #monitors: readonly LevelMonitor[];
@@ -49,7 +49,7 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#machine = machine;
     this.#clock = clock;
     this.#pending = new PendingCalls(clock, () => this.#whyWaiting(waitsFor?.() ?? null));
-    this.#proposer = new Proposer({ id, machine, clock, isFormatDue: () => this.#isFormatDue() });
+    this.#retrier = new ProposalRetrier({ id, machine, clock, isFormatDue: () => this.#isFormatDue() });
     this.#memberFormat = memberFormat;
     const formats = new LevelMonitor({
       clock,
@@ -75,7 +75,7 @@ export class Calls<Machine extends AnyStateMachine> {
     node.subscribe((event) => this.#onEvent(node, event));
     this.#gate = new LevelGate(node, this.#clock);
     this.#lead(node.status().role === 'leader' ? node : null);
-    this.#proposer.attach(node);
+    this.#retrier.attach(node);
     this.#tryDelayed();
   }
 
@@ -88,7 +88,7 @@ export class Calls<Machine extends AnyStateMachine> {
     const proposed = checkProposeOptions(given, this.#machine.newestLevel);
     const payload = this.#machine.encodeCommand(command);
     return await this.#pending.add(proposed.options, payload.length, (call) =>
-      this.#proposer.add(call, payload, proposed, fence),
+      this.#retrier.add(call, payload, proposed, fence),
     );
   }
 
@@ -148,7 +148,7 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#node = null;
     this.#cancelDelay?.();
     this.#lead(null);
-    this.#proposer.close();
+    this.#retrier.close();
     const why = cause === undefined ? '' : `: ${messageOf(cause)}`;
     this.#pending.close(new ReplicaError('stopped', `this replica has stopped${why}`, { cause }));
   }
@@ -220,7 +220,7 @@ export class Calls<Machine extends AnyStateMachine> {
       return `this member does not belong to a cluster yet, and ${waitsFor}`;
     if (this.#node === null) return 'this member does not belong to a cluster yet; are the others running?';
     const { leader, voters } = this.#node.status();
-    if (leader !== null && this.#proposer.isThrottled)
+    if (leader !== null && this.#retrier.isThrottled)
       return 'the sessions have no room for more answers; clients free it with `acknowledged` and closeSession()';
     return leader === null
       ? `no leader is known; a majority of ${voters.join(', ')} must be running and connected`

@@ -1,8 +1,8 @@
 import type { LogIndex, LogPosition, NodeId, Random } from '@seaworthy/core';
 
-import { laterId, nameOf, randomId } from '../members/member-id.ts';
-import type { Note } from '../members/member-record-store.ts';
-import { encodeRecord, newRecord, type MemberIdentity } from '../members/member-record.ts';
+import { laterId, nameOf, randomId } from '../membership/member-id.ts';
+import type { Note } from '../membership/member-record-store.ts';
+import { encodeRecord, newRecord, type MemberIdentity } from '../membership/member-record.ts';
 import type { Survivor } from './survivor.ts';
 
 /** The node whose data starts a new cluster. */

@@ -3,8 +3,8 @@ import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-f
 import { messageOf, ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import { chunksOf } from '../machine/snapshot.ts';
-import { openFiles } from '../member/open-directory.ts';
-import { decodeRecord } from '../members/member-record.ts';
+import { openFiles } from '../node/open-directory.ts';
+import { decodeRecord } from '../membership/member-record.ts';
 import { founderOf } from './founder.ts';
 import { keepLog, type KeptLog } from './keep-log.ts';
 import { dropOldLog, firstIndexAfter, succeed, verifySnapshot } from './succession.ts';

@@ -4,8 +4,8 @@ import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/sto
 
 import { ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
-import { openFiles } from '../member/open-directory.ts';
-import { isHalfRecovered } from '../members/member-record.ts';
+import { openFiles } from '../node/open-directory.ts';
+import { isHalfRecovered } from '../membership/member-record.ts';
 import { openBackup, type OpenBackup } from './backup-format.ts';
 import { keepLog } from './keep-log.ts';
 import { dropOldLog, firstIndexAfter, succeed, verifySnapshot } from './succession.ts';

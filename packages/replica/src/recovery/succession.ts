@@ -3,7 +3,7 @@ import { inspectStorage, type Storage } from '@seaworthy/storage-fs';
 
 import { ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
-import type { MemberOptions } from '../member/member-options.ts';
+import type { MemberOptions } from '../node/member-options.ts';
 import { floorAbove, floorAt, SHORT_LIMIT } from '../util/floor.ts';
 import { recordFounder, type Founder } from './founder.ts';
 import type { KeptLog } from './keep-log.ts';

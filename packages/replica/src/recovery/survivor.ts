@@ -2,7 +2,7 @@ import { configuration, nodeId, type Configuration, type LogPosition, type NodeI
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
 import { ReplicaError } from '../errors.ts';
-import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../members/member-record.ts';
+import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../membership/member-record.ts';
 
 /** The data directory of a surviving node, as a new cluster would use it. */
 export interface Survivor {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
-import { peerDetectionMsAt } from '../member/member-options.ts';
+import { peerDetectionMsAt } from '../node/member-options.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import { contextOf, isBlank, readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from '../util/address.ts';

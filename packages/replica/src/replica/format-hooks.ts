@@ -1,8 +1,8 @@
 import type { PeerFacts } from '@seaworthy/core';
 
 import { NEWEST_FORMAT } from '../machine/format.ts';
-import type { PeerHooks } from '../members/peers.ts';
-import { releaseTooOld } from '../members/refusals.ts';
+import type { PeerHooks } from '../membership/peers.ts';
+import { releaseTooOld } from '../membership/refusals.ts';
 
 /** The newest format that the member who sent these facts can read. */
 export function formatOf({ format = '1' }: PeerFacts): number {

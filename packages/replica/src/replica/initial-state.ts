@@ -4,9 +4,9 @@ import { z } from 'zod';
 
 import { hashOf } from '../digest/digest-of-machine.ts';
 import { chunksOf } from '../machine/snapshot.ts';
-import type { MemberStart } from '../member/member.ts';
-import type { Note } from '../members/member-record-store.ts';
-import type { PeerHooks } from '../members/peers.ts';
+import type { MemberStart } from '../node/member.ts';
+import type { Note } from '../membership/member-record-store.ts';
+import type { PeerHooks } from '../membership/peers.ts';
 
 const REQUEST = 'initial-state';
 /** In Base64, a part fits the transport's limit for an answer. */

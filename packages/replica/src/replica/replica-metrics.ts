@@ -1,5 +1,5 @@
 import type { DigestMonitor } from '../digest/digest-monitor.ts';
-import type { Member } from '../member/member.ts';
+import type { Member } from '../node/member.ts';
 import { LeaderChanges } from '../metrics/leader-changes.ts';
 import { observeMember } from '../metrics/member-metrics.ts';
 import { MetricRegistry } from '../metrics/metric-registry.ts';

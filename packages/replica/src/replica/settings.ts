@@ -1,7 +1,7 @@
 import { nodeId, systemClock, systemRandom } from '@seaworthy/core';
 
 import type { AnyStateMachine } from '../machine/types.ts';
-import { DEFAULT_SCRUB_EVERY_MS, type MemberOptions } from '../member/member-options.ts';
+import { DEFAULT_SCRUB_EVERY_MS, type MemberOptions } from '../node/member-options.ts';
 import { EventSink } from './event-sink.ts';
 import type { ReplicaOptions } from './types.ts';
 

@@ -1,6 +1,6 @@
 import type { AnyStateMachine } from '../machine/types.ts';
-import { isAlone } from '../member/membership-options.ts';
-import { openDirectory } from '../member/open-directory.ts';
+import { isAlone } from '../node/membership-options.ts';
+import { openDirectory } from '../node/open-directory.ts';
 import { checkOptions } from './check-options.ts';
 import { openReplica } from './local-replica.ts';
 import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';

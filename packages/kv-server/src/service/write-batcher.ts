@@ -46,11 +46,11 @@ export interface Proposals {
   failed: number;
 }
 
-export interface ProposerOptions<Read> {
+export interface WriteBatcherOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
   readonly gate: HandoverGate;
-  /** Counters that the proposer updates. */
+  /** Counters that the batcher updates. */
   readonly done: WritesDone;
   /** The log time for an entry proposed now; 0 unless this node is the leader. */
   readonly logTime: () => number;
@@ -67,8 +67,8 @@ export interface ProposerOptions<Read> {
  * log entries. Each class of writes has its own lane with load shedding, which prevents head-of-line blocking
  * of light clients behind bulk work.
  */
-export class Proposer<Read> {
-  readonly #options: ProposerOptions<Read>;
+export class WriteBatcher<Read> {
+  readonly #options: WriteBatcherOptions<Read>;
   /** Writes of clients with few requests in flight. No semaphore, so they never queue behind bulk writes. */
   readonly #light: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: null };
   readonly #bulk: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
@@ -94,7 +94,7 @@ export class Proposer<Read> {
   /** Set once the node has recovered. */
   node: KvNode | null = null;
 
-  constructor(options: ProposerOptions<Read>) {
+  constructor(options: WriteBatcherOptions<Read>) {
     this.#options = options;
   }
 

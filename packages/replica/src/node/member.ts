@@ -10,18 +10,18 @@ import {
   type Transport,
 } from '@seaworthy/core';
 
-import { commonLevel } from '../members/common-level.ts';
-import { MembershipError } from '../members/errors.ts';
-import { MemberRecordStore } from '../members/member-record-store.ts';
-import type { MemberIdentity } from '../members/member-record.ts';
-import { Membership } from '../members/membership.ts';
-import { Departure } from '../members/orchestration/departure.ts';
-import { RejoinMonitor } from '../members/orchestration/rejoin-monitor.ts';
-import { ScaleDownMonitor } from '../members/orchestration/scale-down-monitor.ts';
-import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../members/peers.ts';
-import { historyConflict } from '../members/rollback-guard.ts';
-import { readStoredState, type StoredState } from '../members/stored-state.ts';
-import type { ProgramTraits } from '../members/types.ts';
+import { commonLevel } from '../membership/common-level.ts';
+import { MembershipError } from '../membership/errors.ts';
+import { MemberRecordStore } from '../membership/member-record-store.ts';
+import type { MemberIdentity } from '../membership/member-record.ts';
+import { Membership } from '../membership/membership.ts';
+import { Departure } from '../membership/orchestration/departure.ts';
+import { RejoinMonitor } from '../membership/orchestration/rejoin-monitor.ts';
+import { ScaleDownMonitor } from '../membership/orchestration/scale-down-monitor.ts';
+import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
+import { historyConflict } from '../membership/rollback-guard.ts';
+import { readStoredState, type StoredState } from '../membership/stored-state.ts';
+import type { ProgramTraits } from '../membership/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';

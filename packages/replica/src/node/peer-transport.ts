@@ -5,9 +5,9 @@ import {
   type WebSocketTransport,
 } from '@seaworthy/transport-ws';
 
-import type { Membership } from '../members/membership.ts';
-import { peerTimeoutsFor, type PeerTimeouts } from '../members/peer-timeouts.ts';
-import type { PeerHooks } from '../members/peers.ts';
+import type { Membership } from '../membership/membership.ts';
+import { peerTimeoutsFor, type PeerTimeouts } from '../membership/peer-timeouts.ts';
+import type { PeerHooks } from '../membership/peers.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { transportTls } from '../tls/credentials.ts';
 import type { MemberOptions } from './member-options.ts';

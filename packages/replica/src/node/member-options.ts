@@ -1,11 +1,11 @@
 import type { Clock, LogStore, NodeId, Random, SnapshotStore, Transport } from '@seaworthy/core';
 import type { DiskSpace, FileSystem, StorageOptions } from '@seaworthy/storage-fs';
 
-import type { Note } from '../members/member-record-store.ts';
-import type { ObsoleteData } from '../members/orchestration/judge-data.ts';
-import type { Orchestrator } from '../members/orchestration/orchestrator.ts';
-import { peerTimeoutsFor } from '../members/peer-timeouts.ts';
-import type { PeerHooks } from '../members/peers.ts';
+import type { Note } from '../membership/member-record-store.ts';
+import type { ObsoleteData } from '../membership/orchestration/judge-data.ts';
+import type { Orchestrator } from '../membership/orchestration/orchestrator.ts';
+import { peerTimeoutsFor } from '../membership/peer-timeouts.ts';
+import type { PeerHooks } from '../membership/peers.ts';
 import type { PeerTls } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import type { Warning } from '../util/warning.ts';

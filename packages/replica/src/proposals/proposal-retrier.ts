@@ -15,7 +15,7 @@ import { MAX_BACKOFF_MS, RETRY_MS, type CallNode, type Proposed } from './types.
 const MAX_ACTIVE = 4_096;
 const MAX_ACTIVE_BYTES = 8 * 1024 * 1024;
 
-interface ProposerOptions {
+interface ProposalRetrierOptions {
   readonly id: string;
   readonly machine: ReplicatedMachine;
   readonly clock: Clock;
@@ -59,8 +59,8 @@ interface OwnSession {
  * Sends proposals until each is answered, exactly once by sessions (thesis §6.3). Those that it names itself run in the order of
  * the calls: each names its predecessor, and is sent again if it overtook it.
  */
-export class Proposer {
-  readonly #options: ProposerOptions;
+export class ProposalRetrier {
+  readonly #options: ProposalRetrierOptions;
   /** Both in the order of the calls. */
   readonly #waiting = new Set<Proposal>();
   readonly #active = new Set<Proposal>();
@@ -76,7 +76,7 @@ export class Proposer {
   /** Set while the time, the level or room in the sessions is waited for. */
   #cancelPoll: Cancel | null = null;
 
-  constructor(options: ProposerOptions) {
+  constructor(options: ProposalRetrierOptions) {
     this.#options = options;
   }
 

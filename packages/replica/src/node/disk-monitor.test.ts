@@ -2,7 +2,7 @@ import { nodeId, type NodeId, type NodeStatus } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { leaderStatus } from '../members/node-status.test.support.ts';
+import { leaderStatus } from '../membership/node-status.test.support.ts';
 import { DiskMonitor, withDiskReport, type Disk } from './disk-monitor.ts';
 
 const FINE: Disk = { isFull: false, syncMs: 2 };

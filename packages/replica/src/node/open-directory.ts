@@ -1,6 +1,6 @@
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 
-import { decodeRecord } from '../members/member-record.ts';
+import { decodeRecord } from '../membership/member-record.ts';
 import { given, LOG_OPTIONS } from './engine-options.ts';
 import type { MemberOptions, OpenStorage } from './member-options.ts';
 

@@ -1,7 +1,7 @@
 import type { Cancel, Clock, LogStore, NodeId, RaftNode } from '@seaworthy/core';
 import { z } from 'zod';
 
-import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
+import type { PeerHooks, PeerNetwork } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 import type { Warning } from '../util/warning.ts';
 

@@ -1,8 +1,8 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 
-import type { BootstrapMode } from '../members/bootstrap.ts';
-import { peerTimeoutsFor } from '../members/peer-timeouts.ts';
-import type { MembershipOptions, ProgramTraits } from '../members/types.ts';
+import type { BootstrapMode } from '../membership/bootstrap.ts';
+import { peerTimeoutsFor } from '../membership/peer-timeouts.ts';
+import type { MembershipOptions, ProgramTraits } from '../membership/types.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { MemberOptions } from './member-options.ts';
 
