@@ -193,6 +193,14 @@ const portableClient = {
   },
 };
 
+/** Spreading an object literal into an object only hides its properties from the formatter and the type checker. */
+const noSpreadLiteral = {
+  create: (context) => ({
+    'ObjectExpression > SpreadElement > ObjectExpression': (node) =>
+      context.report({ node, message: 'write these properties into the outer object' }),
+  }),
+};
+
 const PURE = 'the protocol is pure: same inputs, same outputs';
 
 export default tseslint.config(
@@ -238,7 +246,10 @@ export default tseslint.config(
     files: ['packages/kv-server/src/e2e/client/**/*.ts'],
     rules: boundaries('kv-server', [...MAY_IMPORT['kv-server'], 'client']),
   },
-  { plugins: { seaworthy: { rules: { layers: layersRule } } } },
+  {
+    plugins: { seaworthy: { rules: { layers: layersRule, 'no-spread-literal': noSpreadLiteral } } },
+    rules: { 'seaworthy/no-spread-literal': 'error' },
+  },
   ...layered,
   ...folders,
   ...onNode,

@@ -72,6 +72,11 @@ describe('lint guards the shape', () => {
     ]);
   });
 
+  it('an object literal is not spread into an object', async () => {
+    const code = `export const options = { ...{ a: 1 }, b: 2 };\n`;
+    expect(await broken('packages/core/src/lint-probe.ts', code)).toEqual(['seaworthy/no-spread-literal']);
+  });
+
   it('chaos starts processes in one place', async () => {
     const code = `export { spawn } from 'node:child_process';\n`;
     expect(await broken('packages/chaos/src/seaworthy/system/lint-probe.ts', code)).toEqual([

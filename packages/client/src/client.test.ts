@@ -306,8 +306,15 @@ describe('status', () => {
     });
     const [first, second, third] = await world.until(client.status());
     expect(first).toEqual({
-      ...{ endpoint: 'http://n1:1', reachable: true, node: 'n1', role: 'leader', term: 2 },
-      ...{ leader: 'n1', commit: 5, applied: 4, last: 6 },
+      endpoint: 'http://n1:1',
+      reachable: true,
+      node: 'n1',
+      role: 'leader',
+      term: 2,
+      leader: 'n1',
+      commit: 5,
+      applied: 4,
+      last: 6,
     });
     expect(second).toMatchObject({
       endpoint: 'http://n2:1',

@@ -120,10 +120,25 @@ const DEFAULT_ENDPOINT = '127.0.0.1:7400';
 
 /** The type makes the compiler keep this list complete. */
 const CLIENT_OPTIONS = Object.keys({
-  ...{ endpoints: true, user: true, username: true, password: true, token: true, tls: true },
-  ...{ timeoutMs: true, attemptTimeoutMs: true, session: true, discover: true, maxPending: true },
-  ...{ backoff: true, tracer: true, signal: true, clock: true, random: true },
-  ...{ connectSocket: true, fetchJson: true, requestJson: true },
+  endpoints: true,
+  user: true,
+  username: true,
+  password: true,
+  token: true,
+  tls: true,
+  timeoutMs: true,
+  attemptTimeoutMs: true,
+  session: true,
+  discover: true,
+  maxPending: true,
+  backoff: true,
+  tracer: true,
+  signal: true,
+  clock: true,
+  random: true,
+  connectSocket: true,
+  fetchJson: true,
+  requestJson: true,
 } satisfies Record<keyof ClientOptions, true>);
 
 /** Makes one object of the arguments of `connect` or `createClient`, and warns of the options that have no effect. */

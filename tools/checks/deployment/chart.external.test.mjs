@@ -155,8 +155,12 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
 
   it('has defaults for what `--reuse-values` of an earlier chart leaves out', async () => {
     const absent = {
-      ...{ fullnameOverride: null, commonLabels: null, affinity: null, extraEnv: null },
-      ...{ image: { digest: null }, service: { port: null, ipFamilyPolicy: null } },
+      fullnameOverride: null,
+      commonLabels: null,
+      affinity: null,
+      extraEnv: null,
+      image: { digest: null },
+      service: { port: null, ipFamilyPolicy: null },
     };
     const [usual, reused] = await Promise.all([
       renderAll(EVERYTHING),

@@ -10,7 +10,12 @@ const PACKAGES = fileURLToPath(new URL('../../..', import.meta.url)).replace(/[\
 
 /** Short runs with many transactions and a deposed leader; `nx run chaos:bugs` hunts with generated plans. */
 const QUICK: Partial<Plan> = {
-  ...{ durationMs: 6_000, size: 3, spares: 0, clients: 1, operationsPerSecond: 4, leaseDrift: null },
+  durationMs: 6_000,
+  size: 3,
+  spares: 0,
+  clients: 1,
+  operationsPerSecond: 4,
+  leaseDrift: null,
   link: { minDelayMs: 1, maxDelayMs: 3, loss: 0, duplication: 0, reordering: 0 },
   keysLoad: { clients: 3, operationsPerSecond: 20, keys: 3, bulk: 0, compaction: 0 },
   transactionLoad: { model: 'list-append', clients: 8, operationsPerSecond: 150, keys: 3 },

@@ -7,8 +7,11 @@ import { formatTable } from './table.ts';
 import { clusterOf, expectedOf, NODES, type TrialResult, type Variant } from './trial.ts';
 
 const SET: Omit<Selection, 'variants'> = {
-  ...{ workloads: ['set'], nodes: NODES },
-  ...{ seeds: 10, firstSeed: 1, status: 'alternate' },
+  workloads: ['set'],
+  nodes: NODES,
+  seeds: 10,
+  firstSeed: 1,
+  status: 'alternate',
 };
 
 /** The cells of a variant whose first runs end as `first` says, and all others as expected. */

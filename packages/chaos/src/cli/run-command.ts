@@ -56,7 +56,8 @@ export async function runCommand(
     runExperiment(experiment, {
       store: resolve(settings.store ?? defaultStore(startFolder())),
       keepData: settings.keep ?? false,
-      ...{ signal, ...options },
+      signal,
+      ...options,
     });
   try {
     const { verdict, runs } = await repeatTest(

@@ -74,7 +74,8 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
   return {
     ...(Object.keys(place).length > 0 ? placeless : base),
     ...place,
-    ...{ client, workload },
+    client,
+    workload,
     ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
     ...definedOf({ port, allowOutside }),
     ...definedOf({ minOperations, diskSize, isolation, waive, nemesis: nemesisOf(base, settings) }),

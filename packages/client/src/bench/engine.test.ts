@@ -35,7 +35,10 @@ async function start({ inFlight, connections = 1, pacing = closedLoop, operation
   let left = operations;
   const engine = new Engine({
     connections: await Promise.all(Array.from({ length: connections }, () => target.open())),
-    ...{ inFlight, clock, pacing, observer },
+    inFlight,
+    clock,
+    pacing,
+    observer,
     operations: { next: () => (left-- > 0 ? OPERATION : null) },
   });
   engine.start();
@@ -147,7 +150,10 @@ describe('a target that breaks its contract', () => {
   const only = (start: LoadConnection['start']): Engine =>
     new Engine({
       connections: [{ start, close: () => Promise.resolve() }],
-      ...{ inFlight: 1, clock, pacing: closedLoop, observer },
+      inFlight: 1,
+      clock,
+      pacing: closedLoop,
+      observer,
       operations: { next: () => OPERATION },
     });
 

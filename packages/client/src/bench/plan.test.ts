@@ -15,8 +15,18 @@ function complaint(input: unknown): string {
 describe('a load plan', () => {
   it('has a default for everything', () => {
     expect(parsePlan({})).toEqual({
-      ...{ mix: { put: 1 }, valueBytes: 256, keyBytes: 16, keys: 1000, distribution: 'uniform' },
-      ...{ inFlight: 64, connections: 1, rate: null, warmupSeconds: 2, seconds: 5, rounds: 3, seed: 1 },
+      mix: { put: 1 },
+      valueBytes: 256,
+      keyBytes: 16,
+      keys: 1000,
+      distribution: 'uniform',
+      inFlight: 64,
+      connections: 1,
+      rate: null,
+      warmupSeconds: 2,
+      seconds: 5,
+      rounds: 3,
+      seed: 1,
       fill: false,
     });
   });

@@ -21,7 +21,10 @@ export class Rounds implements LoadObserver {
     const pacing = plan.rate === null ? closedLoop : openLoop(plan.rate, clock.monotonicNow());
     const operations = loadOperations(plan);
     const engine = new Engine({
-      ...{ connections, clock, pacing, operations },
+      connections,
+      clock,
+      pacing,
+      operations,
       inFlight: plan.inFlight,
       observer: this,
     });

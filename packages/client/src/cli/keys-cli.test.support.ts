@@ -28,7 +28,12 @@ export async function startKeysCli(): Promise<KeysCli> {
     return stdout;
   };
   return {
-    ...{ model, server, endpoint, run, cli, out },
+    model,
+    server,
+    endpoint,
+    run,
+    cli,
+    out,
     [Symbol.asyncDispose]: () => listening[Symbol.asyncDispose](),
   };
 }

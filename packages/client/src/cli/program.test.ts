@@ -12,7 +12,13 @@ let listening: Listening;
 beforeEach(async () => {
   server = new FakeServer('n1');
   listening = await listen(server, () => ({
-    ...{ node: 'n1', role: 'leader', term: 3, leader: null, commit: 12, applied: 11, last: 13 },
+    node: 'n1',
+    role: 'leader',
+    term: 3,
+    leader: null,
+    commit: 12,
+    applied: 11,
+    last: 13,
   }));
 });
 
@@ -120,7 +126,12 @@ describe('the commands', () => {
     expect(JSON.parse(put.stdout)).toEqual({ key: 'k', ok: true, revision: 1 });
     const get = await cli('get', 'k', '--json');
     expect(JSON.parse(get.stdout)).toEqual({
-      ...{ key: 'k', value: 'v', revision: 1, createRevision: 1, modRevision: 1, version: 1 },
+      key: 'k',
+      value: 'v',
+      revision: 1,
+      createRevision: 1,
+      modRevision: 1,
+      version: 1,
     });
     expect(JSON.parse((await cli('--json', 'del', 'k')).stdout)).toEqual({
       key: 'k',

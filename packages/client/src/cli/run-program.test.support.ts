@@ -33,7 +33,9 @@ export async function runProgram(options: Run): Promise<RunOutput> {
   stderr.on('data', (chunk: Buffer) => output.stderr.push(chunk));
   const input = Object.assign(new PassThrough(), { isTTY: type !== undefined });
   const ending = runCli(args, {
-    ...{ stdin: input, stdout, stderr },
+    stdin: input,
+    stdout,
+    stderr,
     env: { SEAWORTHY_ENDPOINTS: endpoints, ...options.env },
     onSignal: (send) => {
       onSignalable?.(send);

@@ -9,7 +9,10 @@ import { Lease } from './lease.ts';
 import { leaseOf, PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 const GRANTED: Answer = {
-  ...{ succeeded: true, revision: 1, current: null, session: 0 },
+  succeeded: true,
+  revision: 1,
+  current: null,
+  session: 0,
   result: encodeOutcomes([{ did: 'lease', lease: 7, ttlMs: 9_000, leftMs: 9_000, keys: [] }]),
 };
 
@@ -26,10 +29,16 @@ describe('a lease', () => {
     };
     const backend: Backend = {
       cluster: () => new AbortController().signal,
-      ...{ transact, renew: transact, query: transact, timeoutMs: 5_000, clock },
-      ...{ extensions: 0, isTransferring: () => false },
+      transact,
+      renew: transact,
+      query: transact,
+      timeoutMs: 5_000,
+      clock,
+      extensions: 0,
+      isTransferring: () => false,
       watch: () => ({ promise: Promise.resolve(), stop: () => undefined }),
-      ...{ random: seededRandom(1), end: new AbortController().signal },
+      random: seededRandom(1),
+      end: new AbortController().signal,
     };
     const lease = await Lease.begin(backend, encodingOf(new Uint8Array(0)), { ttlMs: 9_000 });
     lease.signal.addEventListener('abort', () => (lostAt = clock.monotonicNow()));

@@ -64,7 +64,11 @@ export class MemberModel {
   #add({ address, unstarted }: { address: string; unstarted?: boolean }): JsonAnswer {
     const name = unstarted === true ? '' : `n${this.members.length + 1}`;
     const added = member(`${name || 'unstarted-voter'}..${String(++this.#added).padStart(8, '0')}`, {
-      ...{ name, role: 'learner', peerAddress: address, clientUrl: null, match: null },
+      name,
+      role: 'learner',
+      peerAddress: address,
+      clientUrl: null,
+      match: null,
     });
     this.members.push(added);
     return { status: 202, body: { member: added } };
@@ -82,8 +86,15 @@ export class MemberModel {
 
 export function member(id: string, more: Partial<MemberJson> = {}): MemberJson {
   return {
-    ...{ id, name: id, role: 'voter', leader: false, active: true, match: 100, last: 100 },
-    ...{ peerAddress: `${id}:2`, clientUrl: `http://${id}:1` },
+    id,
+    name: id,
+    role: 'voter',
+    leader: false,
+    active: true,
+    match: 100,
+    last: 100,
+    peerAddress: `${id}:2`,
+    clientUrl: `http://${id}:1`,
     ...more,
   };
 }

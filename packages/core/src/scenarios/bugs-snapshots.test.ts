@@ -257,8 +257,10 @@ describe('running nodes', () => {
     cluster = new RunningCluster(3, {
       options: { snapshotEveryEntries: 4, keepEntries: 0, keepEntriesForSlow: 0 },
       transport: (_, transport) => ({
-        ...{ start: transport.start.bind(transport), send: transport.send.bind(transport) },
-        ...{ setPeers: transport.setPeers.bind(transport), close: transport.close.bind(transport) },
+        start: transport.start.bind(transport),
+        send: transport.send.bind(transport),
+        setPeers: transport.setPeers.bind(transport),
+        close: transport.close.bind(transport),
         peerFacts: transport.peerFacts.bind(transport),
         sendSnapshot: () => stuck,
       }),

@@ -26,7 +26,9 @@ export class VirtualTime {
       setTimeout: (run: () => void, delayMs?: number) => start(run, delayMs),
       setInterval: (run: () => void, delayMs?: number) => start(run, delayMs, true),
       setImmediate: (run: () => void) => start(run),
-      ...{ clearTimeout: cancel, clearInterval: cancel, clearImmediate: cancel },
+      clearTimeout: cancel,
+      clearInterval: cancel,
+      clearImmediate: cancel,
     });
     Object.assign(timers, { setTimeout: delay });
     performance.now = () => timeline.now;

@@ -47,7 +47,10 @@ async function resultsOf(checker: Checker, events: readonly OperationEvent[]): P
   const check = new HistoryCheck([checker]);
   for (const event of events) check.observe(event);
   return concludeRun({
-    ...{ tally: check.tally, checks: await check.finish(), keysHistory: [], hasRaftLogs: false },
+    tally: check.tally,
+    checks: await check.finish(),
+    keysHistory: [],
+    hasRaftLogs: false,
     clocks: [],
     runErrors: [],
     requirements: { nemeses: [], minOperations: 0 },

@@ -167,7 +167,10 @@ function toViolation({
   key,
 }: Anomaly): CheckerViolation {
   return {
-    ...{ type, name, violates, sentence },
+    type,
+    name,
+    violates,
+    sentence,
     operations: transactions.map(({ id }) => id),
     ...definedOf({ cycle, key: key === undefined ? undefined : String(key) }),
   };

@@ -55,19 +55,43 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
       describeUnknown('environment', String(choice), ENVIRONMENT_CHOICES),
     );
   warnOfUnknownOptions('chooseEnvironment', options, {
-    ...{ system: true, nodes: true, runId: true, prefersNamespaces: true },
-    ...{ directory: true, firstPort: true, keepData: true, facilities: true, diskMegabytes: true },
+    system: true,
+    nodes: true,
+    runId: true,
+    prefersNamespaces: true,
+    directory: true,
+    firstPort: true,
+    keepData: true,
+    facilities: true,
+    diskMegabytes: true,
   });
   const { system } = options;
   warnOfUnknownOptions('the system under test', system, {
-    ...{ name: true, electionTimeoutMs: true, runtime: true, command: true },
-    ...{ container: true, status: true, look: true, members: true, checkLogs: true },
-    ...{ hasStatus: true, leadership: true, ports: true, setUp: true, user: true, requires: true },
+    name: true,
+    electionTimeoutMs: true,
+    runtime: true,
+    command: true,
+    container: true,
+    status: true,
+    look: true,
+    members: true,
+    checkLogs: true,
+    hasStatus: true,
+    leadership: true,
+    ports: true,
+    setUp: true,
+    user: true,
+    requires: true,
   });
   if (system.container === undefined) return;
   warnOfUnknownOptions('the container of the system under test', system.container, {
-    ...{ image: true, clientPort: true, peerPort: true, dataDir: true },
-    ...{ keepsClocks: true, folder: true, command: true },
+    image: true,
+    clientPort: true,
+    peerPort: true,
+    dataDir: true,
+    keepsClocks: true,
+    folder: true,
+    command: true,
   });
 }
 

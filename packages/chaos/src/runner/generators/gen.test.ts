@@ -31,8 +31,17 @@ function drive(generator: OperationGenerator, untilMs = 10_000, seed = 1): Compl
     if (next === null || isWait(next)) continue;
     const index = all.length;
     all.push({
-      ...{ key: '', value: null, ...next, result: null, final: false, process, index, endIndex: index },
-      ...{ time, endTime: state.due, type: index % 3 === 2 ? 'ok' : 'fail' },
+      key: '',
+      value: null,
+      ...next,
+      result: null,
+      final: false,
+      process,
+      index,
+      endIndex: index,
+      time,
+      endTime: state.due,
+      type: index % 3 === 2 ? 'ok' : 'fail',
     });
     state.pending.push(...all.slice(-1));
   }

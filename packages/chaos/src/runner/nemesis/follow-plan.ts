@@ -44,7 +44,9 @@ export function followPlan(source: PlanSource): Nemesis {
     return plan;
   };
   return {
-    ...{ names, facilities, overtimeMs: OVERTIME_MS },
+    names,
+    facilities,
+    overtimeMs: OVERTIME_MS,
     preflight: (environment) =>
       preflight(
         faults.filter(({ name }) => names.includes(name)),
@@ -77,7 +79,14 @@ export function followPlan(source: PlanSource): Nemesis {
         .filter(({ startMs }) => startMs < timeLimitMs)
         .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
       await runNemesis({
-        ...{ environment, plan, faults, sink, elapsedMs, signal, repeats, spreads },
+        environment,
+        plan,
+        faults,
+        sink,
+        elapsedMs,
+        signal,
+        repeats,
+        spreads,
         failover: awaitsFailover ? new FailoverWatch(context) : undefined,
         beforeFault: context.beforeFault,
         untilMs: timeLimitMs + OVERTIME_MS,

@@ -68,7 +68,11 @@ export function makeNemesis(options: NemesisOptions, first: 'nodes' | 'kinds'): 
   // What a default run sets up must not change how the nodes store data, get processor time or read clocks.
   const facilities = isDefault ? [] : facilitiesOf(faults);
   return followPlan({
-    ...{ names: faults.map(({ name }) => name), facilities, faults, repeats: REPEATS, spreads: true },
+    names: faults.map(({ name }) => name),
+    facilities,
+    faults,
+    repeats: REPEATS,
+    spreads: true,
     awaitsFailover: true,
     plan: async (environment, run) => {
       const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
@@ -80,13 +84,11 @@ export function makeNemesis(options: NemesisOptions, first: 'nodes' | 'kinds'): 
       const { electionTimeoutMs = 500, leadership } = environment.system;
       const hasLeader = leadership !== 'none';
       const planner = {
-        ...{
-          seed,
-          nodes: idsOf(environment),
-          durationMs: timeLimitSeconds * 1000,
-          electionTimeoutMs,
-          overlap,
-        },
+        seed,
+        nodes: idsOf(environment),
+        durationMs: timeLimitSeconds * 1000,
+        electionTimeoutMs,
+        overlap,
         stretch: (given.intervalMs ?? Math.max(USUAL_INTERVAL_MS, 3 * electionTimeoutMs)) / USUAL_INTERVAL_MS,
         thenPrefer: isDefault ? DEFAULT_PRIORITY : [],
         visits: isDefault && first === 'nodes' ? ('early' as const) : ('late' as const),
@@ -110,7 +112,11 @@ function replay({ faults: planned }: FaultPlan, given: readonly Fault[]): Nemesi
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
   return followPlan({
-    ...{ names, facilities: facilitiesOf(faults), faults, repeats: REPEATS, spreads: true },
+    names,
+    facilities: facilitiesOf(faults),
+    faults,
+    repeats: REPEATS,
+    spreads: true,
     awaitsFailover: true,
     plan: () => Promise.resolve(plan),
   });

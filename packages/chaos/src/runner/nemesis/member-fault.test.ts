@@ -113,8 +113,13 @@ describe('a member fault', () => {
 describe('a member', () => {
   const voters = (...matches: readonly (number | null)[]) =>
     matches.map((match, number) => ({
-      ...{ id: `n${number + 1}`, name: `n${number + 1}`, votes: true, leads: false },
-      ...{ active: match !== null, match, last: 50 },
+      id: `n${number + 1}`,
+      name: `n${number + 1}`,
+      votes: true,
+      leads: false,
+      active: match !== null,
+      match,
+      last: 50,
     }));
 
   it('can be spared if a majority of the voters holds everything without it', () => {

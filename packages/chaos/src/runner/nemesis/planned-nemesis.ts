@@ -22,7 +22,10 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
   // A plan may be written by hand, and edited until the run begins.
   const facilities = faultsNamed(names).flatMap((fault) => fault.facilities ?? []);
   return followPlan({
-    ...{ names, faults: FAULTS.map(({ fault }) => fault), repeats, spreads: false },
+    names,
+    faults: FAULTS.map(({ fault }) => fault),
+    repeats,
+    spreads: false,
     awaitsFailover: false,
     // A program that is not for Node.js may not start with the library that sets its clocks; `nemesis()` can ask for that.
     facilities: [...new Set(facilities)].filter((facility) => facility !== 'clock'),

@@ -38,14 +38,12 @@ export async function play(
   const realNow = performance.now.bind(performance);
   const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + nowMs);
   const outcome = await runNemesis({
-    ...{
-      environment,
-      plan,
-      faults: FAULTS.map(({ fault }) => fault),
-      sink,
-      signal: controller.signal,
-      ...more,
-    },
+    environment,
+    plan,
+    faults: FAULTS.map(({ fault }) => fault),
+    sink,
+    signal: controller.signal,
+    ...more,
     elapsedMs: () => nowMs,
     wait: (milliseconds) => {
       during(nowMs);
@@ -66,7 +64,9 @@ export const LEADER = { prefer: 'leader', draw: 0.5 } as const;
 /** The context of a fault that a test calls step by step, and that hits `node`. */
 export function contextOf(environment: Environment, node: string): FaultContext {
   return {
-    ...{ id: 'f1', environment, signal: new AbortController().signal },
+    id: 'f1',
+    environment,
+    signal: new AbortController().signal,
     choose: () => Promise.resolve({ node, note: '' }),
     begins: () => undefined,
     overlapped: () => false,

@@ -17,8 +17,13 @@ it('names the faults that cannot be injected before a node starts', async () => 
   const lines: string[] = [];
   const run = executeExperiment(
     {
-      ...{ name: 'preflight', nodes: ['n1', 'n2'], workload: 'kv', seed: 1 },
-      ...{ timeLimitSeconds: 30, concurrency: 1, ratePerSecond: 1 },
+      name: 'preflight',
+      nodes: ['n1', 'n2'],
+      workload: 'kv',
+      seed: 1,
+      timeLimitSeconds: 30,
+      concurrency: 1,
+      ratePerSecond: 1,
       client: clientOf(() => ({ type: 'fail' })),
       nemesis: nemesis({ faults: ['kill', 'latency', 'loss', 'power-loss'] }),
       makeEnvironment: async (options) =>

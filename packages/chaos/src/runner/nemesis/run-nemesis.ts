@@ -247,7 +247,10 @@ class NemesisRunner {
         spreads && head.id !== id && !isOfNetwork(fault) ? head.nodes : [],
       );
     return {
-      ...{ id, environment, signal, begins },
+      id,
+      environment,
+      signal,
+      begins,
       choose: (target) => chooseNode(environment, target, busy()),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),

@@ -82,8 +82,11 @@ const requests = new WeakMap<object, PlanRequest>();
  */
 export function planFaults(options: PlanOptions): PlannedFault[] {
   warnOfUnknownOptions('planFaults', options, {
-    ...{ seed: true, nodes: true, durationMs: true },
-    ...{ kinds: true, electionTimeoutMs: true },
+    seed: true,
+    nodes: true,
+    durationMs: true,
+    kinds: true,
+    electionTimeoutMs: true,
   });
   if (!Number.isFinite(options.durationMs))
     throw new ChaosError('bad_arguments', `durationMs: expected a number, found ${options.durationMs}`);

@@ -19,8 +19,14 @@ async function run(script: string, startTimeoutMs: number): Promise<unknown> {
   });
   return await executeExperiment(
     {
-      ...{ name: 'broken', nodes: ['n1', 'n2'], seed: 1, workload: 'register', startTimeoutMs },
-      ...{ timeLimitSeconds: 1, concurrency: 1, ratePerSecond: 1 },
+      name: 'broken',
+      nodes: ['n1', 'n2'],
+      seed: 1,
+      workload: 'register',
+      startTimeoutMs,
+      timeLimitSeconds: 1,
+      concurrency: 1,
+      ratePerSecond: 1,
       makeEnvironment: (options) => chooseEnvironment('local', { ...options, system }),
       client: () => ({ invoke: () => ({ type: 'fail' }) }),
     },

@@ -39,14 +39,16 @@ async function run(isShared: boolean, changes: Partial<Experiment> = {}): Promis
   };
   return await executeExperiment(
     {
-      ...{ name: 'beside', nodes: ['n1', 'n2', 'n3'], seed: 1, hasRaftLogs: false },
-      ...{
-        workload: 'kv',
-        extraWorkloads: ['list-append'],
-        timeLimitSeconds: 150,
-        concurrency: 2,
-        ratePerSecond: 1e4,
-      },
+      name: 'beside',
+      nodes: ['n1', 'n2', 'n3'],
+      seed: 1,
+      hasRaftLogs: false,
+
+      workload: 'kv',
+      extraWorkloads: ['list-append'],
+      timeLimitSeconds: 150,
+      concurrency: 2,
+      ratePerSecond: 1e4,
       makeEnvironment: () => Promise.resolve(cluster),
       makeClient,
       ...changes,

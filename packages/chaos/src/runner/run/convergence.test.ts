@@ -13,8 +13,13 @@ async function setUp() {
   const cluster = await FakeCluster.create();
   await cluster.remove();
   const members: ClusterMember[] = cluster.nodes.map(({ id }) => ({
-    ...{ id, name: id, votes: true, leads: id === 'n1' },
-    ...{ active: true, match: 7, last: 7 },
+    id,
+    name: id,
+    votes: true,
+    leads: id === 'n1',
+    active: true,
+    match: 7,
+    last: 7,
   }));
   const states = new Map(members.map(({ id }) => [id, { member: id, applied: 7, hash: 'h' }]));
   const running = new Set<string>();

@@ -18,7 +18,9 @@ export function monitored(environment: Environment, recorder: Recorder = new Rec
     if (event.process === 'nemesis' && event.value.kind === 'crash') crashes.push(event.value as NoteRecord);
   });
   return {
-    ...{ recorder, crashes, said: () => crashes.map(({ description }) => description) },
+    recorder,
+    crashes,
+    said: () => crashes.map(({ description }) => description),
     environment: new CrashMonitor({ environment, recorder }).environment,
   };
 }

@@ -92,7 +92,9 @@ export class FateWatch {
     this.#starts.set(node, {});
     const exit = { node, ...(exitCode === undefined ? {} : { exitCode }) };
     this.#report({
-      ...{ ...exit, description: describeExit(exit), agoMs: performance.now() - leftAtMs },
+      ...exit,
+      description: describeExit(exit),
+      agoMs: performance.now() - leftAtMs,
       log: readLastLines(this.#environment.logFile(node)),
     });
   }

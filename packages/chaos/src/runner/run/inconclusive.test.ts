@@ -36,8 +36,16 @@ async function run(
   cluster.start = () => Promise.resolve(void (cluster.leader = 'n1'));
   change(cluster);
   const experiment: Experiment = {
-    ...{ name: 'fake', nodes: ['n1', 'n2', 'n3'], workload: 'register', seed: 7, hasRaftLogs: false },
-    ...{ timeLimitSeconds: 0.1, quietMs: 0, concurrency: 3, ratePerSecond: 600, minOperations: 0 },
+    name: 'fake',
+    nodes: ['n1', 'n2', 'n3'],
+    workload: 'register',
+    seed: 7,
+    hasRaftLogs: false,
+    timeLimitSeconds: 0.1,
+    quietMs: 0,
+    concurrency: 3,
+    ratePerSecond: 600,
+    minOperations: 0,
     makeEnvironment: () => Promise.resolve(cluster),
     makeClient: () => new FakeClient(cluster),
     ...more,

@@ -45,8 +45,15 @@ const nemesis: Nemesis = {
 /** An hour of a system that answers every operation with the same object. */
 function experiment(workload: Workload): Experiment {
   return {
-    ...{ name: 'own', nodes: ['n1', 'n2', 'n3'], workload, nemesis, seed: 1, hasRaftLogs: false },
-    ...{ timeLimitSeconds: 3600, concurrency: 2, ratePerSecond: 100 },
+    name: 'own',
+    nodes: ['n1', 'n2', 'n3'],
+    workload,
+    nemesis,
+    seed: 1,
+    hasRaftLogs: false,
+    timeLimitSeconds: 3600,
+    concurrency: 2,
+    ratePerSecond: 100,
     makeEnvironment: () => Promise.resolve(cluster),
     client: () => ({ invoke: () => Promise.resolve({ type: 'ok', value: { id: 1 } }) }),
   };

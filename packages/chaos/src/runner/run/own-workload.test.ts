@@ -13,8 +13,15 @@ import { executeExperiment, type RunOptions, type RunOutcome } from './run-exper
 import { judge, runWorkload } from './run-workload.test.support.ts';
 
 const BASE: Experiment = {
-  ...{ name: 'own', nodes: ['n1', 'n2', 'n3'], seed: 1, hasRaftLogs: false, workload: 'set' },
-  ...{ timeLimitSeconds: 0.1, quietMs: 0, concurrency: 2, ratePerSecond: 1e5 },
+  name: 'own',
+  nodes: ['n1', 'n2', 'n3'],
+  seed: 1,
+  hasRaftLogs: false,
+  workload: 'set',
+  timeLimitSeconds: 0.1,
+  quietMs: 0,
+  concurrency: 2,
+  ratePerSecond: 1e5,
   makeEnvironment: () => Promise.reject(new Error('not reached')),
   client: () => ({ invoke: () => ({ type: 'ok' }) }),
 };
@@ -40,11 +47,9 @@ it('a run that is interrupted between its final operations is not judged by them
     {
       concurrency: 1,
       workload: {
-        ...{
-          name: 'cut',
-          generator: [{ f: 'add' }],
-          final: gen.phases([{ f: 'flush' }], pause, [{ f: 'list' }]),
-        },
+        name: 'cut',
+        generator: [{ f: 'add' }],
+        final: gen.phases([{ f: 'flush' }], pause, [{ f: 'list' }]),
         checker: (operations) => (operations.some(({ f }) => f === 'list') ? [] : ['all was lost.']),
       },
     },

@@ -23,10 +23,13 @@ const TEXT = '<b>"a" & `b`\u0000\n# c';
 function finished(seed: number, verdict: Verdict = 'valid'): Promise<FinishedRun> {
   const violations = verdict === 'invalid' ? [{ sentence: TEXT }] : [];
   const results = {
-    ...{ verdict, reasons: verdict === 'valid' ? [] : [TEXT] },
+    verdict,
+    reasons: verdict === 'valid' ? [] : [TEXT],
     checks: [{ name: 'a|b', verdict: verdict === 'invalid' ? verdict : 'valid', violations }],
-    ...{ linearizability: { operations: 0 }, invariants: { verdict: 'unknown' } },
-    ...{ operations: { ok: 1, fail: 0, info: 0 }, faults: { installed: 1 } },
+    linearizability: { operations: 0 },
+    invariants: { verdict: 'unknown' },
+    operations: { ok: 1, fail: 0, info: 0 },
+    faults: { installed: 1 },
   } as unknown as Results;
   const experiment = { name: 'test', seed, hasRaftLogs: false } as ExperimentRecord;
   return Promise.resolve({ folder: { path: 'store/run' }, experiment, results });

@@ -67,8 +67,13 @@ export async function executeExperiment(
   { observer, checkLogs }: RunExtensions = {},
 ): Promise<RunOutcome> {
   warnOfUnknownOptions('runExperiment', options, {
-    ...{ store: true, output: true, signal: true },
-    ...{ keepData: true, checkTimeLimitMs: true, command: true, stopAtFirstViolation: true },
+    store: true,
+    output: true,
+    signal: true,
+    keepData: true,
+    checkTimeLimitMs: true,
+    command: true,
+    stopAtFirstViolation: true,
   });
   checkRunOptions(options);
   checkExperiment(experiment);
@@ -151,7 +156,9 @@ export async function executeExperiment(
   const results = await finishCheck(folder, records, checkLogs ?? made.system.checkLogs);
   await storeResults(folder, records, results);
   return {
-    ...{ folder, experiment: final, results },
+    folder,
+    experiment: final,
+    results,
     get history() {
       return (events ??= [...history]);
     },

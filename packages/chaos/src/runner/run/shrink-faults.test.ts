@@ -12,9 +12,14 @@ import { shrinkFaults, type RunAgain } from './shrink-faults.ts';
 
 /** Twelve faults of 3 s, 2 s apart. */
 const PLAN: FaultPlan = {
-  ...{ seed: 7, nodes: ['n1'], timeLimitSeconds: 65, leftOut: [] },
+  seed: 7,
+  nodes: ['n1'],
+  timeLimitSeconds: 65,
+  leftOut: [],
   faults: Array.from({ length: 12 }, (_, at) => ({
-    ...{ id: `f${at + 1}`, startMs: 2000 + 5000 * at, stopMs: 5000 + 5000 * at },
+    id: `f${at + 1}`,
+    startMs: 2000 + 5000 * at,
+    stopMs: 5000 + 5000 * at,
     action: { kind: 'kill' },
   })),
 };
@@ -47,7 +52,8 @@ describe('shrinking a failed run', () => {
     const shrunk = await shrinkFaults(await storedRun(), needing(['f3', 'f10'], 2));
     expect(shrunk).toMatchObject({ complete: true, folder: { path: 'f3+f10' } });
     expect(await readFaultPlan(shrunk.file)).toMatchObject({
-      ...{ seed: 7, timeLimitSeconds: 13 },
+      seed: 7,
+      timeLimitSeconds: 13,
       faults: [
         { id: 'f3', startMs: 2000, stopMs: 5000 },
         { id: 'f10', startMs: 7000, stopMs: 10_000 },

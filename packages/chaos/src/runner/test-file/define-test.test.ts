@@ -15,15 +15,20 @@ const TEST = {
 describe('a test', () => {
   it('needs only a system, a client and a workload', () => {
     expect(toExperiment(defineTest(TEST).definition, 7)).toMatchObject({
-      ...{ name: 'my_store-set', nodes: ['n1', 'n2', 'n3'], seed: 7 },
-      ...{ timeLimitSeconds: 120, concurrency: 9, ratePerSecond: 100 },
+      name: 'my_store-set',
+      nodes: ['n1', 'n2', 'n3'],
+      seed: 7,
+      timeLimitSeconds: 120,
+      concurrency: 9,
+      ratePerSecond: 100,
     });
   });
 
   it('is copied with other fields', () => {
     const { definition } = defineTest(TEST).with({ nodes: ['a', 'b'], timeLimit: '6h', nemesis: ['kill'] });
     expect(toExperiment(definition, 0)).toMatchObject({
-      ...{ nodes: ['a', 'b'], timeLimitSeconds: 21_600 },
+      nodes: ['a', 'b'],
+      timeLimitSeconds: 21_600,
       nemesis: { names: ['kill'] },
     });
   });
@@ -33,7 +38,9 @@ describe('a test', () => {
     const workload = { ...workloads.bank({ accounts: 3, isolation: 'causal' }), generator };
     const { definition } = defineTest({ ...TEST, workload, isolation: 'strong-serializable' });
     expect(toExperiment(definition, 0).workload).toMatchObject({
-      ...{ generator, isolation: 'strict-serializable', checker: { name: 'bank at strict-serializable' } },
+      generator,
+      isolation: 'strict-serializable',
+      checker: { name: 'bank at strict-serializable' },
       options: { accounts: 3, isolation: 'strict-serializable' },
     });
   });
@@ -83,26 +90,27 @@ describe('a test', () => {
 
   it('has its fields in the manual', () => {
     const fields: Record<keyof TestDefinition, true> = {
-      ...{
-        name: true,
-        system: true,
-        client: true,
-        workload: true,
-        nemesis: true,
-        nodes: true,
-        compose: true,
-      },
-      ...{
-        port: true,
-        allowOutside: true,
-        ssh: true,
-        env: true,
-        timeLimit: true,
-        interval: true,
-        overlap: true,
-        rate: true,
-      },
-      ...{ concurrency: true, seed: true, keys: true, minOperations: true, diskSize: true },
+      name: true,
+      system: true,
+      client: true,
+      workload: true,
+      nemesis: true,
+      nodes: true,
+      compose: true,
+
+      port: true,
+      allowOutside: true,
+      ssh: true,
+      env: true,
+      timeLimit: true,
+      interval: true,
+      overlap: true,
+      rate: true,
+      concurrency: true,
+      seed: true,
+      keys: true,
+      minOperations: true,
+      diskSize: true,
       operationTimeoutMs: true,
       startTimeoutMs: true,
       callTimeoutMs: true,

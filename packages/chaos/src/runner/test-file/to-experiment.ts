@@ -49,7 +49,9 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     concurrency: test.concurrency ?? 3 * nodes.length,
     ratePerSecond: test.rate ?? 100,
     hasRaftLogs: false,
-    ...{ nodes, workload, seed },
+    nodes,
+    workload,
+    seed,
     ...definedOf({
       keys,
       minOperations,

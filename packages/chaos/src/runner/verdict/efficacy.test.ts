@@ -17,7 +17,9 @@ function doubts(...faults: readonly (Partial<Window> & { kind: string })[]): str
     measured: { undoMs: 1 },
   } as const;
   const results = {
-    ...{ operations: { ok: 1, fail: 0, info: 0, byFunction: {} }, reigns: [], elections: 1 },
+    operations: { ok: 1, fail: 0, info: 0, byFunction: {} },
+    reigns: [],
+    elections: 1,
     faults: {
       installed: 1,
       skipped: 0,

@@ -218,7 +218,11 @@ describe.concurrent('a built-in workload', () => {
     const acquire = { workload: 'lock', f: 'acquire', key: 'l' };
     const events = [0, 1].flatMap((process) =>
       (['invoke', 'ok'] as const).map((type, at) => ({
-        ...{ ...acquire, process, type, index: 2 * process + at, time: process * 2e9 + at },
+        ...acquire,
+        process,
+        type,
+        index: 2 * process + at,
+        time: process * 2e9 + at,
         value: type === 'ok' ? true : `owner${process}`,
       })),
     );

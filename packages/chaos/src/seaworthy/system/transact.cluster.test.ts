@@ -21,7 +21,10 @@ async function startOneServer(): Promise<string> {
   const [peers = 0, clients = 0] = await freePorts(2);
   const listenPeers = { host: '127.0.0.1', port: peers };
   const server = await startServer({
-    ...{ nodeId: 'n1', members: new Map([['n1', listenPeers]]), listenPeers, dataDirectory },
+    nodeId: 'n1',
+    members: new Map([['n1', listenPeers]]),
+    listenPeers,
+    dataDirectory,
     listenClients: { host: '127.0.0.1', port: clients },
   });
   onTestFinished(async () => {

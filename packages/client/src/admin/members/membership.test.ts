@@ -124,7 +124,9 @@ describe('a server', () => {
       isChange(request) ? httpRefusal(409, 'quorum_at_risk') : undefined,
     );
     expect(await world.failure(client.members.remove('n1'))).toMatchObject({
-      ...{ code: 'quorum_at_risk', outcome: 'none', retryable: false },
+      code: 'quorum_at_risk',
+      outcome: 'none',
+      retryable: false,
       message: 'refused for the test: quorum_at_risk',
     });
     expect(world.clock.monotonicNow()).toBe(0);
@@ -135,7 +137,9 @@ describe('a server', () => {
       isChange(request) ? httpRefusal(409, 'change_in_progress', true) : undefined,
     );
     expect(await world.failure(client.members.remove('n2'))).toMatchObject({
-      ...{ code: 'change_in_progress', outcome: 'none', retryable: true },
+      code: 'change_in_progress',
+      outcome: 'none',
+      retryable: true,
       message: 'refused for the test: change_in_progress',
     });
     expect(world.clock.monotonicNow()).toBe(0);
@@ -290,7 +294,8 @@ describe('waiting for a new member', () => {
     const { client, model, world } = setUp();
     const { id } = await world.until(client.members.add('n4:2'));
     expect(await world.failure(client.members.untilVoter(id, { timeoutMs: 700 }))).toMatchObject({
-      ...{ code: 'timeout', message: `${id} did not become a voter within 700 ms` },
+      code: 'timeout',
+      message: `${id} did not become a voter within 700 ms`,
     });
     const controller = new AbortController();
     const aborted = caught(client.members.untilVoter(id, { signal: controller.signal }));

@@ -158,7 +158,10 @@ describe('lock', () => {
     const lost = new AbortController();
     const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
     const ended = supervise('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
-      ...{ env: process.env, ownsTerminal: true, lost: lost.signal, onStart: () => undefined },
+      env: process.env,
+      ownsTerminal: true,
+      lost: lost.signal,
+      onStart: () => undefined,
     });
     await begun();
     lost.abort();
@@ -173,12 +176,10 @@ describe('lock', () => {
     const work = `while kill -0 $COMMAND 2>/dev/null; do :; done; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > ${done}`;
     writeFileSync(join(folder, 'orphan'), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
     await supervise('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
-      ...{
-        env: process.env,
-        ownsTerminal: true,
-        lost: new AbortController().signal,
-        onStart: () => undefined,
-      },
+      env: process.env,
+      ownsTerminal: true,
+      lost: new AbortController().signal,
+      onStart: () => undefined,
     });
     expect(existsSync(done)).toBe(true);
   });
@@ -187,7 +188,11 @@ describe('lock', () => {
     const lost = new AbortController();
     const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');
     const ended = supervise(command, args, {
-      ...{ env: process.env, ownsTerminal: false, lost: lost.signal, graceMs: 10, onStart: () => undefined },
+      env: process.env,
+      ownsTerminal: false,
+      lost: lost.signal,
+      graceMs: 10,
+      onStart: () => undefined,
     });
     await begun();
     lost.abort();

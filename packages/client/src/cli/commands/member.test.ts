@@ -54,7 +54,8 @@ describe('member', () => {
       '',
     ]);
     expect(JSON.parse((await cli('list', '--json')).stdout)).toMatchObject({
-      ...{ cluster: 'test', leader: 'n1' },
+      cluster: 'test',
+      leader: 'n1',
       members: [{ id: 'n1', leader: true }, { behind: null }, { role: 'learner', match: 7 }],
     });
   });
@@ -127,7 +128,9 @@ describe('member', () => {
 
   it('fails with the words of the server', async () => {
     expect(await cli('remove', 'n9')).toMatchObject({
-      ...{ code: 1, stdout: '', stderr: 'error: no member is called n9 (member_not_found)\n' },
+      code: 1,
+      stdout: '',
+      stderr: 'error: no member is called n9 (member_not_found)\n',
     });
     answer = () => httpRefusal(404, 'not_found');
     expect(await cli('list')).toMatchObject({

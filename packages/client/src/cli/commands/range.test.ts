@@ -35,7 +35,10 @@ describe('list', () => {
     expect(await kv.out('keys', 'a/')).toBe('a/1\na/2\n');
     expect(parsed(await kv.out('list', 'a/', '--json', '--limit', '1'))).toEqual([
       {
-        ...{ key: 'a/1', value: 'one', revision: 4, lease: 0 },
+        key: 'a/1',
+        value: 'one',
+        revision: 4,
+        lease: 0,
         createRevision: 1,
         modRevision: 1,
         version: 1,

@@ -24,7 +24,8 @@ it('txn does one thing or the other, and reports which', async () => {
   const { code, stdout } = await kv.cli('--json', 'txn', json);
   expect(code).toBe(3);
   expect(JSON.parse(stdout)).toMatchObject({
-    ...{ succeeded: false, revision: 2 },
+    succeeded: false,
+    revision: 2,
     results: [{ did: 'get', items: [{ key: 'a', value: '2', modRevision: 2 }] }, { items: [] }],
   });
 });

@@ -4,16 +4,31 @@ import { benchTable, formatPlan, formatProgress, remarks } from './bench-report.
 
 const LATENCIES = { mean: 2, p50: 0.5214, p90: 2.25, p99: 12.34, p999: 123.4, max: 1234.5 };
 const ROUND: RoundResult = {
-  ...{ seconds: 5, operations: 100_000, opsPerSecond: 20_000.4, errors: {}, latencyMs: LATENCIES },
-  ...{ lagMs: null, heldBack: 0, backlog: 0, longestStallMs: 7, cpuSeconds: 1.234, busy: 0.5 },
+  seconds: 5,
+  operations: 100_000,
+  opsPerSecond: 20_000.4,
+  errors: {},
+  latencyMs: LATENCIES,
+  lagMs: null,
+  heldBack: 0,
+  backlog: 0,
+  longestStallMs: 7,
+  cpuSeconds: 1.234,
+  busy: 0.5,
 };
 const SAME = { median: 1, min: 1, max: 1 };
 
 function resultOf(part: Partial<LoadResult> = {}): LoadResult {
   return {
-    ...{ plan: parsePlan({}), fillSeconds: null, rounds: [ROUND], operations: 100_000, errors: {} },
+    plan: parsePlan({}),
+    fillSeconds: null,
+    rounds: [ROUND],
+    operations: 100_000,
+    errors: {},
     spread: { opsPerSecond: SAME, p50: SAME, p90: SAME, p99: SAME, p999: SAME, max: SAME },
-    ...{ latencyMs: LATENCIES, histogram: new Histogram().toJSON(), interrupted: false },
+    latencyMs: LATENCIES,
+    histogram: new Histogram().toJSON(),
+    interrupted: false,
     ...part,
   };
 }

@@ -64,7 +64,9 @@ it('the prompt remembers earlier sessions, and lives on after a watch and a lock
   await using kv = await startKeysCli();
   const session = (type: (write: (keys: string, expected: string) => Promise<void>) => Promise<void>) =>
     kv.run({
-      ...{ args: [], tty: true, env: { XDG_STATE_HOME: folder } },
+      args: [],
+      tty: true,
+      env: { XDG_STATE_HOME: folder },
       type: async (keys, screen) => {
         await untilShown(screen, 'seaworthy> ');
         await type(async (text, expected) => {

@@ -23,7 +23,12 @@ const putOn = (key: string, lease: number) =>
 const codeOf = (reply: Reply): string => (reply.ok ? 'ok' : reply.refusal.code);
 const token = (id: string, user: string, more: object = {}): AccessChange => ({
   do: 'add-token',
-  ...{ id, user, hash: '', ttlMs: null, note: '', ...more },
+  id,
+  user,
+  hash: '',
+  ttlMs: null,
+  note: '',
+  ...more,
 });
 
 const ADMIN: Sender = { user: 'admin', by: 'password', credential: 'of admin' };

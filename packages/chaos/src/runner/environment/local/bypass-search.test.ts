@@ -26,7 +26,9 @@ setInterval(() => net.connect(target, '127.0.0.1').on('error', () => {}).on('dat
 async function start(runtime: 'node' | 'native', isDirect: boolean): Promise<Environment> {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-bypass-'));
   const system = defineSystem({
-    ...{ name: 'brief', runtime, ports: { client: 7000, peer: 7001 } },
+    name: 'brief',
+    runtime,
+    ports: { client: 7000, peer: 7001 },
     command: ({ ports, nodes, index }) => [
       ...[process.execPath, '-e', PROGRAM, ports.client, ports.peer],
       ...[nodes[1 - index]?.ports.peer ?? 0, Number(isDirect)],

@@ -135,7 +135,10 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     this.#nativeClocks = system.runtime === 'node' ? undefined : new NativeClocks(options, access);
     const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
     this.#cluster = {
-      ...{ ...parts, system, runId, hooks },
+      ...parts,
+      system,
+      runId,
+      hooks,
       disks: this.disks,
       exits: this.exits,
       markAction: (argv) => {

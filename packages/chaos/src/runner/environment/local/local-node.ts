@@ -202,7 +202,9 @@ export class LocalNode implements HookedNode {
     const { system, runId, network } = this.#cluster;
     const { id, dataDir, membership } = this;
     return nodeContext({
-      ...{ system, clusterId: runId, dataDir },
+      system,
+      clusterId: runId,
+      dataDir,
       clientUrl: network.address(id).clientUrl,
       self: network.listenAt(id),
       nodes: membership.peers.map((to) => network.locate({ from: id, to })),

@@ -57,7 +57,8 @@ export class NodeFolders {
   async remove(): Promise<void> {
     if (this.#keepsData && this.#elsewhere !== undefined)
       await cp(this.data, join(this.#directory, 'data'), {
-        ...{ recursive: true, verbatimSymlinks: true },
+        recursive: true,
+        verbatimSymlinks: true,
         filter: (path) => lstat(path).then((file) => !file.isSocket() && !file.isFIFO()),
       });
     for (const folder of this.#transient()) await rm(folder, { recursive: true, force: true, maxRetries: 5 });

@@ -87,7 +87,9 @@ export class ProxiedNetwork implements LocalNetwork {
 
   host(id: string): NodeHost {
     return {
-      ...{ id, addresses: [HOST], machine: LOCAL_SHELL },
+      id,
+      addresses: [HOST],
+      machine: LOCAL_SHELL,
       // The node's network is this computer's own, which no fault may change.
       network: () => {
         throw new RangeError(`${id} has no network namespace`);

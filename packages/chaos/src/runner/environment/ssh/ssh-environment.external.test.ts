@@ -44,7 +44,11 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
       });
     const create = (ssh: Partial<SshOptions> = {}, more: Partial<HubOptions> = {}) =>
       call('create', {
-        ...{ nodes: ['n1', 'n2'], runId: 'test', directory, system: {}, ...more },
+        nodes: ['n1', 'n2'],
+        runId: 'test',
+        directory,
+        system: {},
+        ...more,
         ssh: { hosts: ['m1', 'm2'], config: machines.config, ...ssh },
       });
     const ask = (node: string) =>

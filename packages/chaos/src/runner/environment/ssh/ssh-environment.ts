@@ -308,7 +308,9 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     const { system } = this;
     const locate = ({ id, address }: SshNode): NodeLocation => locationAt(system, id, address);
     return nodeContext({
-      ...{ system, clusterId: this.#runId, dataDir: node.dataDir },
+      system,
+      clusterId: this.#runId,
+      dataDir: node.dataDir,
       clientUrl: this.#addressOf(node).clientUrl,
       self: locate(node),
       nodes: this.#nodes.map(locate),

@@ -51,7 +51,9 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
   const { files: pattern, nodes: limit } = parseDefinition(name, schema, options);
   return {
     ...diskFault('files'),
-    ...{ name, colour, plan },
+    name,
+    colour,
+    plan,
     minNodes: limit === 'minority' ? 3 : 1,
     prepare: async (planned, context) => {
       const chosen = await context.choose(planned.target);

@@ -31,9 +31,13 @@ export const partitionFlapping: Fault<TargetPlan & Rhythm, FlappingState> = {
   prepare: async ({ target, cutMs, healedMs }, context) => {
     const { node, note } = await context.choose(target);
     return {
-      ...{ nodes: [node], links: isolate(idsOf(context.environment), [node]) },
+      nodes: [node],
+      links: isolate(idsOf(context.environment), [node]),
       description: `${node}${note} cut off for ${cutMs} ms and reconnected for ${healedMs} ms, in turn`,
-      ...{ cutMs, healedMs, end: new AbortController(), heals: 0 },
+      cutMs,
+      healedMs,
+      end: new AbortController(),
+      heals: 0,
     };
   },
   start: async (state, context) => {

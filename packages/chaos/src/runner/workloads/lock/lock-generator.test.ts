@@ -20,7 +20,11 @@ describe('a second after it got a lock between two faults, the first process', (
       Infinity,
     );
     const context: GeneratorContext = {
-      ...{ process: 0, random: new ProcessRandoms(1).of(0), unique: () => 1, timeMs: 0, previous: undefined },
+      process: 0,
+      random: new ProcessRandoms(1).of(0),
+      unique: () => 1,
+      timeMs: 0,
+      previous: undefined,
       faults: { begun: 1, ended: 1, ...faults },
     };
     const previous = { ...generator.next(context), result: true } as CompletedOperation;

@@ -12,7 +12,11 @@ it('generated plans have transactions of both models, and some have none', () =>
 it('a run checks plans and functions across the crash of a leader', async () => {
   const lines: string[] = [];
   const plan = choosePlan(1, {
-    ...{ size: 3, spares: 0, durationMs: 2_500, clients: 1, operationsPerSecond: 1 },
+    size: 3,
+    spares: 0,
+    durationMs: 2_500,
+    clients: 1,
+    operationsPerSecond: 1,
     link: { minDelayMs: 1, maxDelayMs: 3, loss: 0, duplication: 0, reordering: 0 },
     transactionLoad: { model: 'list-append', clients: 3, operationsPerSecond: 30, keys: 2 },
     faults: [{ type: 'crash', atMs: 1_500, forMs: 100, nodes: ['leader'], survival: 1 }],

@@ -200,7 +200,11 @@ function chooseRecovery(random: SeededRandom, { all, leader, follower, sound }: 
 function chooseMembership(random: SeededRandom, { all, leader, follower }: Roles): Episode {
   const spare = all.length + 1;
   const change = (atMs: number, parts: Partial<Fault & { readonly type: 'membership' }>): Fault => ({
-    ...{ type: 'membership', atMs, add: [], addLearners: [], remove: [] },
+    type: 'membership',
+    atMs,
+    add: [],
+    addLearners: [],
+    remove: [],
     ...parts,
   });
   const leaving = random.pick([leader, follower]);

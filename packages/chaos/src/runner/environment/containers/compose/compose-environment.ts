@@ -184,7 +184,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return [...this.#parts.ports].map(([id, ports]) => {
       const [peerHost] = this.#addressesOf(id);
       return {
-        ...{ id, clientUrl: `http://127.0.0.1:${ports[0]?.published}` },
+        id,
+        clientUrl: `http://127.0.0.1:${ports[0]?.published}`,
         ports: Object.fromEntries(ports.map(({ name, published }) => [name, published])),
         ...(peerHost === undefined ? {} : { peerHost }),
       };
@@ -291,8 +292,15 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const addresses = this.#addressesOf(id);
       const tcpPorts = own.filter(({ protocol }) => protocol === 'tcp').map(({ port }) => port);
       return new ComposeNode({
-        ...{ id, container, addresses, clientPort, tcpPorts, shell: await networkShell(holder, useHelper) },
-        ...{ network: this.network, exits: this.exits, isPodman: this.#parts.isPodman },
+        id,
+        container,
+        addresses,
+        clientPort,
+        tcpPorts,
+        shell: await networkShell(holder, useHelper),
+        network: this.network,
+        exits: this.exits,
+        isPodman: this.#parts.isPodman,
       });
     });
     this.#nodes = await Promise.all(nodes);
@@ -364,7 +372,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
         ? undefined
         : { shell: besideContainer(container(), await helperImage(), this.#parts.runId), directory };
     return {
-      ...{ machine: LOCAL_SHELL, plain },
+      machine: LOCAL_SHELL,
+      plain,
       pids: () => this.node(node).host.pids(),
       tail: (lines) => containerTail(container())(lines),
     };

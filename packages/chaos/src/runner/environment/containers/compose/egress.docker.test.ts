@@ -36,7 +36,8 @@ it.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1' || process.platform !== '
     });
     const [image, prefix] = [await helperImage(), `198.19.${randomInt(256)}`];
     const service = (name: string): object => ({
-      ...{ image, extra_hosts: [`computer:${prefix}.1`] },
+      image,
+      extra_hosts: [`computer:${prefix}.1`],
       entrypoint: ['perl', '-e', PROGRAM.replaceAll('$', '$$$$'), name, `computer:${port}`],
     });
     const services = {

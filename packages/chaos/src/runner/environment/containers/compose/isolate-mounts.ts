@@ -158,7 +158,9 @@ function longForm(mount: string | Mount): Mount {
   if (source === undefined) return { type: 'volume', target };
   const flags = mode.split(',');
   return {
-    ...{ type: /[/\\]/.test(source) ? 'bind' : 'volume', source, target },
+    type: /[/\\]/.test(source) ? 'bind' : 'volume',
+    source,
+    target,
     ...(flags.includes('ro') ? { read_only: true } : {}),
     ...(flags.includes('nocopy') ? { volume: { nocopy: true } } : {}),
   };

@@ -25,8 +25,12 @@ export function holdersOf(model: ComposeModel, image: string, labels: Record<str
     );
   const holderOf = (service: Service): Service => ({
     ...Object.fromEntries(Object.entries(service).filter(([field]) => NETWORK_FIELDS.includes(field))),
-    ...{ image, labels, cap_add: ['NET_ADMIN', 'NET_RAW'], stop_signal: 'SIGKILL' },
-    ...{ healthcheck: { disable: true }, logging: { driver: 'json-file' } },
+    image,
+    labels,
+    cap_add: ['NET_ADMIN', 'NET_RAW'],
+    stop_signal: 'SIGKILL',
+    healthcheck: { disable: true },
+    logging: { driver: 'json-file' },
     // The shell reaps the orphans of the runner's commands.
     entrypoint: ['sh', '-c', 'sleep 2147483647 & wait'],
     links: (service.links ?? []).filter((link) => model.services[link.replace(/:.*/, '')]?.networks),

@@ -366,7 +366,12 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     const { id, hostPort } = slot;
     const others = this.#slots.filter((other) => other.id !== id);
     return new ContainerNode({
-      ...{ id, runId, hostPort, command, image, spec },
+      id,
+      runId,
+      hostPort,
+      command,
+      image,
+      spec,
       isPodman: this.#options.engine === 'Podman',
       clockFolder: this.#clockFolder.path,
       address: this.#addressOf(slot),

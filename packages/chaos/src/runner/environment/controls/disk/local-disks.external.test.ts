@@ -13,13 +13,19 @@ it.runIf(HAS_DISKS)(
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'seaworthy-disks-'));
     const system = defineSystem({
-      ...{ name: 'idle', ports: { client: 7400 }, user: 'nobody' },
+      name: 'idle',
+      ports: { client: 7400 },
+      user: 'nobody',
       setUp: (node) => node.run(['sh', '-c', 'echo settings > config']),
       command: () => ['sleep', '600'],
     });
     const environment = await createLocalEnvironment({
-      ...{ system, nodes: ['n1'], runId: 'test', directory },
-      ...{ facilities: ['disk'], diskMegabytes: 32 },
+      system,
+      nodes: ['n1'],
+      runId: 'test',
+      directory,
+      facilities: ['disk'],
+      diskMegabytes: 32,
     });
     onTestFinished(() => environment.stop().finally(() => rmSync(directory, { recursive: true })));
     const { disks, pool } = environment;

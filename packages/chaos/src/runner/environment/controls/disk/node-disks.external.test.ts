@@ -33,8 +33,12 @@ async function makeDisk(options: Partial<EnvironmentOptions> = {}, machine: Shel
   const pids: number[] = [];
   const disks = new NodeDisks(
     {
-      ...{ nodes: ['n1'], runId: 'test', directory },
-      ...{ facilities: ['disk'], diskMegabytes: 32, ...options },
+      nodes: ['n1'],
+      runId: 'test',
+      directory,
+      facilities: ['disk'],
+      diskMegabytes: 32,
+      ...options,
     },
     () => ({ machine, pids: () => Promise.resolve(pids), tail: () => [] }),
   );

@@ -106,7 +106,10 @@ export class NamespaceNetwork implements LocalNetwork {
   host(id: string): NodeHost {
     const { holder, location } = this.#node(id);
     return {
-      ...{ id, addresses: [location.host], network: asAdministrator(holder), machine: LOCAL_SHELL },
+      id,
+      addresses: [location.host],
+      network: asAdministrator(holder),
+      machine: LOCAL_SHELL,
       pids: () => Promise.resolve(this.#options.pidsOf(id)),
     };
   }
@@ -196,7 +199,9 @@ export class NamespaceNetwork implements LocalNetwork {
       asAdministrator(bridge)(['unshare', '--net', '--ipc', 'sh', '-c', HOLD]),
     );
     const forwardings = specs.map(({ name, protocol, port }, index) => ({
-      ...{ name, protocol, port: free[index] as number },
+      name,
+      protocol,
+      port: free[index] as number,
       target: { host, port },
     }));
     const listens = (): boolean =>

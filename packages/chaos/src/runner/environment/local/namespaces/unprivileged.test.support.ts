@@ -8,7 +8,9 @@ import { askByTcp, gossip } from '../../testing/gossip.test.support.ts';
 const folder = await temporaryFolder('seaworthy-unprivileged-');
 const environment = await chooseEnvironment('namespaces', {
   system: gossip({ ports: { client: 80, gossip: '7946/udp' }, user: 'daemon' }),
-  ...{ nodes: ['n1', 'n2'], runId: 'test', directory: folder.path },
+  nodes: ['n1', 'n2'],
+  runId: 'test',
+  directory: folder.path,
 });
 try {
   await environment.start();

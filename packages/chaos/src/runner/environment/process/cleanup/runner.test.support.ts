@@ -17,7 +17,11 @@ const command = (): NodeCommand => ({
 const { container } = seaworthyServer();
 const environment = await chooseEnvironment(choice, {
   system: {
-    ...{ name: 'waiter', electionTimeoutMs: 500, runtime: 'native', command, status: httpStatus },
+    name: 'waiter',
+    electionTimeoutMs: 500,
+    runtime: 'native',
+    command,
+    status: httpStatus,
     ...(container === undefined ? {} : { container: { ...container, command, keepsClocks: true } }),
   },
   nodes: ['n1', 'n2'],

@@ -117,7 +117,12 @@ function historyOf(steps: readonly (readonly [KeysRequest, KeysAnswer])[]): read
 }
 
 const item = (key: string, revision: number, more: Partial<Item> = {}): Item => ({
-  ...{ key, value: '', createRevision: revision, modRevision: revision, version: 1, lease: 0 },
+  key,
+  value: '',
+  createRevision: revision,
+  modRevision: revision,
+  version: 1,
+  lease: 0,
   ...more,
 });
 const gone = (key: string, revision: number): Item => item(key, revision, { createRevision: 0, version: 0 });

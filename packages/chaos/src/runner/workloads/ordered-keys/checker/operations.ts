@@ -61,7 +61,12 @@ export function keysOperationsIn(history: Iterable<HistoryEvent>): readonly Keys
     const outcome = ended === null || ended.type === 'invoke' ? 'info' : ended.type;
     const isOver = ended !== null && outcome !== 'info';
     operations.push({
-      ...{ process, f, request, outcome, from, began },
+      process,
+      f,
+      request,
+      outcome,
+      from,
+      began,
       answer: outcome === 'ok' ? ended?.answer : undefined,
       error: ended?.error,
       to: isOver ? ended.index : Infinity,
