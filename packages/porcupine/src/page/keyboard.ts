@@ -1,13 +1,14 @@
 import { h } from './dom.ts';
 import type { OperationPane } from './operation-pane.ts';
+import type { Pane } from './pane.ts';
 
 /** Keys, and what they do. */
 export type KeyHelp = readonly (readonly [keys: string, does: string])[];
 
 type Acts = Readonly<Record<string, () => void>>;
 
-/** The keys of every timeline: they zoom, pan, step through the operations, and unpin. */
-export function timelineKeys(pane: OperationPane<{ readonly kind: string }>): Acts {
+/** Zooms and pans from the keyboard, and lets go of what is pinned. */
+export function viewKeys(pane: Pane<unknown>): Acts {
   const { view } = pane;
   return {
     '+': () => pane.show(view.zoomed(0.5)),
@@ -19,11 +20,17 @@ export function timelineKeys(pane: OperationPane<{ readonly kind: string }>): Ac
     PageUp: () => pane.show(view.panned(-0.9)),
     PageDown: () => pane.show(view.panned(0.9)),
     Home: () => pane.show(view.whole),
+    Escape: () => pane.unpin(),
+  };
+}
+
+/** Steps through the operations from the keyboard. */
+export function stepKeys(pane: OperationPane<{ readonly kind: string }>): Acts {
+  return {
     ArrowUp: () => pane.changeRow(-1),
     ArrowDown: () => pane.changeRow(1),
     n: () => pane.step(1),
     p: () => pane.step(-1),
-    Escape: () => pane.unpin(),
   };
 }
 

@@ -1,4 +1,4 @@
-import { attachKeys, timelineKeys } from '../../page/index.ts';
+import { attachKeys, stepKeys, viewKeys } from '../../page/index.ts';
 import type { KeyHelp } from '../../page/index.ts';
 import type { Model } from './model.ts';
 import type { Timeline } from './timeline.ts';
@@ -26,7 +26,8 @@ export function keysOf({ noun }: Model): KeyHelp {
 /** Everything that the pointer does on the timeline, from the keyboard. */
 export function attachKeyboard(timeline: Timeline, focusSearch: () => void, nextViolation: () => void): void {
   attachKeys(timeline.canvas, {
-    ...timelineKeys(timeline),
+    ...viewKeys(timeline),
+    ...stepKeys(timeline),
     ']': () => stepInOrder(timeline, 1),
     '[': () => stepInOrder(timeline, -1),
     v: nextViolation,

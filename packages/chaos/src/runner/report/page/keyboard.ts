@@ -1,4 +1,4 @@
-import { attachKeys, timelineKeys } from '@seaworthy/porcupine/page';
+import { attachKeys, stepKeys, viewKeys } from '@seaworthy/porcupine/page';
 import type { KeyHelp } from '@seaworthy/porcupine/page';
 import type { Timeline } from './timeline.ts';
 
@@ -14,5 +14,5 @@ export const keys: KeyHelp = [
 
 /** Everything that the pointer does on the timeline, from the keyboard. */
 export function attachKeyboard(timeline: Timeline, focusSearch: () => void): void {
-  attachKeys(timeline.canvas, { ...timelineKeys(timeline), '/': focusSearch });
+  attachKeys(timeline.canvas, { ...viewKeys(timeline), ...stepKeys(timeline), '/': focusSearch });
 }
