@@ -1,3 +1,5 @@
+// The interface of all faults, built in or not. `plan` makes the random choices before the run; the other functions act
+// during it. A fault counts toward a verdict only if its `evidence` shows that the system felt it.
 import type { Environment, Facility } from '../environment/environment.ts';
 import type { Random } from '../../util/random.ts';
 import type { Evidence } from './injection.ts';

@@ -1,3 +1,6 @@
+// Draws the plan of a run from its seed, before any node is touched. The time limit gives a number of slots, which are
+// filled with kinds of faults by priority and then shuffled. Some slots get further faults that overlap the first, and
+// each fault decides its own parameters. A plan is JSON, so a run can be repeated from it, and shrunk.
 import { SeededRandom } from '@seaworthy/core';
 
 import { ChaosError, messageOf } from '../../errors.ts';

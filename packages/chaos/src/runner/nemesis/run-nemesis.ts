@@ -1,3 +1,6 @@
+// Plays a plan of faults against a running cluster. Each fault goes through `prepare`, `start`, `evidence` and `stop`, and
+// its start and end are recorded in the history. A step that is late delays the later ones. After the plan, a kind that
+// was refused or left no evidence is tried again.
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
