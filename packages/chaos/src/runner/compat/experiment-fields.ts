@@ -1,7 +1,9 @@
 // Reads the fields of an experiment that have an older form, so that the rest of the runner knows only the current one.
+// An experiment that is spread from another may have both names of a field; neither is then dropped in silence.
 import type { MakeClient } from '../clients/client.ts';
 import type { Client } from '../clients/connection.ts';
 import { clientConnector, type Connector } from '../clients/connector.ts';
+import { warn } from '../../util/unknown-names.ts';
 import type { ExtraWorkloadName } from '../workloads/workload-names.ts';
 import { testClientConnector } from './test-client.ts';
 
@@ -21,26 +23,28 @@ export function extraWorkloadsOf(experiment: {
   readonly extraWorkloads?: readonly ExtraWorkloadName[];
   readonly besides?: readonly ExtraWorkloadName[];
 }): readonly ExtraWorkloadName[] | undefined {
-  return experiment.extraWorkloads ?? experiment.besides;
+  const { extraWorkloads, besides } = experiment;
+  if (extraWorkloads === undefined || besides === undefined) return extraWorkloads ?? besides;
+  return [...new Set([...extraWorkloads, ...besides])];
 }
 
 export function startTimeoutOf(experiment: {
   readonly startTimeoutMs?: number;
   readonly leaderTimeoutMs?: number;
 }): number | undefined {
-  return experiment.startTimeoutMs ?? experiment.leaderTimeoutMs;
+  const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;
+  if (startTimeoutMs !== undefined && leaderTimeoutMs !== startTimeoutMs)
+    warn('the experiment has startTimeoutMs and its former name leaderTimeoutMs; the latter is used');
+  return leaderTimeoutMs;
 }
 
-/** The final check, with the name that the experiment gave it, for messages. */
-export function finalCheckOf(experiment: {
+/** The final checks, each with the name that the experiment gave it, for messages. */
+export function finalChecksOf(experiment: {
   readonly finalCheck?: FinalCheck;
   readonly windUp?: FinalCheck;
-}): {
-  readonly name: string;
-  readonly run: () => Promise<readonly string[]> | undefined;
-} {
-  const name = experiment.finalCheck === undefined ? 'windUp' : 'finalCheck';
-  return { name, run: () => experiment[name]?.() };
+}): { readonly name: string; readonly run: () => Promise<readonly string[]> | undefined }[] {
+  const names = (['finalCheck', 'windUp'] as const).filter((name) => experiment[name] !== undefined);
+  return names.map((name) => ({ name, run: () => experiment[name]?.() }));
 }
 
 /** The connector for whichever of `client` and `makeClient` the experiment has. */

@@ -58,6 +58,7 @@ const experimentRecord = z.looseObject({
   operationTimeoutMs: z.number().optional(),
   minOperations: z.number().optional(),
   hasRaftLogs: z.boolean().optional(),
+  areLogsUnchecked: z.boolean().optional(),
   troubles: z.array(text).optional(),
   command: text.optional(),
   laterNodes: z.array(text).optional(),
@@ -105,7 +106,7 @@ export async function analyzeFolder(
   const results = await finishCheck(
     folder,
     { ...records, experiment: { ...experiment, troubles: runErrors } },
-    checkLogs,
+    experiment.areLogsUnchecked === true ? undefined : checkLogs,
   );
   if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
   // The stored results may be all that is left of the missing events.

@@ -5,7 +5,7 @@ import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import { RULES } from '../history/run-notes.ts';
 import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
-import { WORKLOAD_NAMES } from '../workloads/workload-names.ts';
+import { ORDERED_KEYS_WORKLOAD_NAMES, WORKLOAD_NAMES } from '../workloads/workload-names.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import type { Experiment } from './experiment.ts';
 
@@ -44,11 +44,15 @@ export function checkExperiment(experiment: Experiment): void {
   const names: readonly string[] = WORKLOAD_NAMES;
   if (typeof workload !== 'object' && !names.includes(workload))
     throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);
+  const extraNames: readonly string[] = [...ORDERED_KEYS_WORKLOAD_NAMES, 'fenced-lock', 'list-append'];
+  const unknown = extraWorkloadsOf(experiment)?.find((extra) => !extraNames.includes(extra));
+  if (unknown !== undefined)
+    throw wrong(extraFieldOf(experiment), `some of ${extraNames.join(', ')}`, unknown);
   checkClient(experiment);
   const main = resolveWorkload(experiment);
   if (extraWorkloadsOf(experiment)?.includes('list-append') === true && main?.storeModel === undefined)
     throw wrong(
-      'extraWorkloads',
+      extraFieldOf(experiment),
       'list-append beside kv or register',
       `it beside ${main?.name ?? (workload as string)}`,
     );
@@ -74,7 +78,12 @@ function checkClient(experiment: Experiment): void {
   if (typeof client !== 'function')
     throw wrong('client', 'a function that connects to a node', inspect(client, { depth: 0 }));
   if ((extraWorkloadsOf(experiment) ?? []).length > 0)
-    throw wrong('extraWorkloads', 'makeClient for workloads of ordered keys', 'client');
+    throw wrong(extraFieldOf(experiment), 'makeClient for workloads of ordered keys', 'client');
+}
+
+/** The name by which the experiment lists its extra workloads. */
+function extraFieldOf({ extraWorkloads }: Experiment): string {
+  return extraWorkloads === undefined ? 'besides' : 'extraWorkloads';
 }
 
 /** Validates the options of a run; fails with `bad_arguments`. */

@@ -286,3 +286,9 @@ describe('a run', () => {
     expect(summarize(experiment, results, '')).toContain('Run again:  node test.mjs local\n');
   });
 });
+
+it('both names of the final check have their effect', async () => {
+  const problem = (text: string) => () => Promise.resolve([text]);
+  const both: object = { windUp: problem('older'), finalCheck: problem('newer') };
+  expect(await doubtsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));
+});

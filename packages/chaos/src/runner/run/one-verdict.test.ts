@@ -43,7 +43,15 @@ async function judgeAgain({ folder }: RunOutcome): Promise<Pick<Results, 'verdic
   const requirements = { nemeses: ['kill'], minOperations: 1 };
   const all = [
     (await analyzeRun(folder)).results,
-    checkRun({ history, logs: [], clocks: [], model: 'kv', requirements, hasRaftLogs: false }),
+    checkRun({
+      history,
+      logs: [],
+      clocks: [],
+      model: 'kv',
+      demands: requirements,
+      troubles: [],
+      hasRaftLogs: false,
+    }),
     ...(noteOf(history[0] as HistoryEvent)?.run === undefined ? [] : [await judgeHistory(history)]),
   ];
   return all.map(({ verdict, reasons }) => ({ verdict, reasons }));
@@ -132,4 +140,13 @@ describe('analyze', () => {
     await rewrite(outcome, asOfOlderRelease);
     expect((await analyzeRun(outcome.folder)).results.verdict).toBe('valid');
   });
+});
+
+it('analyze does not check logs that the run did not check', async () => {
+  const { folder, results } = await run(workloads['unique-ids'](), false);
+  for (const node of ['n1', 'n2']) {
+    const event = { type: 'role', role: 'leader', term: 1, leader: node };
+    await writeFile(folder.logFile(node), `${JSON.stringify({ msg: 'raft', node, event })}\n`);
+  }
+  expect([results.verdict, (await analyzeRun(folder)).results.verdict]).toEqual(['valid', 'valid']);
 });

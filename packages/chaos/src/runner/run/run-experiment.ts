@@ -135,8 +135,10 @@ export async function executeExperiment(
   }
   const { runErrors, finalState: ending, nemeses, minOperations, stoppedAtSeconds, leftOut } = run;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
+  const logCheck = checkLogs ?? made.system.checkLogs;
   const final: ExperimentRecord = {
     ...record,
+    ...(logCheck === undefined && { areLogsUnchecked: true }),
     nemeses,
     minOperations,
     ...(runErrors.length === 0 ? {} : { troubles: runErrors }),
@@ -153,7 +155,7 @@ export async function executeExperiment(
   const history = events ?? folder.history();
   const { clocks } = run.monitor;
   const records = { experiment: final, workload, check, history, clocks };
-  const results = await finishCheck(folder, records, checkLogs ?? made.system.checkLogs);
+  const results = await finishCheck(folder, records, logCheck);
   await storeResults(folder, records, results);
   return {
     folder,

@@ -3,7 +3,7 @@ import { once, setMaxListeners } from 'node:events';
 import { INTERRUPTED } from '../verdict/conclude-run.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
-import { connectorOf, finalCheckOf, startTimeoutOf } from '../compat/experiment-fields.ts';
+import { connectorOf, finalChecksOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { HistoryEvent, NoteRecord } from '../history/event.ts';
@@ -238,12 +238,12 @@ export class Run {
 
   async #callFinalCheck(): Promise<void> {
     const limits = { timeoutMs: this.#callTimeoutMs };
-    const { name, run } = finalCheckOf(this.#experiment);
-    try {
-      this.runErrors.push(...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
-    } catch (error) {
-      this.runErrors.push(`the experiment's ${name} failed: ${messageOf(error)}`);
-    }
+    for (const { name, run } of finalChecksOf(this.#experiment))
+      try {
+        this.runErrors.push(...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
+      } catch (error) {
+        this.runErrors.push(`the experiment's ${name} failed: ${messageOf(error)}`);
+      }
   }
 
   async #setUp(): Promise<void> {

@@ -63,6 +63,7 @@ describe('a test', () => {
 
   it.each<[object, string]>([
     [{ timelimit: 5 }, 'unknown field "timelimit" (the nearest known one is "timeLimit")'],
+    [{ workload: 'fenced-lock' }, 'fenced-lock needs ordered keys'],
     [{ system: undefined }, 'expected a system, or a compose file'],
     [{ system: { name: 'x', command: () => [] } }, 'system.ports: expected ports by name'],
     [{ system: { ...TEST.system, ports: { dns: '53/sctp' } } }, 'system.ports.dns: expected a port'],

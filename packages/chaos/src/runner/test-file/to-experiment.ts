@@ -17,6 +17,7 @@ import { definedOf } from '../../util/defined-of.ts';
 import { describeUnknown } from '../../util/unknown-names.ts';
 import { parseIsolation } from '../workloads/options.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
+import { isOrderedKeysName } from '../workloads/workload-names.ts';
 import { defineWorkload, type Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
 import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
@@ -72,6 +73,11 @@ export function workloadOf({
   const found = typeof workload === 'string' ? builtInWorkload(workload) : defineWorkload(workload);
   const level = parseIsolation(isolation);
   if (found !== undefined) return level === undefined ? found : atIsolation(found, level, 'isolation');
+  if (isOrderedKeysName(workload))
+    throw new ChaosError(
+      'bad_arguments',
+      `the workload ${workload as string} needs ordered keys with revisions, so it runs only against Seaworthy or in an experiment with makeClient`,
+    );
   throw new ChaosError(
     'bad_arguments',
     describeUnknown('workload', workload as string, Object.keys(workloads)),

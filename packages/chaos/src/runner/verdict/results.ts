@@ -179,6 +179,8 @@ export interface ExperimentRecord {
   readonly minOperations?: number;
   /** Whether the nodes log the events of Raft. */
   readonly hasRaftLogs?: boolean;
+  /** Set if the run did not check the nodes' logs, so that `analyze` does not either. */
+  readonly areLogsUnchecked?: boolean;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles?: readonly string[];
   /** The shell command that runs it again, where that is known. */

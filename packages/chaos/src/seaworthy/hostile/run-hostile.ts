@@ -7,6 +7,7 @@ import { ChaosError } from '../../errors.ts';
 import { nameOfMember } from '../system/member-name.ts';
 import { seaworthyMembers } from '../system/members.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 import { BaselineClient, type Interval } from './baseline-client.ts';
 import { HealthProbe, mergeHealth } from './health-probe.ts';
 import type { ServerPorts } from './kind.ts';
@@ -188,12 +189,8 @@ class HostileRun {
   }
 
   async #awaitLeader(withinMs: number): Promise<CurrentLeader | null> {
-    const end = performance.now() + withinMs;
-    for (;;) {
-      const leaderTerm = await this.#leaderTerm();
-      if (leaderTerm !== null || performance.now() > end || this.#options.signal.aborted) return leaderTerm;
-      await pauseFor(POLL_MS, this.#options.signal);
-    }
+    const limits = { timeoutMs: withinMs, intervalMs: POLL_MS, signal: this.#options.signal };
+    return (await poll(async () => (await this.#leaderTerm()) ?? undefined, limits)) ?? null;
   }
 
   async #processors(): Promise<ProcessorTimes> {
@@ -207,16 +204,14 @@ class HostileRun {
 
   /** Followers may be a moment behind. */
   async #haveConverged(): Promise<boolean> {
-    const end = performance.now() + RESPONSE_TIMEOUT_MS;
-    while (performance.now() < end) {
+    const areEqual = async (): Promise<boolean> => {
       const digests = this.#servers.map(({ clientUrl }) =>
         seaworthyMembers.digest(clientUrl, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)).catch(() => null),
       );
       const states = (await Promise.all(digests)).map((digest) => `${digest?.applied}:${digest?.hash}`);
-      if (new Set(states).size === 1 && states[0] !== 'undefined:undefined') return true;
-      await pauseFor(POLL_MS, this.#options.signal);
-    }
-    return false;
+      return new Set(states).size === 1 && states[0] !== 'undefined:undefined';
+    };
+    return (await poll(areEqual, { timeoutMs: RESPONSE_TIMEOUT_MS, intervalMs: POLL_MS })) ?? false;
   }
 }
 

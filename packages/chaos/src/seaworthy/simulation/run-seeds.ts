@@ -1,3 +1,5 @@
+// Runs a range of seeds. Each seed gives a plan, which a worker process runs; the outcomes are tallied, and the plans
+// that fail are shrunk and stored, so that they can be replayed.
 import { availableParallelism } from 'node:os';
 
 import type { Violation } from '../../simulator/engine/plan.ts';

@@ -64,9 +64,9 @@ function run(events: readonly HistoryEvent[], more: Partial<RunCheckInput> = {})
     logs: [],
     clocks: [],
     model: 'kv',
-    requirements: { nemeses: ['partition-leader'], minOperations: 2 },
+    demands: { nemeses: ['partition-leader'], minOperations: 2 },
     hasRaftLogs: false,
-    runErrors: [],
+    troubles: [],
     ...more,
   });
 }
@@ -135,24 +135,15 @@ describe('checkRun', () => {
   it.each<[string, Partial<RunCheckInput>, RegExp]>([
     [
       'too few operations',
-      { requirements: { nemeses: [], minOperations: 50 } },
+      { demands: { nemeses: [], minOperations: 50 } },
       /only 2 operations succeeded, at least 50/,
     ],
     ['nodes that should log and do not', { hasRaftLogs: true }, /no node logged any/],
-    ['trouble', { runErrors: ['the run was interrupted'] }, /interrupted/],
+    ['trouble', { troubles: ['the run was interrupted'] }, /interrupted/],
   ])('concludes nothing after %s', (_, more, reason) => {
     const results = run(good, more);
     expect(results.verdict).toBe('unknown');
     expect(results.reasons.join('\n')).toMatch(reason);
-  });
-
-  it('takes its requirements and the errors of the run by their former names too', () => {
-    const input: RunCheckInput = { history: good, logs: [], clocks: [], model: 'kv', hasRaftLogs: false };
-    const older: object = { demands: { nemeses: [], minOperations: 50 }, troubles: ['a backup is missing'] };
-    expect(checkRun({ ...input, ...older }).reasons.join('\n')).toMatch(
-      /a backup is missing\nonly 2 operations/,
-    );
-    expect(() => checkRun(input)).toThrow('requirements: expected');
   });
 
   it('concludes nothing when no fault took effect', () => {
@@ -191,7 +182,7 @@ describe('checkRun', () => {
     const more = ['partition-one-way', 'member-add'].flatMap((kind) =>
       history([10, fault('start', kind, { kind })], [11, fault('stop', kind, { kind })]),
     );
-    const { reasons } = run(joined(good, more), { requirements: { nemeses, minOperations: 0 } });
+    const { reasons } = run(joined(good, more), { demands: { nemeses, minOperations: 0 } });
     expect(reasons).toEqual(
       missed.map((text) => expect.stringContaining(`requested fault ${text}`) as string),
     );
@@ -199,10 +190,10 @@ describe('checkRun', () => {
 
   it('takes no failure for a success, and needs one success whatever the minimum', () => {
     const events = joined(good.slice(0, -1), history([10, get(5, 'invoke')], [11, get(5, 'fail')]));
-    expect(run(events, { requirements: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
+    expect(run(events, { demands: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
       'only 2 operations succeeded, at least 3 are needed; if the system is that slow, lower --rate or --min-operations',
     ]);
-    expect(run([], { requirements: { nemeses: [], minOperations: 0 } }).reasons).toEqual([
+    expect(run([], { demands: { nemeses: [], minOperations: 0 } }).reasons).toEqual([
       'no operation succeeded',
     ]);
   });

@@ -1,4 +1,3 @@
-import { ChaosError } from '../../errors.ts';
 import type { HistoryEvent } from '../../runner/history/event.ts';
 import { checkRecordedRun } from '../../runner/verdict/check-run.ts';
 import type { RunRequirements } from '../../runner/verdict/efficacy.ts';
@@ -12,18 +11,14 @@ export interface RunCheckInput {
   readonly logs: readonly NodeLog[];
   readonly clocks: readonly ClockSample[];
   readonly model: ModelName;
-  /** Required, unless it is given by its former name. */
-  readonly requirements?: RunRequirements;
+  /** What the run must have done to be conclusive. */
+  readonly demands: RunRequirements;
   /** Whether the nodes log the events of Raft; otherwise nothing is concluded from their silence. */
   readonly hasRaftLogs: boolean;
-  /** Problems of the run itself, which make it inconclusive. Default: none. */
-  readonly runErrors?: readonly string[];
+  /** Problems of the run itself, which make it inconclusive. */
+  readonly troubles: readonly string[];
   /** How the cluster was left, where that is known. */
   readonly ending?: FinalState | undefined;
-  /** @deprecated Use `requirements`. */
-  readonly demands?: RunRequirements;
-  /** @deprecated Use `runErrors`. */
-  readonly troubles?: readonly string[];
 }
 
 /**
@@ -31,9 +26,6 @@ export interface RunCheckInput {
  * judged by the checkers of that one, and any other by `model`.
  */
 export function checkRun(input: RunCheckInput, options: LinearizabilityOptions = {}): Results {
-  const older: { readonly demands?: RunRequirements; readonly troubles?: readonly string[] } = input;
-  const { requirements = older.demands, runErrors = older.troubles ?? [] } = input;
-  if (requirements === undefined)
-    throw new ChaosError('bad_arguments', 'requirements: expected { nemeses, minOperations }');
+  const { demands: requirements, troubles: runErrors } = input;
   return checkRecordedRun({ ...input, logs: findInLogs(input.logs), requirements, runErrors }, options);
 }

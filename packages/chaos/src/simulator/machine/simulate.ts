@@ -1,3 +1,5 @@
+// `simulate()` puts a user's state machine on replicas in a `MachineWorld`. Each seed gives a plan of faults, under which
+// the user's clients run. The plan of the first seed that fails is shrunk before it is reported.
 import type { AnyStateMachine } from '@seaworthy/replica';
 
 import type { Violation } from '../engine/plan.ts';

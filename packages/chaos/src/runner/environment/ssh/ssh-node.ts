@@ -177,7 +177,7 @@ export class SshNode {
   }
 }
 
-/** See `processes/marker.ts`. */
+/** See `process/marker.ts`. */
 function marked(marker: number, argv: readonly string[]): readonly string[] {
   return ['prlimit', `--locks=${marker}:`, '--', 'env', markerAssignment(marker), ...argv];
 }

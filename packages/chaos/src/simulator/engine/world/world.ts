@@ -1,3 +1,6 @@
+// The core of the simulator. A world holds the nodes of one plan, with their disks, clocks and network, and advances by
+// one event of its scheduler at a time. After each step it shows the nodes that ran to the invariant checker, and adds the
+// step to the trace's hash. It knows no program: `StoreWorld` and `MachineWorld` say what the nodes run.
 import { nodeId, type NodeEvent, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { MembershipError } from '@seaworthy/replica/internal';
