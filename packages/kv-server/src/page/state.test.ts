@@ -2,27 +2,26 @@ import { effect } from '@preact/signals';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { LiveLine } from '../api/live/live-feed.ts';
-import { linesOf } from './api.ts';
 import { follow, shown } from './state.ts';
 
-vi.mock('./api.ts', () => ({ linesOf: vi.fn() }));
+const FEED: readonly LiveLine[] = [
+  { kind: 'silent', node: 'n1', at: 1, why: 'refused' },
+  ...[250, 500, 750].map((at): LiveLine => ({ kind: 'tick', at, nodes: ['n1'] })),
+];
 
 it('renders a backlog of ticks once, at the next frame', async () => {
   const frames: (() => void)[] = [];
-  vi.stubGlobal('window', { requestAnimationFrame: (run: () => void) => frames.push(run) });
-  vi.stubGlobal('document', { hidden: false });
-  onTestFinished(() => void vi.unstubAllGlobals());
   const rendered: number[] = [];
   onTestFinished(effect(() => void rendered.push(shown.value.at)));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  // Without a WebSocket, the page reads the feed from a response.
+  const body = FEED.map((line) => `${JSON.stringify(line)}\n`).join('');
+  vi.stubGlobal('fetch', () => Promise.resolve(new Response(body)));
+  vi.stubGlobal('document', { hidden: false });
 
-  await new Promise<void>((onRead) => {
-    vi.mocked(linesOf).mockImplementation(async function* (): AsyncGenerator<LiveLine, void, undefined> {
-      yield { kind: 'silent', node: 'n1', at: 1, why: 'refused' };
-      for (const at of [250, 500, 750]) yield { kind: 'tick', at, nodes: ['n1'] };
-      onRead();
-      // The feed stays open.
-      await new Promise(() => undefined);
-    });
+  // At the end of the feed, the page sets a timer to connect again.
+  await new Promise((setTimeout) => {
+    vi.stubGlobal('window', { setTimeout, requestAnimationFrame: (run: () => void) => frames.push(run) });
     void follow();
   });
   for (const run of frames) run();
