@@ -28,10 +28,11 @@ export abstract class BaseEnvironment<Node> {
     }
   }
 
-  /** Every call has the outcome of the first. */
+  /** Only the first call reports a failure, so that a further one in a `finally` hides no other error. All wait for the end. */
   async stop(): Promise<void> {
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
-    await (this.#stopping ??= this.stopNodes());
+    if (this.#stopping === undefined) await (this.#stopping = this.stopNodes());
+    else await this.#stopping.catch(() => undefined);
   }
 
   watchExits(listener: (exit: NodeExit) => void): void {
