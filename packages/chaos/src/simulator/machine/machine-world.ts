@@ -8,6 +8,7 @@ import type { ProcessContext, Program, SimulatedProcess } from '../engine/world/
 import type { SimulatedNode } from '../engine/world/simulated-node.ts';
 import { World } from '../engine/world/world.ts';
 import { Guards } from './guards/guards.ts';
+import { noteProgress } from './guards/watchdog.ts';
 import { EPOCH_MS } from './guards/sources.ts';
 import { GuardedMachine, type MachineContext } from './checks/guarded-machine.ts';
 import { MemberMachine } from './checks/member-machine.ts';
@@ -81,7 +82,12 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     });
     this.#context = { guards: this.guards, ignoredFields: new Set(settings.ignoreFields), violate };
     for (const { computer } of this.nodes) computer.jumpWall(EPOCH_MS - NODES_EPOCH_MS);
-    this.changeListener = { changed: (node) => this.#see(node) };
+    this.changeListener = {
+      changed: (node) => {
+        noteProgress();
+        this.#see(node);
+      },
+    };
     if (settings.upgradeFrom !== undefined) this.#scheduleUpgrades();
   }
 

@@ -9,6 +9,7 @@ const PROGRAM = `
   for (;;) {
     const seen = Atomics.load(count, 0);
     if (Atomics.wait(count, 0, seen, seen % 2 === 0 ? Infinity : stalledMs) !== 'timed-out') continue;
+    if (Atomics.load(count, 0) !== seen) continue;
     require('node:fs').writeSync(2, message);
     Atomics.wait(count, 0, seen);
   }
@@ -25,6 +26,11 @@ export function toggleWatchdog(): void {
   count ??= start();
   Atomics.add(count, 0, 1);
   Atomics.notify(count, 0);
+}
+
+/** Tells the watchdog that the simulation advances, however slowly. The watchdog is not woken; it compares the count at its deadline. */
+export function noteProgress(): void {
+  if (count !== null) Atomics.add(count, 0, 2);
 }
 
 function start(): Int32Array {
