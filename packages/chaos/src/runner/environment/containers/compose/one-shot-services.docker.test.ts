@@ -93,7 +93,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
         );
       await expect(awaitAs('db-init')).rejects.toMatchObject({ code: 'environment_failed' });
       await awaitAs('worker');
-      expect(String(warnings.mock.calls)).toContain(
+      expect(warnings.mock.calls[0]?.[0]).toContain(
         'the service worker has neither exited nor opened a port',
       );
     });
