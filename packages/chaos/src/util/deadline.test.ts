@@ -24,11 +24,11 @@ it('says whether the timeout or the signal ended a wait', async () => {
 });
 
 it('caps an endless timeout, and leaves no timer behind', async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const work = new Promise((resolve) => setTimeout(resolve, 1000, 'done'));
-  const waited = awaitWithin(work, { timeoutMs: Infinity, onExpiry: () => 'late' });
-  await vi.advanceTimersByTimeAsync(1000);
+  // A count of all timers would include those that libraries set for earlier files of this worker.
+  const [set, clear] = [vi.spyOn(globalThis, 'setTimeout'), vi.spyOn(globalThis, 'clearTimeout')];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const waited = awaitWithin(Promise.resolve('done'), { timeoutMs: Infinity, onExpiry: () => 'late' });
+  expect(set.mock.calls.map(([, delayMs]) => delayMs)).toEqual([2 ** 31 - 1]);
   expect(await waited).toBe('done');
-  expect(vi.getTimerCount()).toBe(0);
+  expect(clear).toHaveBeenCalledWith(set.mock.results[0]?.value);
 });
