@@ -1,4 +1,5 @@
 // Kills and pauses of several nodes at once. After a kill, only what was written to a file survives.
+import { settleAll } from '../../environment/controls/network/settle-all.ts';
 import type { Fault, FaultState } from '../fault.ts';
 import { lacking } from '../lacking.ts';
 import { ProcessWatch } from '../process-fault.ts';
@@ -53,7 +54,7 @@ function atOnce<Plan extends object>(
     },
     start: async ({ nodes, watches }, context) => {
       await Promise.all(watches.map((watch) => watch.lookBefore()));
-      await forAll(nodes, (node) => context.environment[action](node));
+      await settleAll(nodes.map((node) => context.environment[action](node)));
       context.begins();
       await Promise.all(watches.map((watch) => watch.lookAtStart()));
     },
@@ -66,14 +67,8 @@ function atOnce<Plan extends object>(
     },
     stop: async ({ nodes, watches }, { environment }) => {
       for (const watch of watches) watch.close();
-      await forAll(nodes, (node) => environment[ACTIONS[action].undo](node));
+      await settleAll(nodes.map((node) => environment[ACTIONS[action].undo](node)));
     },
     leftOver: (_, context) => awaitAnswers(context),
   };
-}
-
-/** Unlike `Promise.all`, waits for every node, so that no kill is still under way when the restarts begin. */
-async function forAll(nodes: readonly string[], act: (node: string) => Promise<void>): Promise<void> {
-  for (const result of await Promise.allSettled(nodes.map(act)))
-    if (result.status === 'rejected') throw result.reason;
 }
