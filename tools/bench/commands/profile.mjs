@@ -3,14 +3,14 @@
 // time: those of the main thread are samples by the clock, scaled to the CPU time of that thread, for on a busy machine it
 // does not run all the time; what other threads do (disk, compiler, garbage collection) is a line of its own.
 // npx nx run tools:bench-profile [--shape put] [--in-flight 1000] [--connections 1] [--value-bytes 256] [--keys 10000]
-//   [--seconds 5] [--keep DIRECTORY for the .cpuprofile files] [-- flags of seaworthy-server]
+//   [--etcd-api: the load goes through etcd's API] [--seconds 5] [--keep DIRECTORY for the .cpuprofile files] [-- flags of seaworthy-server]
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { parsePlan, parseShape } from '@seaworthy/client/bench';
 
-import { startSeaworthy } from '../clusters/seaworthy.mjs';
+import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';
 import { cpuSeconds, mainThreadSeconds } from '../processes.mjs';
@@ -19,7 +19,7 @@ import { inDirectory } from '../workplace.mjs';
 import { round, sum } from '../numbers.mjs';
 
 const SAMPLE_MICROS = 400;
-const TOP_FUNCTIONS = 25;
+const TOP_FUNCTIONS = 40;
 const WARM_UP_SECONDS = 3;
 const OTHER_THREADS = 'other threads';
 const IDLE = 'idle';
@@ -33,6 +33,7 @@ const { values: flags, positionals: serverFlags } = parseArgs({
     'value-bytes': { type: 'string', default: '256' },
     keys: { type: 'string', default: '10000' },
     seconds: { type: 'string', default: '5' },
+    'etcd-api': { type: 'boolean', default: false },
     keep: { type: 'string' },
   },
 });
@@ -55,7 +56,12 @@ await inDirectory(undefined, async (directory) => {
 
 async function measure(directory, profiles) {
   const nodeFlags = ['--cpu-prof', `--cpu-prof-dir=${profiles}`, `--cpu-prof-interval=${SAMPLE_MICROS}`];
-  const cluster = await startSeaworthy(directory, { nodeFlags, flags: serverFlags });
+  const start = flags['etcd-api'] ? startWithEtcdApi : startSeaworthy;
+  // With source maps the command runs its modules, whose paths name the stages. Its bundle would be a single stage.
+  const cluster = await start(directory, {
+    nodeFlags: [...nodeFlags, '--enable-source-maps'],
+    flags: serverFlags,
+  });
   const loader = await Loader.start(cluster, nodeFlags);
   const leader = await cluster.leader();
   await loader.run({ ...plan, seconds: WARM_UP_SECONDS });

@@ -64,9 +64,12 @@ const NODE_STAGES = new Map([
   ]),
 ]);
 
+/** The package, the folder and the rest of a path. Each of the server's APIs is a stage of its own. */
+const OUR_MODULE = /packages\/([^/]+)\/dist\/(?:api\/)?(?:([^/]+)\/)?(.*)/;
+
 /** `core: raft`, `ws`, `node: sockets`, and so on. */
 function stageOf(url) {
-  const [, ours, folder = 'top', file] = /packages\/([^/]+)\/dist\/(?:([^/]+)\/)?(.*)/.exec(url) ?? [];
+  const [, ours, folder = 'top', file] = OUR_MODULE.exec(url) ?? [];
   if (ours !== undefined) return file.startsWith('snapshot') ? `${ours}: snapshots` : `${ours}: ${folder}`;
   const [, library] = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url) ?? [];
   if (library !== undefined) return library;
