@@ -4,6 +4,8 @@ const SLAB_BYTES = 16_384;
 /**
  * A slab allocator for short zeroed buffers, like Node's buffer pool: a typed array with its own
  * memory costs several times as much to allocate and collect as a view.
+ *
+ * @internal
  */
 export class Slab {
   readonly #slabBytes: number;

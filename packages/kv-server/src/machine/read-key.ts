@@ -4,8 +4,15 @@ import type { KeyValueStore } from './keys/key-value-store.ts';
 
 /** The answer to a `get`. Its field `session` carries the lease plus one, because older servers send 0 for any lease. */
 export function readKey(store: KeyValueStore, key: Uint8Array): Answer {
-  const current = store.get(key);
-  const lease = current === null ? Infinity : store.leaseOf(key);
+  const location = store.currentLocationOf(key);
+  const { revision } = store;
+  if (location === null) return { succeeded: false, revision, current: null, session: 0 };
+  const lease = store.leaseAt(location);
   const session = lease < Number.MAX_SAFE_INTEGER ? lease + 1 : 0;
-  return { succeeded: current !== null, revision: store.revision, current, session };
+  return { succeeded: true, revision, current: store.stateAt(location), session };
+}
+
+/** The lease of the key that {@link readKey} has found. */
+export function leaseIn({ session }: Answer): number {
+  return session === 0 ? Number.MAX_SAFE_INTEGER : session - 1;
 }

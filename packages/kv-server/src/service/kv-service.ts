@@ -241,7 +241,9 @@ export class KvService extends DeprecatedMethods {
     switch (op) {
       case 'get': {
         const { key, isSerializable } = this.#request;
-        const read = { key, isQuery: false, respond, caller, encoded };
+        const { delaysGets = false, isCancelled } = context;
+        const whenWritable = delaysGets ? context.whenWritable : undefined;
+        const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded };
         if (isSerializable) this.#answer(read);
         else this.#batcher.read(read);
         return;
@@ -399,7 +401,12 @@ export class KvService extends DeprecatedMethods {
 
   /** Batches the requests that `hand` passes to {@link execute}: their writes share log entries, in order. */
   together(hand: () => void): void {
-    this.#batcher.together(hand);
+    this.#batcher.together(hand, 'ordered');
+  }
+
+  /** @internal {@link together} for requests that need no order, so that none waits for a slow one among them. */
+  togetherUnordered(hand: () => void): void {
+    this.#batcher.together(hand, 'unordered');
   }
 
   /** From now on, requests are refused; those in flight go on. */

@@ -1,6 +1,6 @@
 import type { ErrorReply, Reply } from '@seaworthy/client/wire';
 
-import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
+import type { WhenWritable } from '../admission/when-writable.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';
@@ -14,9 +14,9 @@ export interface Read {
   readonly key: Uint8Array;
   readonly isQuery: boolean;
   readonly respond: ReplyCallback;
-  /** Backpressure: delays a query until the client can take its answer. */
-  readonly whenWritable?: WhenWritable;
-  readonly isCancelled?: (() => boolean) | undefined;
+  /** Backpressure: delays the read until the client can take its answer. Undefined: it is answered at once. */
+  readonly whenWritable: WhenWritable | undefined;
+  readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
   /** The whole command. */
   readonly encoded: Uint8Array;
@@ -26,16 +26,21 @@ type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal' | 'headroom'>
 
 /** Answers a read from the current state, if its caller is authorised. */
 export function answerRead(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
+  const { respond, whenWritable } = read;
+  if (whenWritable === undefined && !guard.isOn) return respond(replyTo(read, source, counters));
+  answerWhenAllowed(read, source, guard, counters);
+}
+
+/** A function of its own, because V8 allocates the scope of its closures at every call. */
+function answerWhenAllowed(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
   const { stateMachine: machine } = source;
-  const { isQuery, respond, whenWritable = alwaysWritable, isCancelled, caller, encoded } = read;
-  if (!isQuery && !guard.isOn) return respond(replyTo(read, source, counters));
+  const { respond, whenWritable, isCancelled, caller, encoded } = read;
   const answer = (why: ErrorReply | null): void => {
     if (why !== null) respond(counters.replied({ ok: false, refusal: why }));
     else respond(replyTo(read, source, counters));
   };
-  if (!isQuery) return guard.judge(caller, encoded, answer);
   guard.judge(caller, encoded, (why) => {
-    if (why !== null) return answer(why);
+    if (why !== null || whenWritable === undefined) return answer(why);
     const judgedAt = machine.lastIndex;
     whenWritable((isWanted) => {
       if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
@@ -48,14 +53,14 @@ export function answerRead(read: Read, source: Source, guard: AccessGuard, count
 
 /** A read changes nothing, so the node can go on after one that fails. */
 function replyTo(
-  { key, isQuery }: Read,
+  { key, isQuery, whenWritable }: Read,
   { stateMachine, onInternal, headroom }: Source,
   counters: RequestCounters,
 ): Reply {
   try {
-    if (!isQuery) return { ok: true, answer: stateMachine.get(key) };
-    const reply = stateMachine.query(key);
-    const bytes = reply.ok ? (reply.answer.result?.length ?? 0) : 0;
+    const reply: Reply = isQuery ? stateMachine.query(key) : { ok: true, answer: stateMachine.get(key) };
+    if (whenWritable === undefined) return reply;
+    const bytes = reply.ok ? ((reply.answer.result ?? reply.answer.current?.value)?.length ?? 0) : 0;
     if (headroom?.admitsAnswer(bytes, stateMachine) !== false) return counters.replied(reply);
     const why = refusal(
       'busy',

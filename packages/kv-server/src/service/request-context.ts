@@ -24,6 +24,8 @@ export interface RequestContext {
   readonly maxRevisionBytes?: () => number;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
+  /** @internal Whether a `get` waits for `whenWritable` as a query does. Default false. */
+  readonly delaysGets?: boolean;
   /** @internal Whether the client no longer waits for the answer. A query that is still queued is then not run. */
   readonly isCancelled?: (() => boolean) | undefined;
 }

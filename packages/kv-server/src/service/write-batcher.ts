@@ -32,6 +32,12 @@ interface Lane {
   readonly semaphore: ByteSemaphore | null;
 }
 
+/**
+ * Whether the requests of a batch keep their order. If they need not, a large write or a scan is proposed alone, and
+ * the others do not wait for its lane.
+ */
+type Gathering = 'ordered' | 'unordered';
+
 /** Writes that were done since the start. */
 export interface WritesDone {
   count: number;
@@ -78,7 +84,7 @@ export class WriteBatcher<Read> {
   readonly #large: Lane = { shedder: new LoadShedder(LARGE_WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   #batch: WriteBatch | null = null;
   #reads: Read[] = [];
-  #gathering = false;
+  #gathering: Gathering | null = null;
   /**
    * When the current batch arrived. Reading the clock for each write would cost more than counting the write.
    */
@@ -108,7 +114,7 @@ export class WriteBatcher<Read> {
     // Many small scans in one batch add up to a wide one.
     const together = scanCost === 0 ? 0 : scanCost + (this.#batch?.scanCost ?? 0);
     const lane = this.#laneOf(bytes > LARGE_BYTES, isLightClient, together);
-    const now = this.#gathering ? this.#gatheredAt : this.#options.clock.monotonicNow();
+    const now = this.#gathering === null ? this.#options.clock.monotonicNow() : this.#gatheredAt;
     // The transaction would join the lane in which its batch is already queued.
     return (scanCost === 0 ? lane : (this.#blockedLane ?? lane)).shedder.isFull(now);
   }
@@ -118,14 +124,14 @@ export class WriteBatcher<Read> {
     if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#whenDrained.push(resolve));
   }
 
-  /** Batches the requests that `hand` submits: their writes share log entries, in order. */
-  together(hand: () => void): void {
+  /** Batches the requests that `hand` submits: their writes share log entries. */
+  together(hand: () => void, gathering: Gathering): void {
     this.#gatheredAt = this.#options.clock.monotonicNow();
-    this.#gathering = true;
+    this.#gathering = gathering;
     try {
       hand();
     } finally {
-      this.#gathering = false;
+      this.#gathering = null;
       this.#submit();
     }
   }
@@ -133,7 +139,7 @@ export class WriteBatcher<Read> {
   read(read: Read): void {
     this.#inFlight++;
     this.#reads.push(read);
-    if (!this.#gathering) this.#submit();
+    if (this.#gathering === null) this.#submit();
   }
 
   /**
@@ -149,14 +155,15 @@ export class WriteBatcher<Read> {
     trace?: TraceContext,
     sender: Sender | null = null,
   ): void {
-    const isAlone = entry === 'own';
+    const isSlow = command.length > LARGE_BYTES || scanCost > 0;
+    const isAlone = entry === 'own' || (isSlow && this.#gathering === 'unordered');
     this.#inFlight++;
     this.proposals.pending++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
     this.#batch.add(command, respond, isLightClient, scanCost, sender);
     if (trace !== undefined) this.#batch.trace(trace);
-    if (!this.#gathering) this.#submit();
+    if (this.#gathering === null) this.#submit();
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
   }
 
@@ -223,7 +230,7 @@ export class WriteBatcher<Read> {
         bulkThrottle.afterWrite(since, () => semaphore.ended(cost)),
       );
     };
-    if (!semaphore.take(cost, begin)) this.#blockedLane = lane;
+    if (!semaphore.take(cost, begin) && this.#gathering !== 'unordered') this.#blockedLane = lane;
   }
 
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd?: () => void): void {

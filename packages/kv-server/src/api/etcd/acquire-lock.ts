@@ -1,10 +1,10 @@
-import type { CallContext } from '../grpc/method.ts';
+import { pastDeadline, type CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import { grant, renew } from './lease.ts';
 import * as messages from './messages.ts';
-import { pastDeadline, pastLogin, type EtcdStore } from './store.ts';
+import { pastLogin, type EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);

@@ -11,8 +11,8 @@ const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
  */
 export class HistoryPins {
   readonly #machine: KvStateMachine;
-  /** The oldest first. */
-  readonly #pins = new Set<{ readonly since: number }>();
+  /** The number of pins at each revision, the oldest first. */
+  readonly #pins = new Map<number, number>();
 
   constructor(machine: KvStateMachine) {
     this.#machine = machine;
@@ -23,15 +23,27 @@ export class HistoryPins {
    * stays in memory.
    */
   async during<Result>(run: () => Promise<Result>): Promise<Result> {
-    const pin = { since: this.#machine.store.since };
-    this.#pins.add(pin);
-    this.#updateStore();
+    const pin = this.pin();
     try {
       return await run();
     } finally {
-      this.#pins.delete(pin);
-      this.#updateStore();
+      this.unpin(pin);
     }
+  }
+
+  /** Pins the history until {@link unpin} is called with the returned revision. */
+  pin(): number {
+    const { since } = this.#machine.store;
+    this.#pins.set(since, (this.#pins.get(since) ?? 0) + 1);
+    this.#updateStore();
+    return since;
+  }
+
+  unpin(since: number): void {
+    const others = (this.#pins.get(since) ?? 0) - 1;
+    if (others > 0) this.#pins.set(since, others);
+    else this.#pins.delete(since);
+    this.#updateStore();
   }
 
   /**
@@ -45,7 +57,6 @@ export class HistoryPins {
   }
 
   #updateStore(): void {
-    const [oldest] = this.#pins;
-    this.#machine.store.heldFrom = oldest?.since ?? Infinity;
+    this.#machine.store.heldFrom = this.#pins.keys().next().value ?? Infinity;
   }
 }

@@ -1,21 +1,28 @@
-import type { Outcome, Transaction } from '@seaworthy/client/wire';
+import { encodeTransaction, type Answer, type Outcome, type Transaction } from '@seaworthy/client/wire';
 
-import { unary, type CallContext, type Method } from '../grpc/method.ts';
+import {
+  pastDeadline,
+  unary,
+  unaryWithResponder,
+  type CallContext,
+  type Method,
+  type Responder,
+} from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { only, type Done } from '../shared/store-calls.ts';
+import { doneOf, only } from '../shared/store-calls.ts';
+import { leaseIn } from '../../machine/read-key.ts';
 import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
 import { etcdError, failAfterChange } from './errors.ts';
 import * as messages from './messages.ts';
-import { checkRange, RangePlan } from './range.ts';
-import { isReversed, pastDeadline, type EtcdStore } from './store.ts';
+import { checkRange, isPlainGet, RangePlan } from './range.ts';
+import { isReversed, type EtcdStore } from './store.ts';
 import {
   checkDelete,
   checkPut,
   checkTxn,
   deleteAction,
   deleteResponse,
-  isChange,
   isWriting,
   putAction,
   putResponse,
@@ -29,10 +36,12 @@ const PIECE_KEYS = 2_000;
 /** The methods of `etcdserverpb.KV`. */
 export function kvMethods(store: EtcdStore): Readonly<Record<string, Method>> {
   return {
-    Range: unary(messages.rangeRequest, messages.rangeResponse, (request, call) =>
-      range(store, request, call),
+    Range: unaryWithResponder(messages.rangeRequest, messages.rangeResponse, (request, call, responder) =>
+      startRange(store, request, call, responder),
     ),
-    Put: unary(messages.putRequest, messages.putResponse, (request, call) => put(store, request, call)),
+    Put: unaryWithResponder(messages.putRequest, messages.putResponse, (request, call, responder) =>
+      startPut(store, request, call, responder),
+    ),
     DeleteRange: unary(messages.deleteRequest, messages.deleteResponse, (request, call) =>
       deleteRange(store, request, call),
     ),
@@ -42,6 +51,62 @@ export function kvMethods(store: EtcdStore): Readonly<Record<string, Method>> {
       return { header: store.header() };
     }),
   };
+}
+
+function forward<Response>(promise: Promise<Response>, responder: Responder<Response>): void {
+  promise.then(
+    (response) => responder.respond(response),
+    (error: unknown) => responder.fail(error),
+  );
+}
+
+/** Passes on what `convert` makes of the store's answer. */
+class Converter<Response> implements Responder<Answer> {
+  readonly #responder: Responder<Response>;
+  readonly #convert: (answer: Answer) => Response;
+
+  constructor(responder: Responder<Response>, convert: (answer: Answer) => Response) {
+    this.#responder = responder;
+    this.#convert = convert;
+  }
+
+  respond(answer: Answer): void {
+    try {
+      this.#responder.respond(this.#convert(answer));
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  fail(error: unknown): void {
+    this.#responder.fail(error);
+  }
+}
+
+/** The current value of one key is read with a `get`, which needs no transaction to be encoded and decoded. */
+function startRange(
+  store: EtcdStore,
+  request: messages.RangeRequest,
+  call: CallContext,
+  responder: Responder<messages.RangeResponse>,
+): void {
+  checkRange(request);
+  // A server at level 1 may be empty and waiting to be added. It would answer a `get`, while a query waits.
+  if (!isPlainGet(request) || store.machine.level < 2) return forward(range(store, request, call), responder);
+  const { key, serializable } = request;
+  store.start(
+    { op: 'get', key, serializable },
+    call,
+    new Converter(responder, (answer) => responseToGet(store, key, answer)),
+  );
+}
+
+function responseToGet(store: EtcdStore, key: Uint8Array, answer: Answer): messages.RangeResponse {
+  const header = store.header(answer.revision);
+  if (answer.current === null) return { header, kvs: [], more: false, count: 0 };
+  const { value, createRevision, modRevision, version } = answer.current;
+  const item = { key, value, createRevision, modRevision, version, lease: leaseIn(answer) };
+  return { header, kvs: [store.keyValue(item)], more: false, count: 1 };
 }
 
 export async function range(
@@ -94,17 +159,28 @@ async function read(
   };
 }
 
-export async function put(
+function startPut(
+  store: EtcdStore,
+  request: messages.PutRequest,
+  call: CallContext,
+  responder: Responder<messages.PutResponse>,
+): void {
+  checkPut(request);
+  const { key, value, lease, prev_kv, ignore_value, ignore_lease } = request;
+  if (lease !== 0 || prev_kv || ignore_value || ignore_lease)
+    return forward(putWithOptions(store, request, call), responder);
+  store.start(
+    { op: 'put', key, value },
+    call,
+    new Converter(responder, ({ revision }) => ({ header: store.header(revision) })),
+  );
+}
+
+async function putWithOptions(
   store: EtcdStore,
   request: messages.PutRequest,
   call: CallContext,
 ): Promise<messages.PutResponse> {
-  checkPut(request);
-  const { key, value, lease, prev_kv, ignore_value, ignore_lease } = request;
-  if (lease === 0 && !prev_kv && !ignore_value && !ignore_lease) {
-    const { revision } = await store.execute({ op: 'put', key, value }, call);
-    return { header: store.header(revision) };
-  }
   const { outcomes, revision } = await store.transact(only(putAction(request)), call);
   return { header: store.header(revision), ...putResponse(store, outcomes[0]) };
 }
@@ -183,46 +259,32 @@ export async function txn(
   checkTxn(request, store.service.limitScale);
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request, mayChange);
-  const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {
-    const written = outcomes.some(isChange) ? [] : null;
-    const at = { written, store, call, revision, isChanged: written === null, answered: { bytes: 0 } };
-    const finished = plan.finish(succeeded, outcomes, at);
-    return {
-      header: store.header(revision),
-      ...(await (written === null ? finished : finished.catch(failAfterChange))),
-    };
+  // Pin the history first: the transaction may delete more than the history retains, and must still return
+  // what it read before.
+  let pin = mayChange ? store.history.pin() : null;
+  const run = (transaction: Transaction): Promise<Answer> => {
+    const body = encodeTransaction(transaction);
+    return store.execute(
+      mayChange ? { op: 'txn', body } : { op: 'query', body, serializable: isSerializable(request) },
+      call,
+    );
   };
-  const run = async (
-    transaction: Transaction,
-    respond: (done: Done) => Promise<messages.TxnResponse>,
-  ): Promise<messages.TxnResponse> => {
-    // Pin the history first: the transaction may delete more than the history retains, and must still return
-    // what it read before.
-    if (mayChange)
-      return await store.history.during(async () => await respond(await store.transact(transaction, call)));
-    const done = await store.query(transaction, isSerializable(request), call);
-    return await store.history.during(() => respond(done));
-  };
-  const runWithoutReads = (): Promise<messages.TxnResponse> =>
-    run(withoutReads(plan.transaction), async (done) => {
-      const outcomes = withUnreadRanges(plan.transaction, done.succeeded, done.outcomes);
-      return await new PreviousKeys(store, call, done.revision).addTo(
-        await finish({ ...done, outcomes }),
-        request,
-      );
-    });
-  if (isAnswerLarge) return await runWithoutReads();
-  let hasRun = false;
   try {
-    return await run(plan.transaction, (done) => {
-      hasRun = true;
-      return finish(done);
-    });
-  } catch (error) {
-    // A page that is read after the transaction may be refused too, which must not repeat its writes.
-    if (hasRun || !isAnswerTooLarge(error)) throw error;
+    const whole = isAnswerLarge ? null : await run(plan.transaction).catch(nullIfTooLarge);
+    const { succeeded, revision, outcomes } = doneOf(whole ?? (await run(withoutReads(plan.transaction))));
+    pin ??= store.history.pin();
+    if (whole !== null) return await plan.respond(call, { succeeded, revision, outcomes });
+    const unread = withUnreadRanges(plan.transaction, succeeded, outcomes);
+    const response = await plan.respond(call, { succeeded, revision, outcomes: unread });
+    return await new PreviousKeys(store, call, revision).addTo(response, request);
+  } finally {
+    if (pin !== null) store.history.unpin(pin);
   }
-  return await runWithoutReads();
+}
+
+function nullIfTooLarge(error: unknown): null {
+  if (isAnswerTooLarge(error)) return null;
+  throw error;
 }
 
 /** A transaction is serializable if all its operations are serializable ranges. */

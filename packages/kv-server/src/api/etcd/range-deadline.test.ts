@@ -2,9 +2,9 @@ import { expect, it, vi } from 'vitest';
 
 import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import { pastDeadline } from '../grpc/method.ts';
 import { range } from './kv.ts';
 import { rangeRequest } from './messages.ts';
-import { pastDeadline } from './store.ts';
 
 const REQUEST = rangeRequest.complete({ key: Buffer.from('a'), range_end: Buffer.from('z') });
 

@@ -26,6 +26,7 @@ const BASE_RESERVATION_BYTES = 16 * 1_048_576;
 const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer (--memory-bytes)';
 const KEYS_PER_TICK = 4_096;
 const NOTHING = new Uint8Array(0);
+const RESERVE_NOTHING = (): void => undefined;
 
 export function checkRange({ key }: RangeRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
@@ -41,7 +42,7 @@ export class RangePlan {
   readonly #isSorted: boolean;
   readonly #isWhole: boolean;
   /** Reserves memory for encoding the answer. */
-  #reserve: (bytes: number) => void = () => undefined;
+  #reserve: (bytes: number) => void = RESERVE_NOTHING;
   /** Whether the transaction of this range has changed keys. */
   #hasChanged = false;
   /** The action that reads the first page. */
@@ -70,6 +71,14 @@ export class RangePlan {
     };
   }
 
+  /** {@link finish} without a promise for a plain read of one key; null for any other range. */
+  finishSingle(store: EtcdStore, outcome: Outcome): RangeResponse | null {
+    const { items, count, next } = outcome as Got;
+    return next === null && isPlainGet(this.#request)
+      ? { kvs: items.map(store.keyValue), more: false, count }
+      : null;
+  }
+
   /**
    * Builds the response from the first page, read at `revision`, and reads the remaining pages. If the
    * range's transaction created that revision, `written` has the ranges that it changed before this action.
@@ -91,7 +100,7 @@ export class RangePlan {
     const { want, limit } = this.action;
     // The remaining keys are only counted, which takes no memory.
     const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
-    if (isCounting) return await store.history.during(() => readRest(() => undefined));
+    if (isCounting) return await store.history.during(() => readRest(RESERVE_NOTHING));
     const answer = await store.history.during(() =>
       store.headroom.withReservation(BASE_RESERVATION_BYTES, readRest),
     );
@@ -262,9 +271,16 @@ function endsBefore({ key: from, end }: KeyRange, key: Uint8Array): boolean {
 
 export function isFiltered(request: RangeRequest): boolean {
   const { min_mod_revision, max_mod_revision, min_create_revision, max_create_revision } = request;
-  return [min_mod_revision, max_mod_revision, min_create_revision, max_create_revision].some(
-    (revision) => Number(revision) !== 0,
+  return (
+    min_mod_revision !== 0 || max_mod_revision !== 0 || min_create_revision !== 0 || max_create_revision !== 0
   );
+}
+
+/** Whether a request asks for the current value of one key. An order makes no difference then. */
+export function isPlainGet(request: RangeRequest): boolean {
+  const { range_end, revision, limit, keys_only, count_only } = request;
+  const isCurrentKey = range_end.length === 0 && revision === 0;
+  return isCurrentKey && (limit === 0 || limit === 1) && !keys_only && !count_only && !isFiltered(request);
 }
 
 function filtered(items: readonly KeyItem[], request: RangeRequest): readonly KeyItem[] {

@@ -1,16 +1,11 @@
-import {
-  type Answer,
-  commandBytes,
-  encodeCommand,
-  type ErrorCode,
-  type ErrorReply,
-  type IdempotencyKey,
-  type KeyItem,
-  type KeyRange,
-  NO_SESSION,
-  type Reply,
-  type Request,
-  type Transaction,
+import type {
+  Answer,
+  ErrorCode,
+  ErrorReply,
+  KeyItem,
+  KeyRange,
+  Request,
+  Transaction,
 } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 import { pause } from '@seaworthy/replica/internal';
@@ -20,17 +15,16 @@ import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { CLIENT_GONE, TOO_MANY_WRITES } from '../../service/refusals.ts';
-import type { CallContext } from '../grpc/method.ts';
+import type { CallContext, Responder } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
-import { deadlineExceeded } from '../grpc/status.ts';
 import { query, transact, type Done } from '../shared/store-calls.ts';
-import { codeOf, errorOf, etcdError } from './errors.ts';
+import { codeOf, etcdError } from './errors.ts';
+import { Execution, RETRY_MS, TIMEOUT_MS, type ExecutionHost } from './execution.ts';
 import { HistoryPins } from './history-pins.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
-import { WriteDeduplicator, type IdempotentWrite } from './write-deduplicator.ts';
+import { WriteDeduplicator } from './write-deduplicator.ts';
 
 export interface EtcdStoreOptions {
   readonly service: KvService;
@@ -39,20 +33,6 @@ export interface EtcdStoreOptions {
   readonly location: () => NodeLocation;
   readonly headroom?: Headroom;
 }
-
-/** How long a request waits for a leader; enough for an election. */
-const TIMEOUT_MS = 7_000;
-const RETRY_MS = 25;
-/**
- * Attempts after a brief `busy`, such as when a server that has just started learns that writes need
- * authentication.
- */
-const ATTEMPTS = 3;
-/** Errors of a retried write that do not reveal whether the first attempt took effect. */
-const INCONCLUSIVE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  ...(['outcome_unknown', 'busy', 'not_leader', 'upgrade_incomplete', 'shutting_down'] as const),
-  ...(['session_expired', 'permission_denied', 'unauthenticated'] as const),
-]);
 
 /**
  * Adapts the store to etcd's services, and retries requests across leader changes. A new etcd is at revision
@@ -65,8 +45,9 @@ export class EtcdStore {
   readonly history: HistoryPins;
   readonly headroom: Headroom;
   readonly #location: () => NodeLocation;
-  readonly #retryQueue: WriteRetryQueue;
-  readonly #deduplicator = new WriteDeduplicator();
+  readonly #host: ExecutionHost;
+  /** The ids in the header of every response, with the names that they were made from. */
+  #ids = { node: '', cluster: '', memberId: memberIdOf(''), clusterId: idOf('cluster ') };
   readonly #startedAt: number;
   #firstLeader: Promise<void> | null = null;
 
@@ -78,7 +59,14 @@ export class EtcdStore {
     this.#startedAt = clock.monotonicNow();
     this.history = new HistoryPins(machine);
     this.#location = location;
-    this.#retryQueue = new WriteRetryQueue(clock, (bytes) => !service.isFull(bytes));
+    this.#host = {
+      service,
+      machine,
+      clock,
+      retryQueue: new WriteRetryQueue(clock, (bytes) => !service.isFull(bytes)),
+      deduplicator: new WriteDeduplicator(),
+      isTransient: (refusal, call) => this.isTransient(refusal, call),
+    };
   }
 
   get memberId(): bigint {
@@ -88,12 +76,10 @@ export class EtcdStore {
   /** `revision` is in this store's numbering. */
   header(revision: number = this.machine.revision): Header {
     const { node, cluster, term } = this.#location();
-    return {
-      cluster_id: idOf(`cluster ${cluster}`),
-      member_id: memberIdOf(node),
-      revision: revision + 1,
-      raft_term: term,
-    };
+    if (node !== this.#ids.node || cluster !== this.#ids.cluster)
+      this.#ids = { node, cluster, memberId: memberIdOf(node), clusterId: idOf(`cluster ${cluster}`) };
+    const { clusterId, memberId } = this.#ids;
+    return { cluster_id: clusterId, member_id: memberId, revision: revision + 1, raft_term: term };
   }
 
   /** The id by which etcd's clients know a lease. */
@@ -162,117 +148,14 @@ export class EtcdStore {
   }
 
   /** Rejects with a `GrpcError`. */
-  async execute(operation: Request, call: CallContext): Promise<Answer> {
+  execute(operation: Request, call: CallContext): Promise<Answer> {
+    return new Promise((respond, fail) => this.start(operation, call, { respond, fail }));
+  }
+
+  /** {@link execute} without a promise. Throws a `GrpcError` if the call needs a leader and there is none. */
+  start(operation: Request, call: CallContext, responder: Responder<Answer>): void {
     this.checkLeader(call);
-    const write = operation.op === 'query' ? null : await this.#beginWrite(call);
-    try {
-      return await this.#repeat(operation, call, write);
-    } catch (error) {
-      if (operation.op !== 'query' && this.service.leader === null) this.service.countLeaderlessWrite();
-      throw error;
-    } finally {
-      write?.finish();
-    }
-  }
-
-  async #beginWrite({ caller }: CallContext): Promise<IdempotentWrite | null> {
-    const { service, machine } = this;
-    const user = machine.access.isOn ? await service.privileges.userOf(caller) : null;
-    return this.#deduplicator.begin(user, async () => {
-      const reply = await new Promise<Reply>((resolve) =>
-        service.execute(encodeCommand({ op: 'open-session' }), resolve, { caller, forwardWrites: true }),
-      );
-      return reply.ok ? reply.answer.session : null;
-    });
-  }
-
-  async #repeat(operation: Request, call: CallContext, write: IdempotentWrite | null): Promise<Answer> {
-    const { clock } = this;
-    const endsAt = clock.monotonicNow() + TIMEOUT_MS;
-    const fail = (why: ErrorReply): never => {
-      throw errorOf(why, call.caller.authorization !== undefined);
-    };
-    let idempotencyKey = write?.idempotencyKey ?? NO_SESSION;
-    /** The error of an earlier attempt whose outcome is unknown. */
-    let unknown: ErrorReply | null = null;
-    for (let attempts = 1; ; attempts++) {
-      // A write with an unknown outcome is retried past the client's deadline: a lock must know whether it
-      // has a key to delete.
-      const attemptCall = unknown === null ? call : pastDeadline(call);
-      const { result, isFull } = await this.#attempt(operation, idempotencyKey, attemptCall, endsAt);
-      if (!('code' in result)) return result;
-      const code = codeOf(result);
-      const isLate = clock.monotonicNow() >= endsAt;
-      if (code === 'outcome_unknown' && idempotencyKey.session !== 0) unknown = result;
-      if (unknown !== null) {
-        // If the first attempt took effect, the session returns its result again, so any conclusive error is
-        // final.
-        if (!INCONCLUSIVE.has(code)) fail(result);
-        if (isLate || call.needsLeader || code === 'session_expired') fail(unknown);
-      } else if (result === TOO_MANY_WRITES && !isFull) {
-        // Wide transactions have their own queue, so other writes need not wait for them.
-        if (isLate || !this.#retryQueue.hasCapacityFor(commandBytes(operation))) fail(result);
-      } else if (
-        idempotencyKey.session !== 0 &&
-        (code === 'session_expired' || (code === 'busy' && !isFull))
-      ) {
-        if (code === 'session_expired') write?.lose();
-        // The session has expired or holds too many results: retry without it.
-        idempotencyKey = NO_SESSION;
-        continue;
-      } else if (isFull && !isLate && this.#retryQueue.hasCapacityFor(commandBytes(operation))) {
-        this.#retryQueue.close();
-        continue;
-      } else {
-        const isBriefly = code === 'busy' && !isFull && attempts < ATTEMPTS;
-        if (isLate || !(isBriefly || this.isTransient(result, call))) fail(result);
-      }
-      await pause(clock, RETRY_MS);
-    }
-  }
-
-  /**
-   * `isFull`: whether the write was refused because the write queue is full, as opposed to other causes of
-   * `busy`.
-   */
-  async #attempt(
-    operation: Request,
-    idempotencyKey: IdempotencyKey,
-    { caller, whenWritable, isCancelled, isDivisible = false }: CallContext,
-    endsAt: number,
-  ): Promise<{ readonly result: Answer | ErrorReply; readonly isFull: boolean }> {
-    const { service } = this;
-    const isWrite = operation.op !== 'query';
-    const bytes = commandBytes(operation);
-    return await new Promise((resolve, reject) => {
-      const respond = (reply: Reply): void => {
-        if (reply.ok) return resolve({ result: reply.answer, isFull: false });
-        if (reply.refusal === CLIENT_GONE) return reject(deadlineExceeded());
-        const isFull = isWrite && reply.refusal.code === 'busy' && service.isFull(bytes);
-        resolve({ result: reply.refusal, isFull });
-      };
-      const run = (): void => {
-        // The retry queue calls this from a timer, where an exception would end the process.
-        try {
-          if (isCancelled?.() === true) throw deadlineExceeded();
-          service.execute(encodeCommand(operation, idempotencyKey), respond, {
-            caller,
-            forwardWrites: true,
-            isWide: !isDivisible,
-            whenWritable,
-            isCancelled,
-          });
-        } catch (error) {
-          reject(error instanceof Error ? error : new Error(String(error)));
-        }
-      };
-      const giveUp = (): void => {
-        const result = service.refused(TOO_MANY_WRITES);
-        resolve({ result, isFull: false });
-      };
-      if (isWrite) this.#retryQueue.enter({ bytes, endsAt, run, giveUp });
-      else run();
-    });
+    new Execution(this.#host, operation, call, responder).start();
   }
 
   /**
@@ -319,11 +202,6 @@ export function isTransient(code: ErrorCode, { needsLeader }: CallContext): bool
  */
 export function pastLogin(call: CallContext): CallContext {
   return { ...call, caller: { ...call.caller, outlivesLogin: true } };
-}
-
-/** The context for work that must finish even if the client has cancelled or its deadline has passed. */
-export function pastDeadline(call: CallContext): CallContext {
-  return { ...call, isCancelled: () => false, whenWritable: (run) => call.whenWritable(() => run(true)) };
 }
 
 const EMPTY = new Uint8Array(0);

@@ -10,8 +10,9 @@ import {
 import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
+import type { Done } from '../shared/store-calls.ts';
 import { checkKeysDiffer } from './distinct-keys.ts';
-import { etcdError } from './errors.ts';
+import { etcdError, failAfterChange } from './errors.ts';
 import { isLeaseId, numberOfLease } from './lease-ids.ts';
 import type {
   Compare,
@@ -19,6 +20,7 @@ import type {
   DeleteResponse,
   PutRequest,
   PutResponse,
+  RangeResponse,
   RequestOp,
   ResponseOp,
   TxnRequest,
@@ -48,14 +50,10 @@ export function checkPut({ key, value, lease, ignore_value, ignore_lease }: PutR
 
 export function putAction(request: PutRequest): Action {
   const { key, value, lease, prev_kv, ignore_value, ignore_lease } = request;
-  return {
-    do: 'put',
-    key,
-    value,
-    lease: leaseOf(lease),
-    previous: prev_kv,
-    ...(ignore_value || ignore_lease ? { keeps: { value: ignore_value, lease: ignore_lease } } : {}),
-  };
+  const action = { do: 'put', key, value, lease: leaseOf(lease), previous: prev_kv } as const;
+  return ignore_value || ignore_lease
+    ? { ...action, keeps: { value: ignore_value, lease: ignore_lease } }
+    : action;
 }
 
 export function putResponse(store: EtcdStore, outcome: Outcome | undefined): PutResponse {
@@ -109,14 +107,13 @@ function checkParts(
   }
 }
 
-/**
- * An etcd operation as an action of this store, with the function that builds its response from the outcome.
- */
+/** An etcd operation as an action of this store, with the plan that a range or a nested transaction needs for its response. */
 interface Step {
   readonly action: Action;
-  readonly finish: (outcome: Outcome, at: Finishing) => Promise<ResponseOp>;
+  readonly plan: RangePlan | TxnPlan | null;
 }
 
+/** What is known while the responses to the operations of a transaction are built, one after another. */
 interface Finishing {
   readonly store: EtcdStore;
   readonly call: CallContext;
@@ -126,30 +123,32 @@ interface Finishing {
    * Whether the header shows `revision`. Operations before the transaction's first change show the previous
    * revision.
    */
-  readonly isChanged: boolean;
+  isChanged: boolean;
   /** The ranges written so far; null if the transaction changed nothing. */
   readonly written: KeyRange[] | null;
   /** The bytes that ranges have returned so far. */
-  readonly answered: { bytes: number };
+  answeredBytes: number;
 }
 
 /** Whether a transaction may change something. */
 export function isWriting({ success, failure }: TxnRequest): boolean {
-  return [...success, ...failure].some(
-    ({ request_put, request_delete_range, request_txn }) =>
-      request_put !== undefined ||
-      request_delete_range !== undefined ||
-      (request_txn !== undefined && isWriting(request_txn)),
-  );
+  return success.some(isWrite) || failure.some(isWrite);
+}
+
+function isWrite({ request_put, request_delete_range, request_txn }: RequestOp): boolean {
+  if (request_put !== undefined || request_delete_range !== undefined) return true;
+  return request_txn !== undefined && isWriting(request_txn);
 }
 
 /** Translates an etcd transaction to one of this store, and its outcomes back. */
 export class TxnPlan {
+  readonly #store: EtcdStore;
   readonly #compare: readonly Comparison[];
   readonly #then: readonly Step[];
   readonly #else: readonly Step[];
 
   constructor(store: EtcdStore, { compare, success, failure }: TxnRequest, isWriting: boolean) {
+    this.#store = store;
     this.#compare = compare.map(comparisonOf);
     this.#then = success.map((operation) => stepOf(store, operation, isWriting));
     this.#else = failure.map((operation) => stepOf(store, operation, isWriting));
@@ -167,21 +166,41 @@ export class TxnPlan {
     };
   }
 
-  async finish(succeeded: boolean, outcomes: readonly Outcome[], at: Finishing): Promise<TxnResponse> {
-    const responses: ResponseOp[] = [];
-    let { isChanged } = at;
-    for (const [position, { action, finish }] of (succeeded ? this.#then : this.#else).entries()) {
-      const outcome = outcomes[position] as Outcome;
-      const hasChanged = isChanged || isChange(outcome);
-      // A nested transaction starts from the state before its own changes.
-      responses.push(
-        await finish(outcome, { ...at, isChanged: outcome.did === 'choose' ? isChanged : hasChanged }),
-      );
-      isChanged = hasChanged;
-      if (action.do === 'put') at.written?.push({ key: action.key, end: null });
-      if (action.do === 'delete') at.written?.push(action.range);
+  /** Builds the response, and reads the remaining pages of its ranges. */
+  async respond(call: CallContext, { succeeded, outcomes, revision }: Done): Promise<TxnResponse> {
+    const store = this.#store;
+    const written = outcomes.some(isChange) ? [] : null;
+    const at = { written, store, call, revision, isChanged: written === null, answeredBytes: 0 };
+    try {
+      return {
+        header: store.header(revision),
+        succeeded,
+        responses: await this.#responses(succeeded, outcomes, at),
+      };
+    } catch (error) {
+      if (written !== null) failAfterChange(error);
+      throw error;
     }
-    return { succeeded, responses };
+  }
+
+  async #responses(succeeded: boolean, outcomes: readonly Outcome[], at: Finishing): Promise<ResponseOp[]> {
+    const responses: ResponseOp[] = [];
+    for (const { action, plan } of succeeded ? this.#then : this.#else) {
+      const outcome = outcomes[responses.length] as Outcome;
+      if (plan instanceof TxnPlan) {
+        const nested = outcome as Extract<Outcome, { did: 'choose' }>;
+        const inner = await plan.#responses(nested.succeeded, nested.outcomes, at);
+        responses.push({ response_txn: { header: {}, succeeded: nested.succeeded, responses: inner } });
+      } else if (plan === null) responses.push(writeResponse(action, outcome, at));
+      else {
+        checkAnswered(at);
+        const found =
+          plan.finishSingle(at.store, outcome) ??
+          (await plan.finish(at.store, at.call, outcome, at.revision, at.written));
+        responses.push(rangeResponse(found, at));
+      }
+    }
+    return responses;
   }
 }
 
@@ -189,46 +208,37 @@ function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step 
   const { request_range, request_put, request_delete_range, request_txn } = request;
   if (request_range !== undefined) {
     const plan = new RangePlan(store, request_range, isWriting);
-    return {
-      action: plan.action,
-      finish: async (outcome, at) => {
-        checkAnswered(at);
-        const found = await plan.finish(at.store, at.call, outcome, at.revision, at.written);
-        for (const { key, value } of found.kvs ?? [])
-          at.answered.bytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-        return { response_range: { header: headerAt(at), ...found } };
-      },
-    };
+    return { action: plan.action, plan };
   }
-  if (request_put !== undefined)
-    return {
-      action: putAction(request_put),
-      finish: (outcome, at) =>
-        Promise.resolve({ response_put: { header: headerAt(at), ...putResponse(store, outcome) } }),
-    };
-  if (request_delete_range !== undefined)
-    return {
-      action: deleteAction(request_delete_range),
-      finish: (outcome, at) =>
-        Promise.resolve({
-          response_delete_range: { header: headerAt(at), ...deleteResponse(store, outcome) },
-        }),
-    };
+  if (request_put !== undefined) return { action: putAction(request_put), plan: null };
+  if (request_delete_range !== undefined) return { action: deleteAction(request_delete_range), plan: null };
   const plan = new TxnPlan(store, request_txn ?? { compare: [], success: [], failure: [] }, isWriting);
-  return {
-    action: { do: 'choose', first: true, ...plan.transaction },
-    finish: async (outcome, at) => {
-      const { succeeded, outcomes } = outcome as Extract<Outcome, { did: 'choose' }>;
-      return { response_txn: { header: {}, ...(await plan.finish(succeeded, outcomes, at)) } };
-    },
-  };
+  return { action: { do: 'choose', first: true, ...plan.transaction }, plan };
+}
+
+/** The response to a put or a deletion, which is noted in `at`. */
+function writeResponse(action: Action, outcome: Outcome, at: Finishing): ResponseOp {
+  at.isChanged ||= isChange(outcome);
+  const header = headerAt(at);
+  if (action.do === 'put') {
+    at.written?.push({ key: action.key, end: null });
+    return { response_put: { header, prev_kv: putResponse(at.store, outcome).prev_kv } };
+  }
+  if (action.do === 'delete') at.written?.push(action.range);
+  return { response_delete_range: { header, ...deleteResponse(at.store, outcome) } };
+}
+
+function rangeResponse({ kvs, more, count }: RangeResponse, at: Finishing): ResponseOp {
+  for (const { key, value } of kvs ?? [])
+    at.answeredBytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  return { response_range: { header: headerAt(at), kvs, more, count } };
 }
 
 /** Without this limit, a request of 10 KB could have the node hold a thousand copies of the store. */
-function checkAnswered({ answered, store }: Finishing): void {
-  if (answered.bytes <= MAX_REPEATED_BYTES) return;
+function checkAnswered({ answeredBytes, store }: Finishing): void {
+  if (answeredBytes <= MAX_REPEATED_BYTES) return;
   const most = MAX_REPEATED_BYTES + 2 * store.machine.heldBytes;
-  if (answered.bytes > most)
+  if (answeredBytes > most)
     throw new GrpcError(
       'resourceExhausted',
       `the transaction was carried out, but its ranges return more than ${most} bytes; set limits`,
@@ -236,7 +246,7 @@ function checkAnswered({ answered, store }: Finishing): void {
 }
 
 /** Whether an action changed any key. */
-export function isChange(outcome: Outcome): boolean {
+function isChange(outcome: Outcome): boolean {
   if (outcome.did === 'choose') return outcome.outcomes.some(isChange);
   return outcome.did === 'put' || (outcome.did === 'delete' && outcome.deleted > 0);
 }

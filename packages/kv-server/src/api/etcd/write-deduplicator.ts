@@ -5,11 +5,9 @@ const MAX_USERS = 256;
 
 /** A write that takes effect once, however often it is retried with its idempotency key. */
 export interface IdempotentWrite {
+  readonly user: string | null;
+  readonly session: Session;
   readonly idempotencyKey: IdempotencyKey;
-  /** Call when the write will not be retried again. */
-  readonly finish: () => void;
-  /** Call when the store reports that the session has expired. */
-  readonly lose: () => void;
 }
 
 /**
@@ -26,15 +24,19 @@ export class WriteDeduplicator {
     const session = this.#sessions.get(user);
     if (session === undefined) this.#open(user, open);
     if (session === undefined || session === null) return null;
-    const lose = (): void => {
-      if (this.#sessions.get(user) === session) this.#sessions.delete(user);
-    };
-    if (session.exhausted) {
-      lose();
-      return null;
-    }
-    const idempotencyKey = session.begin();
-    return { idempotencyKey, finish: () => session.finish(idempotencyKey.sequence), lose };
+    if (!session.exhausted) return { user, session, idempotencyKey: session.begin() };
+    this.#sessions.delete(user);
+    return null;
+  }
+
+  /** Call when the write will not be retried again. */
+  finish({ session, idempotencyKey }: IdempotentWrite): void {
+    session.finish(idempotencyKey.sequence);
+  }
+
+  /** Call when the store reports that the session of the write has expired. */
+  lose({ user, session }: IdempotentWrite): void {
+    if (this.#sessions.get(user) === session) this.#sessions.delete(user);
   }
 
   #open(user: string | null, open: () => Promise<number | null>): void {

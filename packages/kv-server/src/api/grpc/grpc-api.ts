@@ -60,6 +60,7 @@ export class GrpcApi {
       clock,
       maxStreams: service.limits.inFlight,
       postpones: (piece) => priority?.postpones(socket, piece) === true,
+      together: (read) => service.togetherUnordered(read),
       onRequest: (stream, headers) => connection.begin(stream, headers),
       onWritable: () => connection.onWritable(),
       onInternal,

@@ -1,9 +1,11 @@
 import { VirtualClock } from '@seaworthy/core/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { RequestMemory } from '../../admission/request-memory.ts';
 import { MethodMeter } from '../../health/grpc-meter.ts';
 import { GrpcCall, type GrpcCallOptions } from './grpc-call.ts';
+import { MessageType } from './message-type.ts';
+import { unaryWithResponder } from './method.ts';
 
 it.each([
   { timeoutMs: Infinity, progressMs: 0, endsAt: 7_000, message: 'request timed out' },
@@ -31,3 +33,24 @@ it.each([
     expect(trailers).toContain(message);
   },
 );
+
+it('sends its status only after the frame in which the client ends its side', () => {
+  const clock = new VirtualClock();
+  const empty = new MessageType({});
+  const stream = { isHalfClosed: false, begin: vi.fn(), write: vi.fn(), end: vi.fn(), answer: vi.fn() };
+  const call = new GrpcCall({
+    api: { clock, service: { limitScale: 1 } },
+    stream,
+    method: unaryWithResponder(empty, empty, (_request, _context, responder) => responder.respond({})),
+    meter: new MethodMeter('/a/b', { kind: 'unary' }),
+    headers: { timeoutMs: Infinity },
+    onMessage: () => undefined,
+    onOver: () => undefined,
+  } as unknown as GrpcCallOptions);
+  call.onData(empty.encodeFramed({}));
+  call.onEnd();
+  expect(stream.write).toHaveBeenCalledOnce();
+  expect(stream.end).not.toHaveBeenCalled();
+  clock.runDeferred();
+  expect(stream.end).toHaveBeenCalledOnce();
+});

@@ -4,9 +4,9 @@ import type { CallHeaders } from './grpc-connection.ts';
 import { encodeHeaders } from './http2/hpack.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { encodeLong, isLong } from './long-message.ts';
-import { MessageReader, noMemory, UNCOUNTED_BYTES } from './message-reader.ts';
+import { MessageReader, noMemory, UNCOUNTED_BYTES, wholeMessageIn } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
-import type { CallContext, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
+import type { CallContext, Incoming, Method, Outgoing, Responder, UnaryMethod } from './method.ts';
 import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError, type GrpcCode } from './status.ts';
 
 export interface GrpcCallOptions {
@@ -59,15 +59,16 @@ export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
 }
 
 /** One call, from its first message to its status. */
-export class GrpcCall implements StreamListener, Outgoing {
+export class GrpcCall implements StreamListener, Outgoing, Responder {
   readonly #options: GrpcCallOptions;
-  readonly #reader: MessageReader;
+  /** Null until a message is compressed or does not come in one piece. */
+  #reader: MessageReader | null = null;
   readonly #begunAt: number;
   /** The client's deadline. */
   readonly #deadline: number;
   #endsAt: number;
   #incoming: Incoming | null = null;
-  #onGone: () => void = () => undefined;
+  #onGone: (() => void) | null = null;
   #hasBegun = false;
   #hasHead = false;
   #isOver = false;
@@ -76,18 +77,11 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   constructor(options: GrpcCallOptions) {
     const { api, headers } = options;
-    const { clock, service } = api;
     this.#options = options;
-    const now = clock.monotonicNow();
+    const now = api.clock.monotonicNow();
     this.#begunAt = now;
     this.#deadline = now + headers.timeoutMs;
     this.#endsAt = this.isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
-    this.#reader = new MessageReader(
-      service.memory,
-      headers.encoding,
-      (message) => this.#onMessage(message),
-      (error) => this.fail(error),
-    );
   }
 
   /** Whether the call is over, or its deadline has passed and {@link check} has not seen that yet. */
@@ -112,11 +106,24 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   onData(bytes: Buffer): void {
-    if (!this.#isOver) this.#reader.add(bytes);
+    if (this.#isOver) return;
+    const whole = this.#reader === null ? wholeMessageIn(bytes) : null;
+    if (whole === null) (this.#reader ??= this.#newReader()).add(bytes);
+    else this.#onMessage(whole);
+  }
+
+  #newReader(): MessageReader {
+    const { api, headers } = this.#options;
+    return new MessageReader(
+      api.service.memory,
+      headers.encoding,
+      (message) => this.#onMessage(message),
+      (error) => this.fail(error),
+    );
   }
 
   onEnd(): void {
-    const { pending } = this.#reader;
+    const pending = this.#reader?.pending ?? null;
     if (pending === null) this.#onLast();
     else void pending.then(() => this.onEnd());
   }
@@ -126,7 +133,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     // A client resets the stream at its deadline, usually before the periodic check sees it.
     this.#finish(this.isCancelled ? 'deadlineExceeded' : 'canceled');
     this.#incoming?.onGone();
-    this.#onGone();
+    this.#onGone?.();
   }
 
   send(response: unknown): void {
@@ -180,7 +187,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     else refuse(stream, error);
     this.#finish(error.code);
     this.#incoming?.onGone();
-    this.#onGone();
+    this.#onGone?.();
   }
 
   /** Restarts the server's timeout after progress, up to the client's deadline. */
@@ -212,7 +219,8 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   #onLast(): void {
     if (this.#isOver) return;
-    if (this.#reader.isIncomplete) return this.fail(new GrpcError('internal', 'the message is incomplete'));
+    if (this.#reader?.isIncomplete === true)
+      return this.fail(new GrpcError('internal', 'the message is incomplete'));
     if (this.#incoming !== null) this.#incoming.onEnd();
     else if (!this.#hasBegun) this.fail(new GrpcError('internal', 'the call has no message'));
   }
@@ -238,22 +246,46 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   #answer(method: UnaryMethod, encoded: Buffer): void {
-    const { context, stream } = this.#options;
     this.#hasBegun = true;
     const request = method.request.decode(encoded, this.#maxFields);
+    if (method.start === undefined || encoded.length > UNCOUNTED_BYTES)
+      this.#awaitAnswer(method, request, encoded.length);
+    else method.start(request, this.#options.context, this);
+  }
+
+  #awaitAnswer(method: UnaryMethod, request: unknown, bytes: number): void {
     const answer = (): Promise<unknown> =>
-      method.answer(request, context, (listener) => (this.#onGone = listener));
-    (encoded.length > UNCOUNTED_BYTES ? this.#withMemory(encoded.length, answer) : answer())
-      .then((response) => {
-        if (this.#isOver) return;
-        if (isLong(response)) return this.#answerInSteps(response as Record<string, unknown>);
-        const message = method.response.encodeFramed(response as object);
-        // Write before the next query runs, whose backpressure check must count this response.
+      method.answer(request, this.#options.context, (listener) => (this.#onGone = listener));
+    (bytes > UNCOUNTED_BYTES ? this.#withMemory(bytes, answer) : answer()).then(
+      (response) => this.respond(response),
+      (error: unknown) => this.fail(error),
+    );
+  }
+
+  /** Sends the response of a unary call. */
+  respond(response: unknown): void {
+    if (this.#isOver) return;
+    const { api, method, stream, meter } = this.#options;
+    try {
+      if (isLong(response)) return this.#respondInSteps(response as Record<string, unknown>);
+      const message = method.response.encodeFramed(response as object);
+      // Write before the next query runs, whose backpressure check must count this response.
+      if (stream.isHalfClosed) {
         stream.answer(HEAD, message, DONE);
-        this.#options.meter.sentBytes += message.length;
+        meter.sentBytes += message.length;
         return this.#finish('ok');
-      })
-      .catch((error: unknown) => this.fail(error));
+      }
+      // Some clients end their side in a frame of its own. A status before that frame would reset their stream.
+      this.#begin();
+      this.#write(message);
+      api.clock.defer(() => this.end());
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  #respondInSteps(response: Record<string, unknown>): void {
+    this.#answerInSteps(response).catch((error: unknown) => this.fail(error));
   }
 
   /**
@@ -299,7 +331,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     // Writing the status can close the connection, which ends the call first.
     if (!this.#isOver) meter.end(code, api.clock.monotonicNow() - this.#begunAt);
     this.#isOver = true;
-    this.#reader.close();
+    this.#reader?.close();
     this.#options.onOver(this);
   }
 }

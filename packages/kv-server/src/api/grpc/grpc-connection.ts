@@ -5,6 +5,7 @@ import type { Cancel } from '@seaworthy/core';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { ReplyBackpressure, type RunQuery } from '../../admission/reply-backpressure.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
+import { rememberLast } from '../../util/remember-last.ts';
 import type { Header } from './http2/hpack.ts';
 import { encodeHeaders } from './http2/hpack.ts';
 import type { Http2Session } from './http2/session.ts';
@@ -46,6 +47,7 @@ export class GrpcConnection implements TrackedConnection {
   readonly #backpressure: ReplyBackpressure;
   /** Queries that are postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, RunQuery[]>();
+  readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
   #session: Http2Session | null = null;
   #lastRequestAt: number | null = null;
   #holds = 0;
@@ -86,7 +88,7 @@ export class GrpcConnection implements TrackedConnection {
   begin(stream: Http2Stream, headers: readonly Header[]): StreamListener {
     const { clock, methods, service } = this.#options;
     this.#lastRequestAt = clock.monotonicNow();
-    const read = this.#read(headers);
+    const read = this.#readOnce(headers);
     if (Buffer.isBuffer(read)) {
       stream.end(read);
       return IGNORE_STREAM;

@@ -165,6 +165,14 @@ export class MessageReader {
   }
 }
 
+/** The message, if `piece` is exactly one and is not compressed; else null. Most calls need no reader then. */
+export function wholeMessageIn(piece: Buffer): Buffer | null {
+  const length = piece.length - PREFIX_BYTES;
+  const isWhole =
+    length >= 0 && length <= MAX_MESSAGE_BYTES && piece[0] === 0 && piece.readUInt32BE(1) === length;
+  return isWhole ? piece.subarray(PREFIX_BYTES) : null;
+}
+
 export function noMemory(): GrpcError {
   return new GrpcError('resourceExhausted', 'etcdserver: too many requests');
 }

@@ -108,12 +108,22 @@ interface FieldBudget {
   readonly prefix: string;
 }
 
+/** A field as the codec uses it. All have the same properties, so that V8 reads them without a lookup. */
+interface NamedField extends Pick<Field, 'number' | 'kind' | 'isList' | 'isOptional'> {
+  readonly name: string;
+  readonly type: Field['type'];
+}
+
+function nameField(name: string, { number, kind, isList, isOptional, type }: Field): NamedField {
+  return { name, number, kind, isList, isOptional, type };
+}
+
 /** A protobuf message type with its codec. Fields have their JSON names. */
 export class MessageType<All extends Fields = Fields> {
   readonly fields: All;
-  readonly #byNumber = new Map<number, readonly [name: string, field: Field]>();
+  readonly #byNumber = new Map<number, NamedField>();
   /** From the last field to the first, as messages are written. */
-  readonly #backwards: readonly (readonly [name: string, field: Field])[];
+  readonly #backwards: readonly NamedField[];
   readonly #defaults: Readonly<Record<string, unknown>>;
   readonly #tooManyFields: string;
 
@@ -124,9 +134,9 @@ export class MessageType<All extends Fields = Fields> {
   constructor(fields: All, tooManyFields = '') {
     this.fields = fields;
     this.#tooManyFields = tooManyFields;
-    const entries = Object.entries(fields).sort(([, a], [, b]) => a.number - b.number);
-    for (const [name, field] of entries) this.#byNumber.set(field.number, [name, field]);
-    this.#backwards = entries.reverse();
+    const named = Object.entries(fields).map(([name, field]) => nameField(name, field));
+    for (const field of named) this.#byNumber.set(field.number, field);
+    this.#backwards = named.sort((a, b) => b.number - a.number);
     this.#defaults = Object.fromEntries(
       Object.entries(fields).map(([name, field]) => [name, defaultOf(field)]),
     );
@@ -164,20 +174,20 @@ export class MessageType<All extends Fields = Fields> {
   /** @internal */
   read(reader: ProtoReader, depth: number, budget: FieldBudget): unknown {
     if (depth > MAX_MESSAGE_DEPTH) throw malformed('messages that are nested too deep');
-    const read: Record<string, unknown> = { ...this.#defaults };
+    const read: Record<string, unknown> = Object.assign({}, this.#defaults);
     while (!reader.isAtEnd) {
       countField(budget);
       const tag = Number(reader.varint());
-      const known = this.#byNumber.get(Math.floor(tag / 8));
-      if (known === undefined) {
+      const field = this.#byNumber.get(Math.floor(tag / 8));
+      if (field === undefined) {
         reader.skip(tag % 8);
         continue;
       }
-      const [name, field] = known;
+      const { name } = field;
       const isBytes = field.kind === 'bytes' || field.kind === 'string' || field.kind === 'message';
       if (field.isList && !isBytes && tag % 8 === 2) {
         // A packed repeated field.
-        const packed = new ProtoReader(reader.bytes());
+        const packed = reader.nested();
         while (!packed.isAtEnd) {
           countField(budget);
           addTo(read, name, readValue(packed, field, depth, budget));
@@ -194,8 +204,8 @@ export class MessageType<All extends Fields = Fields> {
 
   /** @internal */
   write(draft: Draft<All>): void {
-    for (const [name, field] of this.#backwards) {
-      const value = draft[name] as unknown;
+    for (const field of this.#backwards) {
+      const value = draft[field.name] as unknown;
       if (value === undefined) continue;
       if (!field.isList) {
         if (field.isOptional || !isDefault(value)) writeField(field, value);
@@ -263,7 +273,7 @@ function countField(budget: FieldBudget): void {
     );
 }
 
-function readValue(reader: ProtoReader, field: Field, depth: number, budget: FieldBudget): unknown {
+function readValue(reader: ProtoReader, field: NamedField, depth: number, budget: FieldBudget): unknown {
   switch (field.kind) {
     case 'bytes':
       return reader.bytes();
@@ -279,11 +289,11 @@ function readValue(reader: ProtoReader, field: Field, depth: number, budget: Fie
     case 'bool':
       return reader.varint() !== 0;
     case 'message':
-      return field.type?.().read(new ProtoReader(reader.bytes()), depth + 1, budget);
+      return field.type?.().read(reader.nested(), depth + 1, budget);
   }
 }
 
-function writeField(field: Field, value: unknown): void {
+function writeField(field: NamedField, value: unknown): void {
   const { kind, number } = field;
   const before = writer.length;
   switch (kind) {

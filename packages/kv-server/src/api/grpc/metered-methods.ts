@@ -43,7 +43,8 @@ function meteredUnary(method: UnaryMethod, begin: Begin): UnaryMethod {
       throw error;
     }
   };
-  return { ...method, answer };
+  const { kind, request, response, isLongRunning } = method;
+  return { kind, request, response, isLongRunning, answer };
 }
 
 function meteredStream(method: StreamMethod, begin: Begin): StreamMethod {

@@ -28,6 +28,17 @@ export interface CallContext {
   readonly isCancelled?: () => boolean;
 }
 
+/** The context for work that must finish even if the client has cancelled or its deadline has passed. */
+export function pastDeadline(call: CallContext): CallContext {
+  return { ...call, isCancelled: () => false, whenWritable: (run) => call.whenWritable(() => run(true)) };
+}
+
+/** Takes the outcome of a call in place of a promise. Neither method throws. */
+export interface Responder<Response = unknown> {
+  respond(response: Response): void;
+  fail(error: unknown): void;
+}
+
 /** One request, one response. */
 export interface UnaryMethod {
   readonly kind: 'unary';
@@ -41,6 +52,8 @@ export interface UnaryMethod {
     context: CallContext,
     onGone: (listener: () => void) => void,
   ) => Promise<unknown>;
+  /** The same as `answer` without a promise, for the most frequent methods. May throw a {@link GrpcError}. */
+  readonly start?: (request: unknown, context: CallContext, responder: Responder) => void;
 }
 
 /** The sending side of a streaming call. */
@@ -93,6 +106,22 @@ export function unary<RequestFields extends Fields, ResponseFields extends Field
     isLongRunning,
     answer: answer as UnaryMethod['answer'],
   };
+}
+
+/** A unary method that hands its response to a {@link Responder}. */
+export function unaryWithResponder<RequestFields extends Fields, ResponseFields extends Fields>(
+  request: MessageType<RequestFields>,
+  response: MessageType<ResponseFields>,
+  start: (
+    request: Message<RequestFields>,
+    context: CallContext,
+    responder: Responder<Draft<ResponseFields>>,
+  ) => void,
+): Method {
+  const untyped = start as NonNullable<UnaryMethod['start']>;
+  const answer: UnaryMethod['answer'] = (message, context) =>
+    new Promise((respond, fail) => untyped(message, context, { respond, fail }));
+  return { kind: 'unary', request, response, isLongRunning: false, answer, start: untyped };
 }
 
 export function stream<RequestFields extends Fields, ResponseFields extends Fields>(

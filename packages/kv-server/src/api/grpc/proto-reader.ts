@@ -45,18 +45,28 @@ export class ProtoReader {
 
   /** A length-delimited field, as a view of the input. */
   bytes(): Buffer {
+    return this.#bytes.subarray(this.#skipDelimited(), this.#at);
+  }
+
+  /** A reader for a length-delimited field. It costs less than a view. */
+  nested(): ProtoReader {
+    return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#at);
+  }
+
+  /** Moves past a length-delimited field, and returns where its content starts. */
+  #skipDelimited(): number {
     const length = Number(this.varint());
     const start = this.#at;
     this.#at += length;
     if (this.#at > this.#end) throw malformed('a field that goes on beyond its end');
-    return this.#bytes.subarray(start, this.#at);
+    return start;
   }
 
   /** Skips an unknown field. */
   skip(wireType: number): void {
     if (wireType === 0) this.varint();
     else if (wireType === 1) this.#at += 8;
-    else if (wireType === 2) this.bytes();
+    else if (wireType === 2) this.#skipDelimited();
     else if (wireType === 5) this.#at += 4;
     else throw malformed(`a field of the unknown type ${wireType}`);
     if (this.#at > this.#end) throw malformed('a field that goes on beyond its end');

@@ -14,7 +14,7 @@ export class ProtoWriter {
   #bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #at: number = FIRST_BYTES;
   /** A cache of encoded 64-bit values: every response has the same few, such as cluster and member id. */
-  readonly #large = new Map<bigint, Uint8Array>();
+  readonly #large = new Map<Int, Uint8Array>();
 
   /** How much was written. */
   get length(): number {
@@ -27,7 +27,9 @@ export class ProtoWriter {
   }
 
   finish(): Buffer {
-    return Buffer.from(this.#bytes.subarray(this.#at));
+    const written = Buffer.allocUnsafe(this.length);
+    this.#bytes.copy(written, 0, this.#at);
+    return written;
   }
 
   uint32(value: number): void {
@@ -42,8 +44,8 @@ export class ProtoWriter {
   }
 
   varint(value: Int): void {
-    if (typeof value === 'bigint' || value < 0)
-      return this.bytes(this.#encodeLarge(BigInt.asUintN(64, BigInt(value))));
+    if (typeof value === 'bigint' || value < 0) return this.bytes(this.#encodeLarge(value));
+    if (value < 128) return this.byte(value);
     let length = 1;
     for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) length++;
     this.#reserve(length);
@@ -67,11 +69,11 @@ export class ProtoWriter {
     this.#bytes.write(value, this.#at);
   }
 
-  #encodeLarge(value: bigint): Uint8Array {
+  #encodeLarge(value: Int): Uint8Array {
     const known = this.#large.get(value);
     if (known !== undefined) return known;
     const groups: number[] = [];
-    for (let rest = value; rest > 0n; rest >>= 7n)
+    for (let rest = BigInt.asUintN(64, BigInt(value)); rest > 0n; rest >>= 7n)
       groups.push(Number(rest & 0x7fn) + (rest >= 128n ? 128 : 0));
     const encoded = Uint8Array.from(groups.length === 0 ? [0] : groups);
     if (this.#large.size >= MAX_LARGE) this.#large.clear();

@@ -48,7 +48,7 @@ export async function query(execute: Execute, transaction: Transaction, serializ
   return doneOf(await execute({ op: 'query', body: encodeTransaction(transaction), serializable }));
 }
 
-function doneOf({ succeeded, revision, result }: Answer): Done {
+export function doneOf({ succeeded, revision, result }: Answer): Done {
   return { succeeded, revision, outcomes: result === undefined ? [] : decodeOutcomes(result) };
 }
 

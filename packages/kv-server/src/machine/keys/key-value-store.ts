@@ -153,26 +153,33 @@ export class KeyValueStore {
     return this.#records.heldBytes + this.keys.heldBytes + this.#journal.heldBytes;
   }
 
-  /** The lease of a key that exists; 0 for none. */
-  leaseOf(key: Uint8Array): number {
-    const location = this.keys.locationOf(this.keys.find(this.keys.hashOf(key), key) as number);
-    return this.#records.pageAt(location).leaseAt(offsetOf(location));
-  }
-
-  get(key: Uint8Array): KeyState | null {
+  /** The record of a key that exists now; null for any other key. */
+  currentLocationOf(key: Uint8Array): RecordLocation | null {
     const number = this.keys.find(this.keys.hashOf(key), key);
     if (number === undefined) return null;
     const location = this.keys.locationOf(number);
+    return this.#records.deletedAt(location) === Infinity ? location : null;
+  }
+
+  /** The lease of a record; 0 for none. */
+  leaseAt(location: RecordLocation): number {
+    return this.#records.pageAt(location).leaseAt(offsetOf(location));
+  }
+
+  stateAt(location: RecordLocation): KeyState {
     const page = this.#records.pageAt(location);
     const offset = offsetOf(location);
-    const version = page.versionAt(offset);
-    if (version === 0) return null;
     return {
       value: page.valueAt(offset),
       createRevision: page.createRevisionAt(offset),
       modRevision: page.modRevisionAt(offset),
-      version,
+      version: page.versionAt(offset),
     };
+  }
+
+  get(key: Uint8Array): KeyState | null {
+    const location = this.currentLocationOf(key);
+    return location === null ? null : this.stateAt(location);
   }
 
   /** Starts keeping history, from revision `since` on. */

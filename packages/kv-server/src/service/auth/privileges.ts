@@ -47,10 +47,12 @@ export class Privileges {
 
   /** The caller's user name; null if authentication fails or access control is off. */
   async userOf(caller: Caller): Promise<string | null> {
-    const { guard } = this.#options;
-    return await new Promise((resolve) =>
-      guard.authenticate(caller, (_, sender) => resolve(sender?.user ?? null)),
-    );
+    return await new Promise((resolve) => this.identify(caller, resolve));
+  }
+
+  /** @internal {@link userOf} with a callback, which runs at once unless a password must be verified. */
+  identify(caller: Caller, done: (user: string | null) => void): void {
+    this.#options.guard.authenticate(caller, (_, sender) => done(sender?.user ?? null));
   }
 
   /** {@link userOf} for an explicit login: a failure is audited. Rejects if the password queue is full. */

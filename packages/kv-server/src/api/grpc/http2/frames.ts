@@ -55,7 +55,8 @@ export class FrameReader {
         const end = at + FRAME_HEADER_BYTES + length;
         if (end > bytes.length) break;
         const payload = bytes.subarray(at + FRAME_HEADER_BYTES, end);
-        const [type, flags] = [bytes[at + 3] as number, bytes[at + 4] as number];
+        const type = bytes[at + 3] as number;
+        const flags = bytes[at + 4] as number;
         const stream = bytes.readUInt32BE(at + 5) & 0x7fff_ffff;
         at = end;
         yield { type, flags, stream, payload };

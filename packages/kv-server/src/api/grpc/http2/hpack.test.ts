@@ -78,11 +78,21 @@ describe('headers', () => {
     );
   });
 
+  it('that repeat the bytes of earlier ones are read with the table as it is then', () => {
+    const decoder = new HeaderDecoder(MAX_BYTES);
+    const add = (value: string): Buffer =>
+      Buffer.from([0x40, 1, ...Buffer.from('x'), 1, ...Buffer.from(value)]);
+    const newest = Buffer.of(0x80 | 62);
+    const third = Buffer.of(0x80 | 64);
+    const blocks = [add('1'), newest, newest, add('2'), newest, add('3'), add('3'), third];
+    expect(blocks.map((block) => named(decoder.decode(block))['x']).join('')).toBe('11122332');
+  });
+
   it('that are malformed are refused, whatever they are', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
-          new HeaderDecoder(MAX_BYTES).decode(bytes);
+          new HeaderDecoder(MAX_BYTES).decode(Buffer.from(bytes));
         } catch (error) {
           expect(error).toBeInstanceOf(Http2Error);
         }

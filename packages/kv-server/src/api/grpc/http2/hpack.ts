@@ -36,8 +36,11 @@ export class HeaderDecoder {
   readonly #table: Header[] = [];
   #tableBytes = 0;
   #tableLimit = TABLE_BYTES;
-  #block: Uint8Array = new Uint8Array(0);
+  #block: Buffer = Buffer.alloc(0);
   #at = 0;
+  #isTableChanged = false;
+  /** The previous block, if it left the table as it was. Most clients send the same bytes with every call. */
+  #previous: { readonly block: Buffer; readonly headers: readonly Header[] | null } | null = null;
 
   /** `maxBytes`: the maximum decoded size of one header block. */
   constructor(maxBytes: number) {
@@ -46,9 +49,19 @@ export class HeaderDecoder {
 
   /**
    * Returns null if the headers exceed `maxBytes`; the dynamic table is updated even then. Throws
-   * {@link Http2Error} if they are malformed, which ends the connection.
+   * {@link Http2Error} if they are malformed, which ends the connection. A repeated block may give the same
+   * array again.
    */
-  decode(block: Uint8Array): readonly Header[] | null {
+  decode(block: Buffer): readonly Header[] | null {
+    if (this.#previous?.block.equals(block) === true) return this.#previous.headers;
+    this.#previous = null;
+    const { headers, isTableChanged } = this.#decodeAnew(block);
+    if (!isTableChanged) this.#previous = { block: Buffer.from(block), headers };
+    return headers;
+  }
+
+  #decodeAnew(block: Buffer): { headers: readonly Header[] | null; isTableChanged: boolean } {
+    this.#isTableChanged = false;
     this.#block = block;
     this.#at = 0;
     const headers: Header[] = [];
@@ -60,7 +73,7 @@ export class HeaderDecoder {
       bytes += sizeOf(header);
       if (bytes <= this.#maxBytes) headers.push(header);
     }
-    return bytes <= this.#maxBytes ? headers : null;
+    return { headers: bytes <= this.#maxBytes ? headers : null, isTableChanged: this.#isTableChanged };
   }
 
   /** Returns null for a dynamic table size update. */
@@ -103,13 +116,15 @@ export class HeaderDecoder {
     this.#tableBytes += bytes;
   }
 
+  /** Every change of the table, or of its size, begins with this. */
   #evict(bytesToCome: number): void {
+    this.#isTableChanged = true;
     while (this.#table.length > 0 && this.#tableBytes + bytesToCome > this.#tableLimit)
       this.#tableBytes -= sizeOf(this.#table.shift() as Header);
   }
 
   #integer(prefixBits: number): number {
-    const most = 2 ** prefixBits - 1;
+    const most = (1 << prefixBits) - 1;
     let value = this.#byte() & most;
     if (value < most) return value;
     for (let factor = 1; factor <= 2 ** 21; factor *= 128) {
@@ -123,10 +138,11 @@ export class HeaderDecoder {
   #text(): string {
     const isHuffman = (this.#block[this.#at] ?? 0) >= 0x80;
     const length = this.#integer(7);
-    const [start, end] = [this.#at, this.#at + length];
+    const start = this.#at;
+    const end = start + length;
     if (end > this.#block.length) throw malformed('a string beyond their end');
     this.#at = end;
-    if (!isHuffman) return latin1(this.#block, start, end);
+    if (!isHuffman) return this.#block.toString('latin1', start, end);
     const text = decodeHuffman(this.#block, start, end);
     if (text === null) throw malformed('a string with an invalid Huffman code');
     return text;
@@ -141,10 +157,6 @@ export class HeaderDecoder {
 
 function sizeOf({ name, value }: Header): number {
   return ENTRY_BYTES + name.length + value.length;
-}
-
-function latin1(bytes: Uint8Array, start: number, end: number): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('latin1');
 }
 
 function malformed(what: string): Http2Error {

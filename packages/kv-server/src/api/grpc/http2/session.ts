@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 
 import type { Cancel, Clock } from '@seaworthy/core';
 
+import { rememberLast } from '../../../util/remember-last.ts';
 import { HTTP2_CODES, Http2Error, type Http2Code } from './errors.ts';
 import { checkFrame, contentOf, MAX_WINDOW, readSettings } from './frame-rules.ts';
 import {
@@ -27,6 +28,8 @@ export interface SessionOptions {
   readonly maxStreams: number;
   /** Whether received bytes were put back into the socket, to be read later. Default: never. */
   readonly postpones?: (piece: Buffer) => boolean;
+  /** Wraps the reading of all frames that arrived at once, so that their requests can be batched. */
+  readonly together?: (read: () => void) => void;
   /** Called for each well-formed request. Returns the listener for the rest of its stream. */
   readonly onRequest: (stream: Http2Stream, headers: readonly Header[]) => StreamListener;
   /** Called when the amount of unsent data may have dropped. */
@@ -77,6 +80,7 @@ export class Http2Session implements StreamLink {
   readonly #reader = new FrameReader();
   readonly #blocks = new HeaderBlocks();
   readonly #streams = new Map<number, Http2Stream>();
+  readonly #checkRequest = rememberLast(checkRequest);
   readonly #outbox: Outbox;
   #preface: Buffer | null = Buffer.alloc(0);
   #hasSettings = false;
@@ -231,11 +235,9 @@ export class Http2Session implements StreamLink {
     if (this.#options.postpones?.(piece) === true) return;
     try {
       const rest = this.#preface === null ? piece : this.#takePreface(this.#preface, piece);
-      if (rest !== null)
-        for (const frame of this.#reader.read(rest)) {
-          this.#onFrame(frame);
-          if (this.#isOver) return;
-        }
+      const { together = (read) => read() } = this.#options;
+      if (rest !== null) together(() => this.#readFrames(rest));
+      if (this.#isOver) return;
     } catch (error) {
       const violation = error instanceof Http2Error ? error : null;
       if (violation === null) this.#options.onInternal(error);
@@ -251,6 +253,13 @@ export class Http2Session implements StreamLink {
     // Stop reading from a client that does not read its responses or ping acknowledgements. Data blocked by
     // flow control must not count: the WINDOW_UPDATE that unblocks it arrives on this socket.
     if (this.#outbox.unreadBytes > PAUSE_BYTES) this.#options.socket.pause();
+  }
+
+  #readFrames(piece: Buffer): void {
+    for (const frame of this.#reader.read(piece)) {
+      this.#onFrame(frame);
+      if (this.#isOver) return;
+    }
   }
 
   /** Consumes the connection preface. Returns the bytes after it, or null while it is incomplete. */
@@ -366,7 +375,7 @@ export class Http2Session implements StreamLink {
     const stream = new Http2Stream(id, this, this.#initialWindow);
     this.#streams.set(id, stream);
     if (headers === null) return this.#refuse(stream, 'calm');
-    const head = checkRequest(headers);
+    const head = this.#checkRequest(headers);
     stream.missingBytes = head?.contentLength ?? null;
     if (head === null || hasWrongLength(stream, isLast)) return this.#refuse(stream, 'protocol');
     stream.isHalfClosed = isLast;
