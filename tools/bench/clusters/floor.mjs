@@ -6,6 +6,7 @@ import { forkProgram, stop } from '../processes.mjs';
 
 const FOLLOWER = fileURLToPath(new URL('../floor/follower.mjs', import.meta.url));
 const LEADER = fileURLToPath(new URL('../floor/leader.mjs', import.meta.url));
+const GRPC_SERVER = fileURLToPath(new URL('../floor/grpc-server.mjs', import.meta.url));
 
 /** The same bytes, syncs and WebSocket hops as a cluster's, with no Raft, no store and no sessions. */
 export async function startFloor(directory, { nodes = 3, nodeFlags = [] } = {}) {
@@ -20,6 +21,17 @@ export async function startFloor(directory, { nodes = 3, nodeFlags = [] } = {}) 
     processes,
     target: { system: 'floor', port: leader.said.port },
     stop: (signal) => stop(processes, signal),
+  };
+}
+
+/** One process with the server's gRPC layer, which answers puts, gets and transactions with constants. */
+export async function startGrpcFloor() {
+  const { child, said } = await forkProgram(GRPC_SERVER);
+  return {
+    name: 'floor',
+    processes: [child],
+    target: { system: 'etcd', host: '127.0.0.1', port: said.port },
+    stop: (signal) => stop([child], signal),
   };
 }
 

@@ -10,9 +10,8 @@ const START_SECONDS = 60;
 const REPOSITORY = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** The servers of another checkout, which is built, under the same load program. */
-export function startOther(checkout) {
-  return (directory, options) =>
-    startSeaworthy(join(directory, 'other'), { ...options, checkout, name: 'other' });
+export function startOther(checkout, start = startSeaworthy) {
+  return (directory, options) => start(join(directory, 'other'), { ...options, checkout, name: 'other' });
 }
 
 /** Starts the process of one node, through the file that the package installs as its command. */

@@ -6,6 +6,14 @@ const COMPARE_TARGET_VALUE = 3;
 
 /** Also of a BigInt, for ids have 64 bits. */
 function varint(value) {
+  if (value < SHORT.length) return SHORT[value];
+  return encodeVarint(value);
+}
+
+/** Tags and lengths, encoded once: the load shares the cores with the servers. */
+const SHORT = Array.from({ length: 2048 }, (_, value) => encodeVarint(value));
+
+function encodeVarint(value) {
   const bytes = [];
   let rest = BigInt(value);
   for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);

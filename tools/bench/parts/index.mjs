@@ -18,7 +18,7 @@ export const PARTS = [
   { name: 'idle', measure: measureIdle },
   { name: 'cold', measure: measureCold },
   { name: 'watchers', measure: measureWatchers },
-  { name: 'etcd-api', needs: 'etcd', measure: (options) => measureEtcdApi(options, ['renewals of a lease']) },
+  { name: 'etcd-api', needs: 'etcd', measure: measureEtcdApi },
   { name: 'etcdctl', needs: 'etcdctl', measure: measureCheckPerf },
   { name: 'join', measure: measureJoin },
   { name: 'replica', measure: measureReplica },
