@@ -185,7 +185,10 @@ export interface NodeOptions<Result> {
   readonly snapshotBytesPerSecond?: number;
   /** So many entries stay in the log behind a snapshot for followers that are a little late. Default 1,000. */
   readonly keepEntries?: number;
-  /** A leader keeps up to so many for a follower that answers and is later than that. Default 10,000. */
+  /**
+   * A leader keeps up to so many for a follower that answers and is later than that. Unless this is 0, it also keeps all
+   * that follow a snapshot which it has sent, while the receiver catches up. Default 10,000.
+   */
   readonly keepEntriesForSlow?: number;
   /**
    * Bytes of the log that are kept in memory, about; a follower that needs older entries gets them from the store. What is not

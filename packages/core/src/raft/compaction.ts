@@ -1,7 +1,11 @@
 import { invariant } from './invariant.ts';
+import type { Leadership } from './leadership.ts';
 import { isActive } from './replication.ts';
 import type { RaftState } from './state.ts';
-import { logIndex, type LogIndex, type SnapshotMeta } from './types.ts';
+import { logIndex, type SnapshotMeta } from './types.ts';
+
+/** A follower that restores a large snapshot may be silent for a while. After so many election timeouts it counts as gone. */
+const MAX_SILENT_TIMEOUTS = 20;
 
 /** Takes note of a snapshot that this node made, and forgets what no peer will ask for any more. */
 export function compact(state: RaftState, meta: SnapshotMeta): void {
@@ -12,16 +16,40 @@ export function compact(state: RaftState, meta: SnapshotMeta): void {
   if (meta.index <= (state.snapshot?.index ?? 0)) return;
   state.snapshot = meta;
   state.pruneConfigurations();
-  const through = Math.min(meta.index - state.config.keepEntries, neededBehind(state, meta.index));
-  if (through > state.log.base.index)
-    state.out.push({ type: 'compact', through: state.log.compact(logIndex(through)) });
+  const { current } = state;
+  if (current.role !== 'leader') return compactThrough(state, meta.index - state.config.keepEntries);
+  for (const progress of current.progress.values())
+    if (progress.retention?.outlasts(meta.index, progress.match) === false) progress.retention = null;
+  compactAsLeader(state, current);
+}
+
+/** Compacts the log up to the newest snapshot, except for what followers still need. */
+export function compactAsLeader(state: RaftState, leadership: Leadership): void {
+  const snapshot = state.snapshot?.index ?? 0;
+  const unneeded = Math.min(snapshot - state.config.keepEntries, neededBySlow(state, leadership, snapshot));
+  const retained = retainedAfter(state, leadership);
+  leadership.retainsLog = retained < unneeded;
+  compactThrough(state, Math.min(unneeded, retained));
+}
+
+function compactThrough({ log, out }: RaftState, through: number): void {
+  if (through > log.base.index) out.push({ type: 'compact', through: log.compact(logIndex(through)) });
 }
 
 /** What a follower that answers but is late still needs, within reason, stays: sending it a snapshot costs more. */
-function neededBehind(state: RaftState, snapshot: LogIndex): number {
-  const { current, config } = state;
-  if (current.role !== 'leader') return snapshot;
-  const late = [...current.progress.values()].filter((progress) => isActive(state, progress));
+function neededBySlow(state: RaftState, leadership: Leadership, snapshot: number): number {
+  const { config } = state;
+  const late = [...leadership.progress.values()].filter((progress) => isActive(state, progress));
   const slowest = Math.min(snapshot, ...late.map(({ match }) => match));
   return Math.max(slowest, snapshot - Math.max(config.keepEntriesForSlow, config.keepEntries));
+}
+
+/** The index after which the log is retained for followers that were sent a snapshot; Infinity if there are none. */
+function retainedAfter({ config }: RaftState, leadership: Leadership): number {
+  let after = Infinity;
+  if (config.keepEntriesForSlow === 0) return after;
+  for (const { retention, match, silentTicks } of leadership.progress.values())
+    if (retention !== null && silentTicks < MAX_SILENT_TIMEOUTS * config.electionTicks)
+      after = Math.min(after, retention.neededAfter(match));
+  return after;
 }

@@ -1,3 +1,4 @@
+import { compactAsLeader } from './compaction.ts';
 import { byteLengthOf, commandBytes } from './bytes.ts';
 import { isVoter } from './configuration.ts';
 import { becomeFollower } from './follower.ts';
@@ -176,7 +177,9 @@ export function tickLeader(state: RaftState, leadership: Leadership, excused?: r
     return;
   }
   continueChange(state, leadership);
-  if (++leadership.ticksSinceHeartbeat >= config.heartbeatTicks) broadcastHeartbeat(state, leadership);
+  if (++leadership.ticksSinceHeartbeat < config.heartbeatTicks) return;
+  if (leadership.retainsLog) compactAsLeader(state, leadership);
+  broadcastHeartbeat(state, leadership);
 }
 
 /** Whether a majority answered within an election timeout (thesis §6.2, "leaders"). */

@@ -24,6 +24,8 @@ export class Leadership {
   uncommittedBytes = 0;
   ticksSinceHeartbeat = 0;
   transfer: Transfer | null = null;
+  /** Whether entries are kept only for a follower that was sent a snapshot. They are compacted as it advances. */
+  retainsLog = false;
 
   constructor(lease: Lease | null) {
     this.lease = lease;

@@ -1,3 +1,4 @@
+import { LogRetention } from './log-retention.ts';
 import { logIndex, type LogIndex } from './types.ts';
 
 interface Inflight {
@@ -32,6 +33,8 @@ export class Progress {
   probing = false;
   /** From which entry on some are being read for this follower, because memory no longer holds them. */
   loading: number | null = null;
+  /** Set from the sending of a snapshot until the follower has caught up, or has proved too slow. */
+  retention: LogRetention | null = null;
   #inflight: Inflight[] = [];
   #inflightBytes = 0;
 
@@ -53,7 +56,9 @@ export class Progress {
     this.#clearInflight();
   }
 
-  becomeSnapshot(): void {
+  /** `index`: that of the leader's newest snapshot. */
+  becomeSnapshot(index: number): void {
+    this.retention = new LogRetention(index);
     this.state = 'snapshot';
     this.probing = false;
     this.#clearInflight();

@@ -152,7 +152,7 @@ function sendAppend(
 function sendSnapshot(state: RaftState, peer: NodeId, progress: Progress): void {
   // A peer that does not answer heartbeats would not take a snapshot either; its first answer brings us back here.
   if (!isActive(state, progress)) return;
-  progress.becomeSnapshot();
+  progress.becomeSnapshot(state.snapshot?.index ?? state.log.base.index);
   state.out.push({ type: 'send-snapshot', to: peer, term: state.term });
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { configuration } from '../raft/configuration.ts';
+import { LogRetention } from '../raft/log-retention.ts';
 import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { SnapshotMeta } from '../raft/types.ts';
 import {
@@ -19,8 +20,8 @@ import {
 import { beat, hearRaw, ledByN1, peerOf } from '../testing/internal/stage.ts';
 
 /** n3 was down while n1 wrote, took a snapshot and compacted; n3 is back, and n1 has heard from it. */
-function behind(): ScriptedCluster {
-  const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
+function behind(keepEntriesForSlow = 0): ScriptedCluster {
+  const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow } });
   cluster.crash('n3');
   cluster.propose('n1', 'a', 'b', 'c');
   stabilizeWithout(cluster, 'n3');
@@ -42,6 +43,53 @@ function deliverWhile(cluster: ScriptedCluster): void {
 }
 
 const MEMBERS = configuration(names('n1', 'n2', 'n3'));
+
+describe('the log after a snapshot that a follower is sent', () => {
+  /** n1 writes an entry and takes a snapshot. Returns its first stored entry afterwards. */
+  function compactAgain(cluster: ScriptedCluster): number {
+    cluster.propose('n1', 'more');
+    stabilizeWithout(cluster, 'n3');
+    cluster.node('n1').snapshot();
+    return cluster.node('n1').view.firstStored;
+  }
+
+  it('is kept through four more snapshots of the leader, and no longer for a follower that does not gain', () => {
+    const cluster = behind(1);
+    expect(Array.from({ length: 5 }, () => compactAgain(cluster))).toEqual([5, 5, 5, 5, 10]);
+  });
+
+  it('is kept through any number of them for a follower that gains', () => {
+    const retention = new LogRetention(100);
+    for (let count = 1; count < 50; count++)
+      expect(retention.outlasts(100 + 50 * count + 100, 100 + 51 * count)).toBe(true);
+    expect(retention.outlasts(3_000, 3_000)).toBe(false);
+  });
+
+  it('is compacted once the follower has it, without another snapshot', () => {
+    const cluster = behind(1);
+    compactAgain(cluster);
+    cluster.transferSnapshot('n1');
+    cluster.stabilize();
+    beat(cluster, 'n1');
+    cluster.stabilize();
+    beat(cluster, 'n1');
+    expect(cluster.node('n1').view.firstStored).toBe(7);
+  });
+
+  it('is compacted once the follower is gone, and not at its first silence', () => {
+    const cluster = behind(1);
+    compactAgain(cluster);
+    const firstStoredAfter = (ticks: number): number => {
+      for (let tick = 0; tick < ticks; tick++) {
+        cluster.tick('n1');
+        stabilizeWithout(cluster, 'n3');
+      }
+      return cluster.node('n1').view.firstStored;
+    };
+    expect(firstStoredAfter(50)).toBe(5);
+    expect(firstStoredAfter(200)).toBe(7);
+  });
+});
 
 describe('a follower that lacks what is compacted', () => {
   it('is sent a snapshot, and no append before that has ended', () => {

@@ -77,6 +77,24 @@ describe('a snapshot on its way to a follower', () => {
     expect(cluster.leader, 'nobody campaigned').toBe(leader);
   });
 
+  it('is the only one, though the leader takes others under sustained writes before it arrives', async () => {
+    const [leader, late] = await behind({
+      snapshotBytesPerSecond: 5_000,
+      snapshotEveryEntries: 100,
+      keepEntriesForSlow: 1,
+    });
+    const taken = (): number => leader.events.filter(({ type }) => type === 'snapshot-taken').length;
+    const takenBefore = taken();
+    cluster.hub.heal();
+    for (let round = 0; late.machine.lines.length < leader.machine.lines.length - 15; round++) {
+      expect(round, 'rounds of writes until the follower has caught up').toBeLessThan(200);
+      for (let count = 0; count < 15; count++) cluster.propose(leader, `write ${round}/${count}`);
+      await cluster.run(100);
+    }
+    expect(taken() - takenBefore).toBeGreaterThanOrEqual(2);
+    expect(sent(leader)).toEqual([true]);
+  });
+
   it('goes on where a broken way left off', async () => {
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: 5_000 });
     cluster.hub.heal();

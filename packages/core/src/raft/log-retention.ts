@@ -1,0 +1,35 @@
+/**
+ * How often a follower may fail to gain on the leader from one snapshot to the next. It cannot gain while its own
+ * snapshot is sent and restored, which spans up to three of the leader's.
+ */
+const MAX_SETBACKS = 4;
+
+/**
+ * Keeps the leader's log for a follower that was sent a snapshot. Otherwise a busy leader could compact the entries
+ * after that snapshot before they are sent, and the follower would need one snapshot after another. The retention ends
+ * for a follower that is slower than the log grows, so the log stays bounded.
+ */
+export class LogRetention {
+  readonly #sent: number;
+  /** How far the follower was behind the leader's latest snapshot when that was taken. */
+  #lag = 0;
+  #setbacks = 0;
+
+  /** `sent`: the index of the snapshot that the follower is sent. */
+  constructor(sent: number) {
+    this.#sent = sent;
+  }
+
+  /** The follower needs the entries after this index. */
+  neededAfter(match: number): number {
+    return Math.max(match, this.#sent);
+  }
+
+  /** The leader has taken a snapshot at `index`. Returns whether the retention goes on. */
+  outlasts(index: number, match: number): boolean {
+    const lag = index - this.neededAfter(match);
+    if (lag >= this.#lag) this.#setbacks++;
+    this.#lag = lag;
+    return lag > 0 && this.#setbacks <= MAX_SETBACKS;
+  }
+}
