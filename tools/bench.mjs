@@ -3,7 +3,7 @@
 // the last of them against the targets, and writes all figures to a file of JSON as it goes.
 // npx nx run tools:bench [--quick: some loads and the events, in short]
 //   [--only TEXT, which may be said again: the sets targets, basic and summary; loads with TEXT in their name; the parts
-//     start, commands, idle, cold, watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
+//     start, commands, idle, cold, steady (only if named), watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
 //   [--etcd PROGRAM] [--nats PROGRAM] [--against DIRECTORY: another built checkout, in the place of the others in loads]
 //   [--keys 1000000]: of the events and the join [--value-bytes 256]: of the events
 //   [--rounds 5] [--seconds 1.5] [--heat 12] [--warmup 2] [--dir DIRECTORY] [--json FILE] [--picture FILE]
@@ -59,11 +59,15 @@ async function measureAll(workplace) {
     await runPart(group.name, options, (own) => measureLoads(group, { ...own, onRow }));
   showLoads(stores);
   for (const part of PARTS)
-    if (isWanted({ name: part.name, sets: ['targets'], quick: flags.only !== undefined }))
-      await runPart(part.name, options, (own) => measureForTargets(part, own));
+    if (isPartWanted(part)) await runPart(part.name, options, (own) => measureForTargets(part, own));
   if (isWanted({ name: 'events', quick: true })) await runPart('events', options, events);
   if (isWanted({ name: 'growth' })) await runPart('growth', options, growth);
   if (isWanted({ name: 'alone' })) await runPart('alone', options, alone);
+}
+
+function isPartWanted({ name, isOnRequest = false }) {
+  if (isOnRequest) return flags.only?.includes(name) === true;
+  return isWanted({ name, sets: ['targets'], quick: flags.only !== undefined });
 }
 
 async function findStores() {

@@ -1,5 +1,6 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
-# finds Jepsen's results again, and runs the chart in a real Kubernetes. Each hunt prints the command that replays it.
+# finds Jepsen's results again, compares speed with the last release, and runs the chart in a real Kubernetes.
+# Each hunt prints the command that replays it.
 name: hunt
 on:
   schedule:
@@ -60,6 +61,21 @@ jobs:
         with:
           name: failures-jepsen
           path: store/jepsen
+
+  speed:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The check builds the last release.
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npx nx run tools:bench-check
 
   kubernetes:
     runs-on: ubuntu-24.04

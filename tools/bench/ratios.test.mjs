@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { Rounds } from './parts/rounds.mjs';
-import { compareRatios, ratiosOf } from './ratios.mjs';
+import { compareWithOther, confirmedRegressions } from './ratios.mjs';
 import { compareWithTargets } from './targets.mjs';
 
 const figures = (...all) => ({ all, median: all[0] });
@@ -18,42 +18,51 @@ const row = {
   },
 };
 
-describe('ratiosOf', () => {
+describe('compareWithOther', () => {
+  const other = system([100, 400, 100], [10, 10, 10], [1, 1, 1]);
+  const compare = (perSecond, serverMicros = [10, 10, 10], errors = {}) => {
+    const seaworthy = { ...system(perSecond, serverMicros, [1, 1, 1]), errors };
+    return compareWithOther([{ shape: 'put', systems: { seaworthy, other } }], 0.15);
+  };
+  const verdicts = (...figures) => compare(...figures).map(({ verdict }) => verdict);
+
   it('takes the median of the ratios of rounds, not the ratio of medians', () => {
-    expect(ratiosOf([row]).map(({ name, ratio }) => [name, ratio])).toEqual([
-      ['put 256 B, 64 in flight: operations/s to floor', 0.5],
-      ['put 256 B, 64 in flight: server CPU per operation to floor', 4],
-      ['put 256 B, 64 in flight: p50 to floor', 2],
-    ]);
+    expect(compare([50, 100, 60])[0]).toMatchObject({ figure: 'operations/s', gain: 0.5 });
   });
-});
 
-describe('compareRatios', () => {
-  const now = (figure, ratio) => [{ name: 'x', figure, ratio }];
   it.each([
-    ['perSecond', 1, 0.71, 'alike'],
-    ['perSecond', 1, 0.69, 'WORSE'],
-    ['perSecond', 1, 1.5, 'better'],
-    ['serverMicros', 1, 1.4, 'alike'],
-    ['serverMicros', 1, 1.5, 'WORSE'],
-    ['p50', 2, 1, 'better'],
-  ])('%s from %d to %d is %s', (figure, before, after, verdict) => {
-    expect(compareRatios(now(figure, after), [{ name: 'x', ratio: before }], 0.3)).toMatchObject([
-      { verdict },
-    ]);
+    [
+      [86, 344, 86],
+      [11, 11, 11],
+      ['alike', 'alike'],
+    ],
+    [
+      [73, 292, 73],
+      [14, 14, 14],
+      ['WORSE', 'WORSE'],
+    ],
+    [
+      [120, 480, 120],
+      [8, 8, 8],
+      ['better', 'better'],
+    ],
+    [
+      [100, 400, 100],
+      [NaN, NaN, NaN],
+      ['alike', 'WORSE'],
+    ],
+  ])('judges the rates %j and the CPU times %j as %j', (perSecond, serverMicros, expected) => {
+    expect(verdicts(perSecond, serverMicros)).toEqual(expected);
   });
 
-  it('compares no ratios to different versions of etcd', () => {
-    const against = (label) =>
-      ratiosOf([
-        { ...row, systems: { seaworthy: row.systems.seaworthy, etcd: { ...row.systems.floor, label } } },
-      ]);
-    expect(compareRatios(against('etcd 3.6.6'), against('etcd 3.6.6'), 0.3)).toHaveLength(3);
-    expect(compareRatios(against('etcd 3.6.6'), against('etcd 3.4.23'), 0.3)).toEqual([]);
+  it('calls a load with failed operations worse', () => {
+    expect(verdicts([200, 800, 200], [5, 5, 5], { busy: 1 })).toEqual(['WORSE', 'WORSE']);
   });
 
-  it('leaves out what was not measured both times', () => {
-    expect(compareRatios(now('p50', 1), [{ name: 'y', ratio: 1 }], 0.3)).toEqual([]);
+  it('confirms only what is worse twice', () => {
+    const slow = compare([50, 200, 50]);
+    expect(confirmedRegressions(slow, slow)).toEqual([slow[0]]);
+    expect(confirmedRegressions(slow, compare([100, 400, 100], [20, 20, 20]))).toEqual([]);
   });
 });
 

@@ -68,7 +68,10 @@ const TARGETS = [
   ['linearizable get, 1 in flight: per second', atLeast(1.3), ratio(GET, 'perSecond', 'etcd')],
   ...latencies('linearizable get, 1 in flight', GET),
   ...latencies('put, 50/s, just started', 'cold put'),
-  ['put, 50/s, just started: p50, ms', atMost(1.6), ratio('cold put', 'p50', 'floor')],
+  ...['p50', 'p99'].flatMap((figure) => [
+    [`put, 50/s, just started: ${figure}, ms`, atMost(1.5), ratio('cold put', figure, 'floor')],
+    [`put, 50/s, after ten minutes: ${figure}, ms`, atMost(1.5), ratio('steady put', figure, 'floor')],
+  ]),
   ...latencies('linearizable get, 50/s, just started', 'cold linearizable get'),
   ['put, 64 in flight: per second', atLeast(0.45), ratio('put 256 B, 64 in flight', 'perSecond', 'floor')],
   [
@@ -89,6 +92,15 @@ const TARGETS = [
     atLeast(1),
     ratio("renewals of a lease, by etcd's API", 'perSecond', 'etcd'),
   ],
+  ...[
+    ['linearizable get 256 B, 1000 in flight', 2],
+    ['transactions of 3 operations', 2],
+    ['put 256 B, 1000 in flight', 3],
+  ].map(([load, times]) => [
+    `${load}, by etcd's API: per second`,
+    atLeast(times),
+    ratio(`${load}, by etcd's API`, 'perSecond', 'etcd'),
+  ]),
   ['a node joins with a million keys, s', atMost(3), ratio('join, 1000000 keys', 'seconds', 'restart')],
   ...[64, 1000].flatMap((inFlight) => {
     const shape = `put per CPU second, ${inFlight} in flight`;

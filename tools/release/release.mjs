@@ -12,7 +12,7 @@ import { unreleasedNotes, withRelease } from './release-notes.mjs';
 const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
 
   --dry-run      does everything but write: no file, commit or tag changes
-  --skip-tests   leaves out lint and tests, for a commit that has passed them`;
+  --skip-tests   leaves out lint, tests and the comparison of speed, for a commit that has passed them`;
 
 /** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
 const VERSIONED = {
@@ -57,6 +57,7 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
   if (!skipTests) {
     show('npm', 'run', 'lint');
     show('npm', 'run', 'test:all');
+    show('node', 'tools/bench/commands/check.mjs');
   }
 
   const { workspaceVersion: version } = await releaseVersion({

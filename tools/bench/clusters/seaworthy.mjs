@@ -9,9 +9,12 @@ import { spawnProgram, stop } from '../processes.mjs';
 const START_SECONDS = 60;
 const REPOSITORY = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** The servers of another checkout, which is built, under the same load program. */
+/** The servers of another checkout, which is built. Native loads use its client library, too. */
 export function startOther(checkout, start = startSeaworthy) {
-  return (directory, options) => start(join(directory, 'other'), { ...options, checkout, name: 'other' });
+  return async (directory, options) => {
+    const cluster = await start(join(directory, 'other'), { ...options, checkout, name: 'other' });
+    return { ...cluster, target: { ...cluster.target, checkout: resolve(checkout) } };
+  };
 }
 
 /** Starts the process of one node, through the file that the package installs as its command. */

@@ -1,50 +1,62 @@
-// Whether anything became slower: measures some shapes and compares their ratios to the floor and to etcd, which hardly
-// depend on the machine, with those that ratios.json has. Ends with 1 if one is worse by more than the tolerance.
-// On a machine that does other things meanwhile it proves nothing.
-// npx nx run tools:bench-check [--tolerance 0.3] [--store: writes ratios.json] [--etcd PROGRAM] [--dir DIRECTORY]
-import { readFile, writeFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
+// Whether anything became slower: measures this checkout and the last release in alternating rounds. Ends with 1 if a
+// load is worse by more than the tolerance, and again so on new clusters.
+// npx nx run tools:bench-check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
+//   [--dir DIRECTORY]
 import { parseArgs } from 'node:util';
 
+import { buildLastRelease } from '../last-release.mjs';
 import { measureLoads, wantedGroups } from '../loads.mjs';
-import { compareRatios, ratiosOf } from '../ratios.mjs';
+import { measureEtcdApi } from '../parts/etcd-api.mjs';
+import { compareWithOther, confirmedRegressions } from '../ratios.mjs';
 import { withWorkplace } from '../workplace.mjs';
 
-const STORED = fileURLToPath(new URL('ratios.json', import.meta.url));
-const LENGTHS = { rounds: 5, seconds: 1.2, heatSeconds: 5, warmupSeconds: 0.5 };
+const LENGTHS = { rounds: 7, seconds: 1, heatSeconds: 8, warmupSeconds: 1 };
+const THROUGH_ETCD_API = [
+  'put 256 B, 1000 in flight',
+  'linearizable get 256 B, 1000 in flight',
+  'transactions of 3 operations',
+];
 
 const { values: flags } = parseArgs({
   options: {
-    tolerance: { type: 'string', default: '0.3' },
-    store: { type: 'boolean', default: false },
-    etcd: { type: 'string' },
+    tolerance: { type: 'string', default: '0.15' },
+    against: { type: 'string' },
     dir: { type: 'string' },
+    // Still accepted, for scripts that pass them.
+    store: { type: 'boolean' },
+    etcd: { type: 'string' },
   },
 });
 const tolerance = Number(flags.tolerance);
 if (!(tolerance > 0 && tolerance < 1))
   throw new RangeError(`--tolerance: expected a number above 0 and below 1, got ${flags.tolerance}`);
+for (const flag of ['store', 'etcd'])
+  if (flags[flag] !== undefined)
+    console.warn(`--${flag} has no effect: the check compares with the last release`);
 
-async function measure(workplace) {
-  const options = { ...LENGTHS, ...workplace, onRow: ({ shape }) => console.error(`${shape}: done`) };
-  const loads = [];
-  for (const group of wantedGroups(({ quick }) => quick)) loads.push(...(await measureLoads(group, options)));
-  return { loads, machine: workplace.machine };
-}
+await withWorkplace(flags.dir, async (workplace) => {
+  const against = flags.against ?? buildLastRelease(workplace.directory);
+  const options = {
+    ...LENGTHS,
+    ...workplace,
+    against,
+    onRow: ({ shape }) => console.error(`${shape}: done`),
+  };
+  const first = await compare(options);
+  if (!first.some(({ verdict }) => verdict === 'WORSE')) return;
+  console.log('Measuring again, on new clusters');
+  const regressions = confirmedRegressions(first, await compare(options));
+  for (const { load, figure } of regressions)
+    console.log(`Worse than the release, twice: ${load}: ${figure}`);
+  if (regressions.length > 0) process.exitCode = 1;
+});
 
-const { loads, machine } = await withWorkplace(flags.dir, measure, { etcd: flags.etcd });
-const ratios = ratiosOf(loads);
-if (flags.store) {
-  const date = new Date().toISOString().slice(0, 10);
-  await writeFile(STORED, `${JSON.stringify({ date, machine, ratios }, null, 2)}\n`);
-  console.table(ratios);
-  console.log(`Written to ${STORED}`);
-} else {
-  const rows = compareRatios(ratios, JSON.parse(await readFile(STORED, 'utf8')).ratios, tolerance);
-  console.table(rows);
-  if (rows.length < ratios.length)
-    console.log(
-      `${ratios.length - rows.length} ratios are not compared: none is stored for that load or that etcd`,
-    );
-  process.exitCode = rows.some(({ verdict }) => verdict === 'WORSE') ? 1 : 0;
+async function compare(options) {
+  const rows = [];
+  for (const group of wantedGroups(({ sets }) => sets.includes('basic')))
+    rows.push(...(await measureLoads(group, options)));
+  rows.push(...(await measureEtcdApi(options, THROUGH_ETCD_API)));
+  const lines = compareWithOther(rows, tolerance);
+  console.table(lines);
+  return lines;
 }

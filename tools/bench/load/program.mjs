@@ -5,7 +5,7 @@ import { Stopwatch } from './stopwatch.mjs';
 import { KeptOpen, makeTarget } from './targets.mjs';
 import { Timeline } from './timeline.mjs';
 
-const target = new KeptOpen(makeTarget(JSON.parse(process.argv[2])));
+const target = new KeptOpen(await makeTarget(JSON.parse(process.argv[2])));
 let stop = new AbortController();
 
 process.on('disconnect', () => process.exit());

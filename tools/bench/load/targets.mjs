@@ -1,4 +1,5 @@
-import { seaworthyTarget } from '@seaworthy/client/bench';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 import { etcdTarget } from '../etcd/target.mjs';
 import { floorTarget } from '../floor/target.mjs';
@@ -9,12 +10,12 @@ import { zooKeeperTarget } from './zookeeper-target.mjs';
 const TIMEOUT_MS = 30_000;
 
 /** What to put under load, from its description. */
-export function makeTarget({ system, ...where }) {
+export async function makeTarget({ system, checkout, ...where }) {
   switch (system) {
     case 'floor':
       return floorTarget(where);
     case 'seaworthy':
-      return seaworthyTarget({ ...where, timeoutMs: TIMEOUT_MS });
+      return (await clientOf(checkout)).seaworthyTarget({ ...where, timeoutMs: TIMEOUT_MS });
     case 'etcd':
       return etcdTarget(where);
     case 'zookeeper':
@@ -24,6 +25,11 @@ export function makeTarget({ system, ...where }) {
     default:
       throw new RangeError(`expected floor, seaworthy, etcd, zookeeper or nats, got ${system}`);
   }
+}
+
+function clientOf(checkout) {
+  if (checkout === undefined) return import('@seaworthy/client/bench');
+  return import(pathToFileURL(join(checkout, 'packages/client/dist/bench/index.js')).href);
 }
 
 /** A target whose connections are opened once and used again by one load after the other. */

@@ -13,23 +13,48 @@ const LOADS = [
   { shape: 'cold put', kind: 'put', without: [] },
   { shape: 'cold linearizable get', kind: 'get', without: ['floor'] },
 ];
+const STEADY_LOAD = { shape: 'steady put', kind: 'put', without: [] };
+const STEADY_SECONDS = 600;
 
 /** 50 puts a second, and then as many gets, with new servers and a new client in every round. */
 export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
   const measured = new Rounds();
   for (let round = 0; round < rounds; round++) {
-    for (const start of [startFloor, startSeaworthy, ...(etcd ? [etcd.start] : [])]) {
-      const cluster = await start(await mkdtemp(join(directory, 'round-')));
-      const loader = await Loader.start(cluster);
-      for (const { shape, kind, without } of LOADS) {
-        if (without.includes(cluster.name)) continue;
-        const { result, times } = await loader.time({ ...PLAN, mix: { [kind]: 1 }, seconds: coldSeconds });
-        const errors = sum(Object.values(result.errors));
-        measured.add(shape, cluster, { p50: median(times[kind]), p99: p99(times[kind]), errors });
-      }
-      await loader.stop();
-      await cluster.stop();
+    for (const start of startersWith(etcd)) {
+      const system = await startSystem(start, directory);
+      for (const load of LOADS) await timeLoad(system, load, coldSeconds, measured);
+      await system.loader.stop();
+      await system.cluster.stop();
     }
   }
   return measured.rows();
+}
+
+/** 50 puts a second on servers and a client that have run at this rate for ten minutes, all systems side by side. */
+export async function measureSteady({ directory, etcd, rounds, coldSeconds }) {
+  const systems = [];
+  for (const start of startersWith(etcd)) systems.push(await startSystem(start, directory));
+  await Promise.all(
+    systems.map(({ loader }) => loader.run({ ...PLAN, mix: { put: 1 }, seconds: STEADY_SECONDS })),
+  );
+  const measured = new Rounds();
+  for (let round = 0; round < rounds; round++)
+    for (const system of systems) await timeLoad(system, STEADY_LOAD, coldSeconds, measured);
+  return measured.rows();
+}
+
+function startersWith(etcd) {
+  return [startFloor, startSeaworthy, ...(etcd ? [etcd.start] : [])];
+}
+
+async function startSystem(start, directory) {
+  const cluster = await start(await mkdtemp(join(directory, 'round-')));
+  return { cluster, loader: await Loader.start(cluster) };
+}
+
+async function timeLoad({ cluster, loader }, { shape, kind, without }, seconds, measured) {
+  if (without.includes(cluster.name)) return;
+  const { result, times } = await loader.time({ ...PLAN, mix: { [kind]: 1 }, seconds });
+  const errors = sum(Object.values(result.errors));
+  measured.add(shape, cluster, { p50: median(times[kind]), p99: p99(times[kind]), errors });
 }

@@ -1,5 +1,5 @@
 import { measureCheckPerf } from './check-perf.mjs';
-import { measureCold } from './cold.mjs';
+import { measureCold, measureSteady } from './cold.mjs';
 import { measureCommands } from './commands.mjs';
 import { measureEtcdApi } from './etcd-api.mjs';
 import { measureIdle } from './idle.mjs';
@@ -10,13 +10,14 @@ import { measureWatchers } from './watchers.mjs';
 
 /**
  * What the targets need beside loads. A part gets a directory of its own and returns rows; its caller ends the processes
- * that it leaves.
+ * that it leaves. One that `isOnRequest` takes so long that it runs only where `--only` names it.
  */
 export const PARTS = [
   { name: 'start', measure: measureStart },
   { name: 'commands', measure: measureCommands },
   { name: 'idle', measure: measureIdle },
   { name: 'cold', measure: measureCold },
+  { name: 'steady', isOnRequest: true, measure: measureSteady },
   { name: 'watchers', measure: measureWatchers },
   { name: 'etcd-api', needs: 'etcd', measure: measureEtcdApi },
   { name: 'etcdctl', needs: 'etcdctl', measure: measureCheckPerf },
