@@ -167,14 +167,7 @@ export class KeyValueStore {
   }
 
   stateAt(location: RecordLocation): KeyState {
-    const page = this.#records.pageAt(location);
-    const offset = offsetOf(location);
-    return {
-      value: page.valueAt(offset),
-      createRevision: page.createRevisionAt(offset),
-      modRevision: page.modRevisionAt(offset),
-      version: page.versionAt(offset),
-    };
+    return this.#records.stateAt(location);
   }
 
   get(key: Uint8Array): KeyState | null {

@@ -1,3 +1,5 @@
+import type { KeyState } from '@seaworthy/client/wire';
+
 import { lengthOf } from '../bytes.ts';
 import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-page.ts';
 
@@ -115,6 +117,18 @@ export class RecordPages {
   /** A view of a value. It keeps a whole page alive. */
   valueAt(location: RecordLocation): Uint8Array {
     return this.pageAt(location).valueAt(offsetOf(location));
+  }
+
+  /** What a `get` returns of a record. The value is a view. */
+  stateAt(location: RecordLocation): KeyState {
+    const page = this.pageAt(location);
+    const offset = offsetOf(location);
+    return {
+      value: page.valueAt(offset),
+      createRevision: page.createRevisionAt(offset),
+      modRevision: page.modRevisionAt(offset),
+      version: page.versionAt(offset),
+    };
   }
 
   keyAt(location: RecordLocation): Uint8Array {
