@@ -10,7 +10,7 @@ const HEAD = `# A cluster of three nodes, with a volume each. It needs a secret 
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
 #
-# To scale, change \`replicas\`; to upgrade, \`image\`. See docs/operating/kubernetes-changes.md.
+# To scale, change \`replicas\`; to upgrade, \`image\`. See docs/operating/kubernetes.md.
 # For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
 #
 # Rendered from docker/chart by \`npx nx run tools:render-manifest\`.

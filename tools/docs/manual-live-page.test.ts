@@ -14,7 +14,7 @@ it('the manual quotes only labels that the live page has', () => {
       .filter((file) => file.endsWith('.ts') && !file.includes('.test.'))
       .map((file) => readFileSync(join(packages, folder, file), 'utf8')),
   ).join('\n');
-  const guide = ManualPage.read('guides/live-page.md').text.replaceAll('\n', ' ');
+  const guide = ManualPage.read('guides/console.md').text.replaceAll('\n', ' ');
   const labels = guide.match(/(?<=“)[^”]+/g) ?? [];
   expect(labels).not.toEqual([]);
   expect(labels.filter((label) => !source.includes(`${label}'`))).toEqual([]);

@@ -9,7 +9,7 @@ const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 const RUNNER = fileURLToPath(new URL('run-programs.test.support.mjs', import.meta.url));
 
 /** The compiler's settings are those that the manual recommends for Node 20 and 22. */
-const [TSCONFIG = ''] = ManualPage.read('guides/await-using.md').blocks('json');
+const [TSCONFIG = ''] = ManualPage.read('guides/runtimes.md').blocks('json');
 
 const GLOBALS = `declare const kv: import('@seaworthy/client').Client;`;
 

@@ -27,7 +27,7 @@ describe('the manual on simulations', () => {
     const types = new Set<string>();
     for (let seed = 0; seed < 200; seed++) for (const { type } of choosePlan(seed).faults) types.add(type);
     expect(types.size).toBeGreaterThan(12);
-    const named = ManualPage.read('internals/simulator-plans.md').section('Faults').names();
+    const named = ManualPage.read('internals/simulator.md').section('Faults').names();
     for (const type of types) expect(named).toContain(type);
   });
 });

@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { startTestCluster } from '../../test-cluster/index.ts';
 
 const PROTOCOL = 'reference/native-protocol.md';
-const TRANSACTIONS = 'reference/native-transactions.md';
+const TRANSACTIONS = 'reference/native-protocol.md';
 
 interface RawClient extends AsyncDisposable {
   readonly welcome: Buffer;
