@@ -76,7 +76,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'unread lines': [lines.SLOW_READER_MS],
   'unanswered WebSocket ping': [native.SILENCE_MS],
   'unanswered gRPC ping': [http2.ANSWER_MS, http2.SILENCE_MS, 2 * http2.SILENCE_MS],
-  'open web pages of a node': [MAX_VIEWERS, MAX_UNREAD_BYTES],
+  'open consoles of a node': [MAX_VIEWERS, MAX_UNREAD_BYTES],
   sessions: [flag('max-sessions')],
   'idle time of a session': [flag('session-ttl-ms')],
   'unacknowledged responses of a session': [
