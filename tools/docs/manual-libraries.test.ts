@@ -23,8 +23,8 @@ function declaration(library: string, name: string): string {
 describe('the reference of the libraries', () => {
   it.each([
     ['core', 'RaftErrorCode', 'core.md'],
-    ['transport-ws', 'TransportErrorCode', 'transport-errors.md'],
-    ['storage-fs', 'StorageErrorCode', 'storage-errors.md'],
+    ['transport-ws', 'TransportErrorCode', 'transport.md'],
+    ['storage-fs', 'StorageErrorCode', 'storage.md'],
     ['porcupine', 'HistoryErrorCode', 'checker-formats.md'],
     ['chaos', 'ChaosErrorCode', 'chaos-library.md'],
   ])('lists the error codes of %s', (library, type, page) => {
@@ -33,8 +33,8 @@ describe('the reference of the libraries', () => {
   });
 
   it.each([
-    ['core', 'NodeOptions', 'core-options.md', ['Required', 'Optional']],
-    ['transport-ws', 'TransportLimits', 'transport-errors.md', ['Limits']],
+    ['core', 'NodeOptions', 'core.md', ['Options']],
+    ['transport-ws', 'TransportLimits', 'transport.md', ['Limits']],
     ['storage-fs', 'StorageOptions', 'storage.md', ['`openStorage(options)`']],
     ['chaos', 'SimulationOptions', 'simulate.md', ['Options']],
     ['replica', 'ReplicaOptions', 'replica.md', ['Options']],

@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,11 +9,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
-const blocksOf = (guide: string): string[] => ManualPage.read(`guides/${guide}.md`).blocks('js');
-const [COUNTER = '', FAILING_TEST = ''] = blocksOf('replicate-a-service');
-const [SEATS = '', RETRY = ''] = blocksOf('state-machine-rules');
-const [MEMBER = ''] = blocksOf('run-replicas');
-const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] = blocksOf('upgrade-replicas');
+const TUTORIAL = ManualPage.read('guides/replicate-a-service.md');
+const RUNNING = ManualPage.read('guides/run-replicas.md');
+const [COUNTER = '', MACHINE = '', SERVICE = '', MACHINE_TEST = '', FIX = ''] = TUTORIAL.blocks('js');
+const MENDED_MACHINE = MACHINE.replace(/snapshot\(\)[^]*/, `${FIX}}`);
+const [SEATS = '', RETRY = ''] = ManualPage.read('guides/state-machine-rules.md').blocks('js');
+const [MEMBER = ''] = RUNNING.blocks('js');
+const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] = RUNNING.section('Upgrading replicas').blocks('js');
 const [OLD_COUNTER = ''] = /^class [^]*?^\}\n/m.exec(COUNTER) ?? [];
 const IMPORT_SIMULATE = `import { simulate } from '@seaworthy/chaos/simulator';\n`;
 
@@ -30,8 +32,8 @@ afterAll(async () => {
   await rm(project, { recursive: true });
 });
 
-function node(args: readonly string[], env: NodeJS.ProcessEnv = {}): TestProcess {
-  const options = { cwd: project, env: { ...process.env, ...env }, stdio: 'pipe' } as const;
+function node(args: readonly string[], env: NodeJS.ProcessEnv = {}, cwd = project): TestProcess {
+  const options = { cwd, env: { ...process.env, ...env }, stdio: 'pipe' } as const;
   const program = new TestProcess(process.execPath, args, options);
   started.push(program);
   return program;
@@ -40,6 +42,14 @@ function node(args: readonly string[], env: NodeJS.ProcessEnv = {}): TestProcess
 async function run(source: string): Promise<{ code: number | null; output: string }> {
   const program = node(['--input-type=module', '--eval', source]);
   return { code: await program.exited(), output: program.output };
+}
+
+/** Makes a folder in the project that has `machine` as its `machine.mjs`. */
+async function tutorialFolder(name: string, machine: string): Promise<string> {
+  const folder = join(project, name);
+  await mkdir(folder);
+  await writeFile(join(folder, 'machine.mjs'), machine);
+  return folder;
 }
 
 describe.concurrent('the guides to replicas', () => {
@@ -59,9 +69,60 @@ describe.concurrent('the guides to replicas', () => {
     expect(await counted(node(['counter.mjs', 'a']))).toBe('4');
   });
 
+  it('serve a counter over HTTP with the answers that are shown, after a kill and after the fix', async () => {
+    const folder = await tutorialFolder('service', MACHINE);
+    const ports = await freePorts(6);
+    const withPorts = (text: string): string =>
+      text.replaceAll(/(760|800)([123])/g, (_, kind, at) =>
+        String(ports[(kind === '760' ? -1 : 2) + Number(at)]),
+      );
+    await writeFile(join(folder, 'service.mjs'), withPorts(SERVICE));
+    const [commands = [], first = [], afterKill = [], afterRestart = []] = TUTORIAL.section(
+      'Serve it over HTTP',
+    )
+      .blocks('sh')
+      .map((block) => withPorts(block).trim().split('\n'));
+    const start = async (command = ''): Promise<TestProcess> => {
+      const member = node(command.split(' ').slice(1), {}, folder);
+      await member.printed(/^ready$/m);
+      return member;
+    };
+    const request = async (lines: readonly string[]): Promise<void> => {
+      expect(lines).not.toEqual([]);
+      for (const line of lines) {
+        const [, address, body, answer] = /^curl (\S+)(?: -d (\S+))? +# (.*)$/.exec(line) ?? [];
+        const response = await fetch(`http://${address}`, {
+          headers: { connection: 'close' },
+          ...(body !== undefined && { method: 'POST', body }),
+        });
+        expect(await response.text()).toBe(`${answer}\n`);
+      }
+    };
+
+    const members = await Promise.all(commands.map(start));
+    await request(first);
+    await members[0]?.stop('SIGKILL');
+    await request(afterKill);
+    members[0] = await start(commands[0]);
+    await request(afterRestart);
+
+    await Promise.all(members.map((member) => member.stop('SIGKILL')));
+    await writeFile(join(folder, 'machine.mjs'), MENDED_MACHINE);
+    await Promise.all(commands.map(start));
+    await request(afterRestart);
+  });
+
   it('find the bug with the output that is shown, and nothing once it is mended', async () => {
-    const [shown = ''] = ManualPage.read('guides/replicate-a-service.md').blocks('text');
-    const { code, output } = await run(FAILING_TEST);
+    const test = async (name: string, machine: string): Promise<{ code: number | null; output: string }> => {
+      const program = node(
+        ['--input-type=module', '--eval', MACHINE_TEST],
+        {},
+        await tutorialFolder(name, machine),
+      );
+      return { code: await program.exited(), output: program.output };
+    };
+    const [shown = ''] = TUTORIAL.blocks('text');
+    const { code, output } = await test('failing', MACHINE);
     expect(code).toBe(1);
     // Numbers change with the simulator, and a slow machine shrinks the run less.
     const [finding = ''] = shown.split('The shortest run');
@@ -69,11 +130,7 @@ describe.concurrent('the guides to replicas', () => {
     for (const line of finding.split('\n'))
       expect(withoutNumbers(output)).toContain(withoutNumbers(line.trim()));
 
-    const mended = FAILING_TEST.replace('{ total: this.total }', '{ ...this }').replace(
-      'restore({ total }) {',
-      'restore({ total, highest }) { this.highest = highest;',
-    );
-    expect(await run(mended.replace('seeds: 3', 'seeds: 1'))).toMatchObject({ code: 0 });
+    expect(await test('mended', MENDED_MACHINE)).toMatchObject({ code: 0 });
   });
 
   it('show a state machine and a retry that keep the rules', async () => {
@@ -90,7 +147,8 @@ describe.concurrent('the guides to replicas', () => {
   });
 
   it('back up, restore and recover a counter', async () => {
-    const [backup = '', restore = '', look = '', recover = ''] = blocksOf('back-up-replicas');
+    const section = RUNNING.section('Backing up and recovering replicas');
+    const [backup = '', restore = '', look = '', recover = ''] = section.blocks('js');
     const { code, output } = await run(`import { startReplica } from '@seaworthy/replica';
       ${OLD_COUNTER}
       const options = { id: 'a', cluster: 'a=127.0.0.1:0', dataDirectory: 'lost', stateMachine: () => new Counter() };
