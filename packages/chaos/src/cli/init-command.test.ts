@@ -16,7 +16,7 @@ async function init(): Promise<string> {
 
 it('writes the test that the manual shows, of at most 50 lines', async () => {
   const test = await readFile(join(await init(), 'test.mjs'), 'utf8');
-  expect(ManualPage.read('guides/test-your-system.md').blocks('js')).toContain(test);
+  expect(ManualPage.read('reference/chaos-test-file.md').blocks('js').at(-1)).toBe(test);
   expect(test.split('\n').length).toBeLessThanOrEqual(50);
 });
 

@@ -32,7 +32,7 @@ describe('the manual', async () => {
   it.each([
     ['faults', 'chaos-faults.md', 'Kinds', [...NEMESIS_NAMES, 'kill:ROLE', 'pause:ROLE', 'power-loss:ROLE']],
     ['workloads', 'chaos-workloads.md', 'Kinds', WORKLOAD_NAMES],
-    ['files of a run', 'chaos-runs.md', 'Files', Object.values(RUN_FILES)],
+    ['files of a run', 'chaos.md', 'Stored runs and histories', Object.values(RUN_FILES)],
   ])('lists the %s', (_what, file, heading, names) => {
     expect(ManualPage.read(`reference/${file}`).section(heading).names()).toEqual([...names].sort());
   });
