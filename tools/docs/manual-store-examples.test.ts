@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 
 import { startTestCluster } from '@seaworthy/kv-server/testing';
-import { freePort, ManualPage, programArgs, TestProcess } from '@seaworthy/test-support';
+import { freePort, ManualPage, NODE_FLAGS, programArgs, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ManualPrograms } from './manual-programs.test.support.ts';
@@ -24,13 +25,9 @@ const PAGES = [
   'guides/runtimes.md',
   'guides/leases-and-locks.md',
   'guides/coordination.md',
-  'guides/coordination.md',
-  'guides/coordination.md',
   'guides/embed-the-server.md',
-  'guides/runtimes.md',
   'guides/test-an-application.md',
   'reference/client.md',
-  'reference/client-keys.md',
 ];
 
 const CLIENT = programArgs(new URL('../../packages/client/src/cli.ts', import.meta.url));
@@ -86,6 +83,47 @@ describe('the shell sessions of the manual print what they show', () => {
       expect(withoutTimes(await outputOf(here, output, host)), command).toBe(withoutTimes(output));
     }
   });
+});
+
+it('the workers of the tutorial follow their setting when the leader is killed', async ({
+  onTestFinished,
+}) => {
+  await using cluster = await startTestCluster({ nodes: 3 });
+  const page = ManualPage.read('start.md');
+  const [worker = '', setLevel = ''] = page.section('Share a setting').blocks('js');
+  const [before = '', after = ''] = page.blocks('text');
+  const start = (source: string, ...args: string[]): TestProcess => {
+    // The page's addresses lead to the test's cluster, and a busy machine has time.
+    const here = source.replace(
+      /'127\.0\.0\.1:7400[^']*'/,
+      `'${cluster.endpoints.join()}', timeoutMs: 60_000`,
+    );
+    expect(here).not.toBe(source);
+    // With `--eval`, the first argument takes the place of the file's name.
+    const flags = [...NODE_FLAGS, '--input-type=module', '--eval', here, 'program.mjs'];
+    const started = new TestProcess(process.execPath, [...flags, ...args], {
+      cwd: fileURLToPath(new URL('.', import.meta.url)),
+    });
+    onTestFinished(async () => void (await started.stop('SIGKILL')));
+    return started;
+  };
+  const set = async (level: string): Promise<void> => {
+    const setter = start(setLevel, level);
+    expect(await setter.exited(), setter.output).toBe(0);
+  };
+
+  await set('info');
+  const workers = [start(worker), start(worker)];
+  const printed = async (level: string): Promise<string[]> => {
+    await Promise.all(workers.map((each) => each.printed(new RegExp(`${level}\\n`))));
+    return workers.map(({ stdout }) => stdout);
+  };
+  await printed('info');
+  await set('debug');
+  expect(await printed('debug')).toEqual([before, before]);
+  await cluster.stopLeader();
+  await set('warn');
+  expect(await printed('warn')).toEqual([before + after, before + after]);
 });
 
 describe('the programs of the manual compile, and print what the comments after console.log say', () => {

@@ -7,8 +7,7 @@ import { WebSocket } from 'ws';
 
 import { startTestCluster } from '../../test-cluster/index.ts';
 
-const PROTOCOL = 'reference/native-protocol.md';
-const TRANSACTIONS = 'reference/native-protocol.md';
+const page = ManualPage.read('reference/native-protocol.md');
 
 interface RawClient extends AsyncDisposable {
   readonly welcome: Buffer;
@@ -56,31 +55,33 @@ async function request(
 }
 
 /** The numbers in the first column of a table, by the names in another. */
-function numbersByName(path: string, columns: readonly string[]): Record<string, number> {
-  const rows = ManualPage.read(path).rows(...columns);
+function numbersByName(columns: readonly string[]): Record<string, number> {
+  const rows = page.rows(...columns);
   return Object.fromEntries(
     rows.flatMap((row) => codeSpans(row[columns.length - 1]).map((name) => [name, Number(row[0])])),
   );
 }
 
-describe('the pages of the native protocol', () => {
-  it.each([PROTOCOL, TRANSACTIONS])('%s shows bytes that a server understands and sends', async (path) => {
-    await using client = await connectRaw();
-    const frames = ManualPage.read(path)
-      .blocks('hex')
-      .flatMap((block) => block.split(/^(?=[<>])/m));
-    expect(frames.length).toBeGreaterThan(3);
-    for (const frame of frames) {
-      const bytes = hex(frame.slice(1));
-      if (frame.startsWith('>')) client.send(bytes);
-      else expect((await client.receive()).toString('hex')).toBe(bytes.toString('hex'));
-    }
-  });
+describe('the page of the native protocol', () => {
+  it.each(['Replies', 'Watches'])(
+    'shows bytes under %s that a server understands and sends',
+    async (heading) => {
+      await using client = await connectRaw();
+      const frames = page
+        .section(heading)
+        .blocks('hex')
+        .flatMap((block) => block.split(/^(?=[<>])/m));
+      expect(frames.length).toBeGreaterThan(3);
+      for (const frame of frames) {
+        const bytes = hex(frame.slice(1));
+        if (frame.startsWith('>')) client.send(bytes);
+        else expect((await client.receive()).toString('hex')).toBe(bytes.toString('hex'));
+      }
+    },
+  );
 
-  it('list the frame kinds and opcodes', () => {
-    const kinds = ManualPage.read(PROTOCOL)
-      .rows('kind')
-      .map(([kind, name]) => [name, Number(codeSpans(kind)[0])]);
+  it('lists the frame kinds and opcodes', () => {
+    const kinds = page.rows('kind').map(([kind, name]) => [name, Number(codeSpans(kind)[0])]);
     expect(Object.fromEntries(kinds)).toEqual({
       requests: wire.FRAME_REQUESTS,
       forward: wire.FRAME_FORWARD,
@@ -88,20 +89,18 @@ describe('the pages of the native protocol', () => {
       welcome: wire.FRAME_WELCOME,
       replies: wire.FRAME_REPLIES,
     });
-    expect(numbersByName(PROTOCOL, ['opcode', 'operation'])).toEqual(wire.OPERATION_NUMBERS);
+    expect(numbersByName(['opcode', 'operation'])).toEqual(wire.OPERATION_NUMBERS);
   });
 
-  it('list the fields of the welcome', async () => {
+  it('lists the fields of the welcome', async () => {
     await using client = await connectRaw();
-    const listed = ManualPage.read(PROTOCOL)
-      .rows('field')
-      .flatMap(([names]) => codeSpans(names));
+    const listed = page.rows('field').flatMap(([names]) => codeSpans(names));
     const sent = Object.keys(JSON.parse(client.welcome.subarray(1).toString()) as object);
     expect(client.welcome[0]).toBe(0x81);
     expect(listed).toEqual(expect.arrayContaining(sent));
   });
 
-  it('describe sessions, compare-and-set and errors', async () => {
+  it('describes sessions, compare-and-set and errors', async () => {
     await using client = await connectRaw();
     const session = (await request(client, 1, '')).readDoubleLE(32);
     const append = (): Promise<Buffer> =>
@@ -115,7 +114,7 @@ describe('the pages of the native protocol', () => {
     expect(JSON.parse(error.subarray(4).toString())).toMatchObject({ code: 'session_expired' });
   });
 
-  it('give the tag, the fields and the result of every action', async () => {
+  it('gives the tag, the fields and the result of every action', async () => {
     await using client = await connectRaw();
     // The fields of each action and of its result, in an order in which each succeeds. Dots stand for the time left.
     const steps: Record<string, readonly [fields: string, result: string]> = {
@@ -134,8 +133,8 @@ describe('the pages of the native protocol', () => {
       'grant-as': ['06 c0cf24 0107', '06 c0cf24 ...... 00'],
       compact: ['02', '02'],
     };
-    const rows = ManualPage.read(TRANSACTIONS).rows('tag', 'action');
-    const resultTags = numbersByName(TRANSACTIONS, ['tag', 'result']);
+    const rows = page.rows('tag', 'action');
+    const resultTags = numbersByName(['tag', 'result']);
     const byte = (value: unknown): string => Number(value).toString(16).padStart(2, '0');
     expect(rows).toHaveLength(Object.keys(steps).length);
     for (const [name, [fields, result]] of Object.entries(steps)) {
@@ -151,9 +150,9 @@ describe('the pages of the native protocol', () => {
     expect(unknown.toString()).toContain('unknown_operation');
   });
 
-  it('number the fields and relations of conditions', () => {
-    const fields = numbersByName(TRANSACTIONS, ['number', 'field']);
-    const relations = numbersByName(TRANSACTIONS, ['number', 'field', 'relation']);
+  it('numbers the fields and relations of conditions', () => {
+    const fields = numbersByName(['number', 'field']);
+    const relations = numbersByName(['number', 'field', 'relation']);
     for (const [aspect, field] of Object.entries(fields))
       for (const [relation, number] of Object.entries(relations)) {
         const bytes = Uint8Array.of(1, field, number, 0, 1, 0x61, 0, 0, 0);
