@@ -3,12 +3,14 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { codeSpans, freePorts, ManualPage, programArgs, TestProcess, until } from '@seaworthy/test-support';
+import { codeSpans, freePorts, ManualPage, TestProcess, until } from '@seaworthy/test-support';
 import { expect, it, type TestContext } from 'vitest';
+
+import { installCommands } from './install-commands.test.support.ts';
 
 const PASSWORD = 'correct horse';
 const HAS_ETCDCTL = spawnSync('etcdctl', ['version']).status === 0;
-const PROGRAMS = { seaworthy: 'client', 'seaworthy-server': 'kv-server' };
+const HAS_ETCD = HAS_ETCDCTL && spawnSync('etcd', ['--version']).status === 0;
 const [ACCESS, BACKUPS, MEMBERS, RECOVERY, TLS, FROM_ETCD] = [
   'operating/access.md',
   'operating/backups.md',
@@ -20,9 +22,11 @@ const [ACCESS, BACKUPS, MEMBERS, RECOVERY, TLS, FROM_ETCD] = [
 
 /** The first command of a page that begins with `start`: a line of a code block, or else a code span. */
 function commandOf(path: string, start: string): string {
-  const page = ManualPage.read(path);
-  const lines = [...page.blocks('sh'), ...page.blocks('console')].flatMap((block) => block.split('\n'));
-  const spans = codeSpans(page.text.replaceAll(/^```[^]*?^```/gm, ''));
+  // The blocks within a list are indented.
+  const text = ManualPage.read(path).text.replaceAll(/^ +/gm, '');
+  const blocks = [...text.matchAll(/^```(?:sh|console)\n([^]*?)^```/gm)];
+  const lines = blocks.flatMap(([, block = '']) => block.split('\n'));
+  const spans = codeSpans(text.replaceAll(/^```[^]*?^```/gm, ''));
   const commands = [...lines.map((line) => line.replace(/^\$ | +#.*/g, '')), ...spans];
   const found = commands.find((command) => command.startsWith(start));
   if (found === undefined) throw new Error(`${path} has no command that begins with "${start}"`);
@@ -46,13 +50,8 @@ class Site {
   static async open({ onTestFinished }: TestContext): Promise<Site> {
     const site = new Site(await mkdtemp(join(tmpdir(), 'seaworthy-operating-')), await freePorts(12));
     onTestFinished(() => site.#close());
-    for (const folder of ['bin', 'backups']) await mkdir(join(site.directory, folder));
-    for (const [name, folder] of Object.entries(PROGRAMS)) {
-      const program = programArgs(new URL(`../../packages/${folder}/src/cli.ts`, import.meta.url));
-      const words = [process.execPath, ...program, ...(folder === 'client' ? ['--timeout', '60s'] : [])];
-      const script = `#!/bin/sh\nexec ${words.map((word) => `'${word}'`).join(' ')} "$@"\n`;
-      await writeFile(join(site.directory, 'bin', name), script, { mode: 0o755 });
-    }
+    await mkdir(join(site.directory, 'backups'));
+    await installCommands(join(site.directory, 'bin'));
     return site;
   }
 
@@ -158,6 +157,30 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
     value: 'Ada',
   });
 });
+
+it.concurrent.skipIf(!HAS_ETCD)(
+  'etcd’s snapshot is moved in by the commands of its page',
+  async (context) => {
+    const site = await Site.open(context);
+    // etcd runs on the fourth host.
+    const urls = { client: 'http://n4:7400', peer: 'http://host-4:7500' };
+    const etcd = site.start(
+      `etcd --data-dir etcd --listen-client-urls ${urls.client} --advertise-client-urls ${urls.client} ` +
+        `--listen-peer-urls ${urls.peer} --initial-advertise-peer-urls ${urls.peer} --initial-cluster default=${urls.peer}`,
+    );
+    await etcd.printed(/ready to serve client requests/);
+    const timeouts = '--dial-timeout 60s --command-timeout 60s';
+    await site.run(`etcdctl --endpoints n4:7400 put greeting hello ${timeouts}`);
+    const save = commandOf(FROM_ETCD, 'etcdctl --endpoints OLD:2379 snapshot save');
+    await site.run(`${save.replace('OLD:2379', 'n4:7400')} ${timeouts}`);
+    await etcd.stop();
+    await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --verify'));
+    await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --node-id'));
+    site.serve(1, commandOf(FROM_ETCD, 'seaworthy-server --node-id n1 --data-dir'));
+    await site.ready(1);
+    expect(await (await site.key(1, 'greeting')).json()).toMatchObject({ value: 'hello' });
+  },
+);
 
 it.concurrent('access control is turned on, and regained, by the commands of the pages', async (context) => {
   const site = await Site.open(context);
