@@ -158,29 +158,27 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
   });
 });
 
-it.concurrent.skipIf(!HAS_ETCD)(
-  'etcd’s snapshot is moved in by the commands of its page',
-  async (context) => {
-    const site = await Site.open(context);
-    // etcd runs on the fourth host.
-    const urls = { client: 'http://n4:7400', peer: 'http://host-4:7500' };
-    const etcd = site.start(
-      `etcd --data-dir etcd --listen-client-urls ${urls.client} --advertise-client-urls ${urls.client} ` +
-        `--listen-peer-urls ${urls.peer} --initial-advertise-peer-urls ${urls.peer} --initial-cluster default=${urls.peer}`,
-    );
-    await etcd.printed(/ready to serve client requests/);
-    const timeouts = '--dial-timeout 60s --command-timeout 60s';
-    await site.run(`etcdctl --endpoints n4:7400 put greeting hello ${timeouts}`);
-    const save = commandOf(FROM_ETCD, 'etcdctl --endpoints OLD:2379 snapshot save');
-    await site.run(`${save.replace('OLD:2379', 'n4:7400')} ${timeouts}`);
-    await etcd.stop();
-    await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --verify'));
-    await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --node-id'));
-    site.serve(1, commandOf(FROM_ETCD, 'seaworthy-server --node-id n1 --data-dir'));
-    await site.ready(1);
-    expect(await (await site.key(1, 'greeting')).json()).toMatchObject({ value: 'hello' });
-  },
-);
+it.concurrent('etcd’s snapshot is moved in by the commands of its page', async (context) => {
+  if (!HAS_ETCD) context.skip('no etcd here');
+  const site = await Site.open(context);
+  // etcd runs on the fourth host.
+  const urls = { client: 'http://n4:7400', peer: 'http://host-4:7500' };
+  const etcd = site.start(
+    `etcd --data-dir etcd --listen-client-urls ${urls.client} --advertise-client-urls ${urls.client} ` +
+      `--listen-peer-urls ${urls.peer} --initial-advertise-peer-urls ${urls.peer} --initial-cluster default=${urls.peer}`,
+  );
+  await etcd.printed(/ready to serve client requests/);
+  const timeouts = '--dial-timeout 60s --command-timeout 60s';
+  await site.run(`etcdctl --endpoints n4:7400 put greeting hello ${timeouts}`);
+  const save = commandOf(FROM_ETCD, 'etcdctl --endpoints OLD:2379 snapshot save');
+  await site.run(`${save.replace('OLD:2379', 'n4:7400')} ${timeouts}`);
+  await etcd.stop();
+  await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --verify'));
+  await site.run(commandOf(FROM_ETCD, 'seaworthy-server restore snapshot.db --node-id'));
+  site.serve(1, commandOf(FROM_ETCD, 'seaworthy-server --node-id n1 --data-dir'));
+  await site.ready(1);
+  expect(await (await site.key(1, 'greeting')).json()).toMatchObject({ value: 'hello' });
+});
 
 it.concurrent('access control is turned on, and regained, by the commands of the pages', async (context) => {
   const site = await Site.open(context);
