@@ -7,7 +7,8 @@ export function referenceTable(): string {
     .map(([name, schema]) => {
       const { description, placeholder, default: fallback, defaultText } = factsOf(schema);
       const flag = placeholder === undefined ? `--${name}` : `--${name} <${placeholder}>`;
-      const shown = defaultText ?? `\`${String(fallback)}\``;
+      // Markdown would take a placeholder for a tag, and hide it.
+      const shown = defaultText?.replaceAll('<', '\\<') ?? `\`${String(fallback)}\``;
       return `| \`${flag}\` | ${shown} | ${description} |`;
     })
     .join('\n');

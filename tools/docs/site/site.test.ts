@@ -1,0 +1,52 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, it, onTestFinished } from 'vitest';
+
+import { deadLinks } from './dead-links.ts';
+import { linkOnSite, REPOSITORY } from './links.ts';
+import { sidebarOf } from './sidebar.ts';
+
+it.each([
+  ['watches.md#resume', '/guides/watches.md#resume'],
+  ['../README.md#contribute', '/index.md#contribute'],
+  ['../../docker/chart', `${REPOSITORY}/blob/main/docker/chart`],
+  ['#here', '#here'],
+  ['https://example.com/a.md', 'https://example.com/a.md'],
+])('a guide that links to %s leads to %s', (link, expected) => {
+  expect(linkOnSite('guides/transactions.md', link)).toBe(expected);
+});
+
+it('makes the sidebar from the index', () => {
+  const index = [
+    '## Use',
+    '- [Start](start.md) is first.',
+    '### Look up',
+    '- [The `kv` command](reference/cli.md)',
+    '- [Changes](../CHANGELOG.md)',
+  ];
+  expect(sidebarOf(index.join('\n'))).toMatchObject([
+    {
+      text: 'Use',
+      items: [
+        { text: 'Start', link: '/start' },
+        { text: 'Look up', items: [{ text: 'The kv command', link: '/reference/cli' }] },
+      ],
+    },
+  ]);
+});
+
+it('finds links to missing pages, anchors and images, and those that leave the base', () => {
+  const site = mkdtempSync(join(tmpdir(), 'seaworthy-site-'));
+  onTestFinished(() => rmSync(site, { recursive: true }));
+  const alive = ['/base/', './a.html#top', '#top', 'https://example.com/gone'];
+  const dead = ['/base/api/index.html', '../index.html#gone', '/other/index.html'];
+  const links = [...alive, ...dead].map((link) => `<a class="x" href="${link}">`).join('');
+  mkdirSync(join(site, 'guides'));
+  writeFileSync(join(site, 'index.html'), '<img src="gone.png">');
+  writeFileSync(join(site, 'guides', 'a.html'), `<h1 id="top">${links}`);
+  expect(deadLinks(site, '/base/').sort()).toEqual(
+    [...dead.map((link) => `guides/a.html: ${link}`), 'index.html: gone.png'].sort(),
+  );
+});
