@@ -154,6 +154,20 @@ describe('connections', () => {
     });
   });
 
+  it('keeps a slow connection on which one frame takes longer than silence is tolerated', async () => {
+    const world = newWorld({ limits: { pingIntervalMs: 100, maxSilentPings: 8 } });
+    const atB = handler();
+    const a = await world.start(A, handler());
+    const b = await world.start(B, atB);
+    const proxy = await newProxy(() => b.address().port);
+    a.setPeer(B, proxy.address);
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
+    proxy.throttle(65_536, 50);
+    a.send(B, append(3_000_000));
+    await until('the message', () => atB.messages.length === 1 || proxy.accepted > 1);
+    expect(proxy.accepted).toBe(1);
+  });
+
   it('sends what one caller produced as one frame, in order, without waiting for the event loop', async () => {
     const world = newWorld();
     const atB = handler();

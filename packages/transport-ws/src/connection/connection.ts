@@ -128,6 +128,11 @@ export class Connection implements Pipe {
     });
   }
 
+  /** Bytes have arrived. Over a slow link, one frame may take longer than the pings behind it are waited for. */
+  noteBytes(): void {
+    this.#silentPings = 0;
+  }
+
   fail(reason: TransportError): void {
     if (this.#reason === null) this.#close(reason);
     else if (!this.#isPatient) return;

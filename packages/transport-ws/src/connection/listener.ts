@@ -187,6 +187,7 @@ export class Listener {
   #accept(webSocket: WebSocket, socket: Duplex, { channel, queue }: Door, remote: string): void {
     const { me, clock, random, limits, knows, takesPeers, onWarning } = this.#options;
     const connection = new Connection(webSocket, remote, clock, limits);
+    socket.on('data', () => connection.noteBytes());
     this.#connections.add(connection);
     // Who calls too early is told so once it has said who it is: the program may want to know who misses this node.
     const admits = (from: NodeId): boolean => {

@@ -30,6 +30,9 @@ export interface PeerLinkOptions {
 /** The other side knows this node, or knows of it, and does not want it: a connection that ends so at once never worked. */
 const REFUSALS: ReadonlySet<TransportErrorCode> = new Set(['wrong_cluster', 'outdated', 'unknown_node']);
 
+/** Messages share a frame up to this size. The receiver can answer none of them before the whole frame has arrived. */
+const MAX_SHARED_FRAME_BYTES = 1024 * 1024;
+
 /** The way to one peer: one connection that this node dials, again and again, and the messages that leave on it. */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
@@ -219,6 +222,7 @@ export class PeerLink {
 
   /** Cuts `messages` into runs that fit in a frame each; nearly always one. */
   #batches(messages: readonly Message[]): readonly (readonly Message[])[] {
+    const maxBytes = Math.min(this.#options.limits.maxFrameBytes, MAX_SHARED_FRAME_BYTES);
     const batches: Message[][] = [];
     let batch: Message[] = [];
     let batchBytes = PER_FRAME_BYTES;
@@ -226,8 +230,7 @@ export class PeerLink {
     for (const message of messages) {
       const bytes = PER_MESSAGE_BYTES + encodedMessageSize(message);
       const items = itemsOf(message);
-      const isFull =
-        batchBytes + bytes > this.#options.limits.maxFrameBytes || batchItems + items > MAX_ITEMS_PER_FRAME;
+      const isFull = batchBytes + bytes > maxBytes || batchItems + items > MAX_ITEMS_PER_FRAME;
       if (batch.length > 0 && isFull) {
         batches.push(batch);
         batch = [];
