@@ -19,7 +19,8 @@ export function compact(state: RaftState, meta: SnapshotMeta): void {
   const { current } = state;
   if (current.role !== 'leader') return compactThrough(state, meta.index - state.config.keepEntries);
   for (const progress of current.progress.values())
-    if (progress.retention?.outlasts(meta.index, progress.match) === false) progress.retention = null;
+    if (progress.retention?.outlasts(meta.index, progress.match, state.config.keepEntriesForSlow) === false)
+      progress.retention = null;
   compactAsLeader(state, current);
 }
 

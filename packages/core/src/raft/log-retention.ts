@@ -25,10 +25,13 @@ export class LogRetention {
     return Math.max(match, this.#sent);
   }
 
-  /** The leader has taken a snapshot at `index`. Returns whether the retention goes on. */
-  outlasts(index: number, match: number): boolean {
+  /**
+   * The leader has taken a snapshot at `index`. Returns whether the retention goes on. A lag of up to `tolerated`
+   * entries is no setback, however frequent snapshots are.
+   */
+  outlasts(index: number, match: number, tolerated: number): boolean {
     const lag = index - this.neededAfter(match);
-    if (lag >= this.#lag) this.#setbacks++;
+    if (lag >= this.#lag && lag > tolerated) this.#setbacks++;
     this.#lag = lag;
     return lag > 0 && this.#setbacks <= MAX_SETBACKS;
   }

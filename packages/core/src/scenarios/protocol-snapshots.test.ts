@@ -61,8 +61,14 @@ describe('the log after a snapshot that a follower is sent', () => {
   it('is kept through any number of them for a follower that gains', () => {
     const retention = new LogRetention(100);
     for (let count = 1; count < 50; count++)
-      expect(retention.outlasts(100 + 50 * count + 100, 100 + 51 * count)).toBe(true);
-    expect(retention.outlasts(3_000, 3_000)).toBe(false);
+      expect(retention.outlasts(100 + 50 * count + 100, 100 + 51 * count, 1)).toBe(true);
+    expect(retention.outlasts(3_000, 3_000, 1)).toBe(false);
+  });
+
+  it('is kept through any number of them while the follower lags less than a slow one may', () => {
+    const retention = new LogRetention(100);
+    const outlasted = Array.from({ length: 20 }, (_, count) => retention.outlasts(110 + 10 * count, 0, 100));
+    expect(outlasted.indexOf(false)).toBe(14);
   });
 
   it('is compacted once the follower has it, without another snapshot', () => {
