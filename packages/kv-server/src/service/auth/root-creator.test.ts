@@ -1,5 +1,5 @@
 import { until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { readRootPassword } from '../../config/root-password.ts';
 import { decodeAccess, encodeAccess } from '../../machine/access/changes.ts';
@@ -88,4 +88,18 @@ it.each([
   const complaints: string[] = [];
   expect(readRootPassword('f', () => text, complaints.push.bind(complaints))).toBe(password);
   expect(complaints).toHaveLength(password === undefined ? 1 : 0);
+});
+
+it("holds a login of etcd's API until the root user is created", async () => {
+  await cluster.setMembers('n1');
+  const server = await cluster.start('n1');
+  await server.ready();
+  const { guard } = server.service.privileges;
+  guard.requiresUsers = true;
+  const catchUp = vi.spyOn(server.service.privileges, 'catchUp');
+  const body = JSON.stringify({ name: 'root', password: rootPassword });
+  const status = statusOf(server, '/v3/auth/authenticate', { method: 'POST', body });
+  await until('the login to be tried again', () => catchUp.mock.calls.length > 1);
+  guard.requiresUsers = false;
+  expect(await status).toBe(400);
 });
