@@ -52,21 +52,12 @@ function writeApiReference(out: string): void {
 /** Runs the deliberately naive replication scheme, so that the report has a violation to look at. */
 function writeReport(file: string): void {
   const runs = join(STORE, 'runs');
-  const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    [
-      ...[
-        join(ROOT, 'packages', 'chaos', 'bin', 'seaworthy-chaos.js'),
-        'run',
-        '--system',
-        'naive',
-        '--env',
-        'proxies',
-      ],
-      ...['--nodes', '3', '--rate', '50', '--time-limit', '20s', '--seed', '1', '--store', runs],
-    ],
-    { encoding: 'utf8' },
-  );
+  const command = join(ROOT, 'packages', 'chaos', 'bin', 'seaworthy-chaos.js');
+  // A run may miss the violation by chance, so up to three are made.
+  const options =
+    '--system naive --env proxies --nodes 3 --nemesis partition-leader,kill --rate 50 --time-limit 12s --seed 1 --test-count 3';
+  const args = [command, 'run', ...options.split(' '), '--store', runs];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   if (status !== INVALID)
     throw new Error(`the run for the report ended with ${status}, not INVALID:\n${stdout}${stderr}`);
   cpSync(join(runs, 'latest', 'index.html'), file);

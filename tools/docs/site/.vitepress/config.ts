@@ -32,7 +32,11 @@ export default defineConfig({
   rewrites: { 'README.md': 'index.md' },
   // These are addresses of the reader's own servers.
   ignoreDeadLinks: 'localhostLinks',
-  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  head: [
+    ['link', { rel: 'icon', href: 'data:,' }],
+    // A flag that wraps at its hyphens cannot be read. The table scrolls instead.
+    ['style', {}, '.vp-doc td:first-child code { white-space: nowrap }'],
+  ],
   markdown: { anchor: { slugify: slugOf }, attrs: { disable: true }, config: asOnGitHub },
   // The build puts the API reference and the report there.
   vite: { publicDir: join(STORE, 'public'), build: { chunkSizeWarningLimit: 4_000 } },
