@@ -43,6 +43,8 @@ export function describeExposure(
     add(failovers, plural(failovers, 'failover'), mayFailOver ? 'no failover seen' : undefined);
     const spared = run.nodes.filter((node) => !hit.has(node));
     lack(spared, 'no fault hit');
+    for (const kind of killsThatSparedLeaders(installed, leaderTerms))
+      exposure.notExercised.push(`no ${kind} hit the leader`);
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
@@ -63,6 +65,23 @@ export function describeExposure(
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
+}
+
+/**
+ * Which of kills and power losses took place, but never hit the leader of their time. A follower gets its data back from the
+ * leader, so its death says little about durability.
+ */
+export function killsThatSparedLeaders(
+  faults: readonly Pick<Facts['faults']['windows'][number], 'kind' | 'nodes' | 'from'>[],
+  leaderTerms: Facts['reigns'],
+): string[] {
+  if (leaderTerms.length === 0) return [];
+  const hitsLeader = ({ nodes, from }: (typeof faults)[number]): boolean =>
+    nodes.includes(leaderTerms.findLast((term) => term.from <= from)?.node ?? '');
+  return ['kill', 'power-loss'].flatMap((family) => {
+    const members = faults.filter(({ kind }) => kind.startsWith(family));
+    return members.length > 0 && !members.some(hitsLeader) ? [family.replace('-', ' ')] : [];
+  });
 }
 
 function plural(count: number, noun: string): string {
