@@ -106,7 +106,7 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'Leaving a link does not read the draining links, and listeners are notified in a later tick.',
   },
   {
-    id: 'core/raft/replication:order:358ebfbc',
+    id: 'core/raft/replication:order:177076a6',
     why: "The state of a follower's progress is set, and an effect is added to a list that is read after the step.",
   },
   {
@@ -193,11 +193,11 @@ export const HARMLESS: readonly Explained[] = [
     why: 'The new role is announced after the first appends of the same step, which do not read it.',
   },
   {
-    id: 'core/raft/compaction:bound:eb82028d',
+    id: 'core/raft/compaction:bound:3d36e0c5',
     why: 'The log is also compacted to where it begins already, which removes nothing.',
   },
   {
-    id: 'core/raft/leader:bound:9d04b20f',
+    id: 'core/raft/leader:bound:7cfc6dfc',
     why: 'Heartbeats come every six ticks instead of every five, still well within an election timeout.',
   },
   {

@@ -21,7 +21,8 @@ const put = (): Promise<Response> =>
 
 it.each([
   ['get', '/v1/kv/a', undefined],
-  ['query', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ=="}' }],
+  ['get', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ=="}' }],
+  ['query', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ==","range_end":"Yg=="}' }],
 ] as const)('a %s whose answer cannot be made fails alone', async (method, path, init) => {
   await put();
   vi.spyOn(KvStateMachine.prototype, method).mockImplementationOnce(fail);
