@@ -303,7 +303,7 @@ export default tseslint.config(
   },
   {
     files: ['**/*.ts'],
-    ignores: ['**/vitest*.config.ts'],
+    ignores: ['**/vitest*.config.ts', '**/.vitepress/config.ts'],
     rules: {
       'no-restricted-exports': [
         'error',
