@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -9,6 +10,12 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
+
+const { version: CURRENT } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  version: string;
+};
+const [major = 0, minor = 0] = CURRENT.split('.').map(Number);
+const NEXT = `${major}.${minor + 1}.0`;
 
 const HEAD = '# Changelog\n\n## Unreleased\n\n';
 const NOTES = '- `answer` is new.\n\n';
@@ -35,7 +42,7 @@ beforeAll(async () => {
   await git('config', 'user.email', 'somebody@example.org');
   await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${OLDER}`);
   await commit('Begin');
-  await git('tag', 'v0.1.0');
+  await git('tag', `v${CURRENT}`);
   await writeFile(join(repository, 'packages/core/src/new.ts'), 'export const answer = 42;\n');
   await commit('Answer everything');
 });
@@ -55,22 +62,22 @@ it('rehearses a release, and makes it', async () => {
   await commit('Write the notes');
   const rehearsal = await release('--dry-run');
   expect(rehearsal).toContain(NOTES);
-  expect(rehearsal).toContain('this becomes v0.2.0');
+  expect(rehearsal).toContain(`this becomes v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
 
   await release();
-  expect(await git('describe')).toBe('v0.2.0');
+  expect(await git('describe')).toBe(`v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
-  expect(await read('CHANGELOG.md')).toBe(`${HEAD}## 0.2.0\n\n${NOTES}${OLDER}`);
-  expect(await read('docker/Dockerfile')).toContain('ARG VERSION=0.2.0');
-  expect(await read('docker/chart/Chart.yaml')).toContain('\nversion: 0.2.0\nappVersion: 0.2.0\n');
-  expect(await read('docker/kubernetes.yaml')).toContain('seaworthy-server:0.2.0');
-  expect(await read('docker/kubernetes.yaml')).not.toContain('0.1.0');
+  expect(await read('CHANGELOG.md')).toBe(`${HEAD}## ${NEXT}\n\n${NOTES}${OLDER}`);
+  expect(await read('docker/Dockerfile')).toContain(`ARG VERSION=${NEXT}`);
+  expect(await read('docker/chart/Chart.yaml')).toContain(`\nversion: ${NEXT}\nappVersion: ${NEXT}\n`);
+  expect(await read('docker/kubernetes.yaml')).toContain(`seaworthy-server:${NEXT}`);
+  expect(await read('docker/kubernetes.yaml')).not.toContain(CURRENT);
   const manifest = JSON.parse(await read('packages/chaos/package.json')) as Record<string, unknown>;
-  expect(manifest).toMatchObject({ version: '0.2.0', dependencies: { '@seaworthy/core': '0.2.0' } });
-  expect(manifest).toMatchObject({ devDependencies: { '@seaworthy/test-support': '0.2.0' } });
-  expect(JSON.parse(await read('tools/test-support/package.json'))).toMatchObject({ version: '0.2.0' });
-  expect(JSON.parse(await read('package.json'))).toMatchObject({ version: '0.2.0' });
+  expect(manifest).toMatchObject({ version: NEXT, dependencies: { '@seaworthy/core': NEXT } });
+  expect(manifest).toMatchObject({ devDependencies: { '@seaworthy/test-support': NEXT } });
+  expect(JSON.parse(await read('tools/test-support/package.json'))).toMatchObject({ version: NEXT });
+  expect(JSON.parse(await read('package.json'))).toMatchObject({ version: NEXT });
 });
 
 it('refuses to release what is not committed, and tells how to call it', async () => {
