@@ -115,7 +115,10 @@ describe('a run catches', () => {
     const functions = named(outcome);
     expect(functions.some((f) => f === 'get' || f === 'cas')).toBe(true);
     expect(functions.length).toBeGreaterThan(1);
-    expect(outcome.results.reasons[0]).toMatch(/not linearizable: process \d+/);
+    // Where the stale answer is that of a cas, the checker may list the operations instead of blaming one.
+    expect(outcome.results.reasons[0]).toMatch(
+      /not linearizable: (?:no order of these operations [^:]+: )?process \d+/,
+    );
   });
 
   it('answers that are sent before commit', async () => {
