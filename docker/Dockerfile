@@ -23,7 +23,7 @@ RUN set -e; \
     node image/assemble.mjs /image
 
 FROM ${BASE_IMAGE} AS server
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.description="A linearizable, durable key-value server on Raft" \

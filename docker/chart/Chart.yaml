@@ -2,8 +2,8 @@ apiVersion: v2
 name: seaworthy
 description: A linearizable, durable key-value server on Raft that speaks etcd's API
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
 # The sleep action of preStop.
 kubeVersion: '>=1.30.0-0'
 home: https://github.com/seaworthy-kv/seaworthy
