@@ -82,6 +82,13 @@ describe('a member that is about to start', () => {
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });
   });
 
+  it('does not start when its log is longer than it acknowledged, but of an earlier term', async () => {
+    const acknowledged = { term: 2, lastIndex: 8, lastTerm: 2 };
+    const answers = { 'remember a:1': memory({ committed: 8, acknowledged }) };
+    await expect(call(answers)).rejects.toMatchObject({ code: 'outdated' });
+    await call(answers, { logState: { term: 2, lastIndex: 10, lastTerm: 2 } });
+  });
+
   it('does not where it is already running, at its old address or where the others reach it', async () => {
     const taken = (address: string) => ({
       code: 'contradiction',

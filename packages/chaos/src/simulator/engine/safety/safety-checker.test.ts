@@ -362,6 +362,15 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
+  it('counts what a voter acknowledged before its disk was damaged', () => {
+    cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
+    cluster.lead('n1', { term: 1, log, durable: 2 });
+    cluster.see('n2', { log, durable: 2 });
+    cluster.watch.lost('n2');
+    cluster.see('n2', { incarnation: 2, log: [], durable: 0 });
+    expect(cluster.see('n1', { commit: 2 })).toBeNull();
+  });
+
   it('does not count a voter with another entry at that index, nor learners', () => {
     cluster.seeAll(['n2', 'n3'], { term: 2, votedFor: 'n1' });
     cluster.lead('n1', { term: 2, log: [2], durable: 1 });
@@ -626,5 +635,16 @@ describe('what never goes back', () => {
     cluster.see('n2', { term: 3, votedFor: 'n1' });
     cluster.voted('n2', 3, 'n1');
     expect(cluster.see('n2', { incarnation: 2, term: 2, votedFor: null })).toBe('monotonic-term');
+  });
+});
+
+describe('one-birth', () => {
+  it('allows the last member of a cluster of release 0.1.0 to give it an identity, once', () => {
+    const alone = { configuration: voters('n1'), configurationIndex: 1 };
+    expect(
+      cluster.see('n1', { ...alone, term: 1, log: [1], durable: 1, commit: 1, identity: '' }),
+    ).toBeNull();
+    expect(cluster.see('n1', { incarnation: 2, identity: 'first' })).toBeNull();
+    expect(cluster.see('n1', { incarnation: 3, identity: 'second' })).toBe('one-birth');
   });
 });

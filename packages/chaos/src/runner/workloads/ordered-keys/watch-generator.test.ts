@@ -1,0 +1,14 @@
+import { SeededRandom } from '@seaworthy/core';
+import { expect, it } from 'vitest';
+
+import { WatchGenerator } from './watch-generator.ts';
+
+it('resumes with a new watch when the last one ended because no server served it', () => {
+  const random = new SeededRandom(1);
+  const generator = new WatchGenerator({ revision: 0, watchedThrough: 0, tokens: 0 }, 0);
+  const poll = generator.next(0, random);
+  generator.observe(0, poll, { type: 'ok', answer: { did: 'watch', told: [], through: 7 } });
+  expect(generator.next(0, random)).toEqual(poll);
+  generator.observe(0, poll, { type: 'fail', error: 'unavailable: no server serves the watch' });
+  expect(generator.next(0, random)).toMatchObject({ request: { watch: { id: 'w1', since: 8 } } });
+});

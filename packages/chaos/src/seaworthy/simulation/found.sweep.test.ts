@@ -1,3 +1,0 @@
-import { fullSweep } from '@seaworthy/test-support';
-
-await fullSweep(() => import('./found.test.ts'));
