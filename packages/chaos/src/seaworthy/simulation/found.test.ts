@@ -151,10 +151,10 @@ describe('the fault injector', () => {
     const run = await ScriptedRun.start({ link });
     const send = run.world.senderTo(run.node(1));
     const answered: string[] = [];
-    send(encodeCommand({ op: 'get', key: KEY }), () => void answered.push('before'));
+    send(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => void answered.push('before'));
     await run.pass(1_000);
     run.faults.healAll();
-    send(encodeCommand({ op: 'get', key: KEY }), () => void answered.push('after'));
+    send(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => void answered.push('after'));
     await run.pass(1_000);
     expect(answered).toEqual(['after']);
   });
