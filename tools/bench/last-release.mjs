@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -11,7 +12,9 @@ const git = (cwd, ...args) => execFileSync('git', args, { cwd, encoding: 'utf8',
 /** The commit of the newest release before HEAD. It is found by its subject, since a clone may lack the tags. */
 export function lastRelease(repository = REPOSITORY) {
   if (git(repository, 'rev-parse', '--is-shallow-repository') === 'true')
-    throw new Error('a shallow clone lacks the last release: run git fetch --unshallow, or use --against');
+    throw new Error(
+      'a shallow clone lacks the last release: run git fetch --unshallow, or name a built checkout',
+    );
   const lines = git(repository, 'log', '--format=%h %s', '--skip=1').split('\n');
   return lines.find((line) => /^\w+ Release \d+\.\d+\.\d+$/.test(line))?.split(' ')[0] ?? UNNUMBERED_RELEASE;
 }
@@ -27,7 +30,13 @@ export function buildLastRelease(directory) {
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^(?:NX_|npm_(?!config))/.test(name)),
   );
-  for (const args of [['ci'], ['run', 'build']])
+  // The lock files up to 0.2.0 lack an optional peer dependency, for which npm 10 refuses them. The npm that a release names
+  // in its manifest wrote its lock file, and so accepts it.
+  const { packageManager } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+  for (const args of [
+    ['exec', '--yes', '--', packageManager, 'ci'],
+    ['run', 'build'],
+  ])
     execFileSync('npm', args, { cwd: checkout, env, stdio: ['ignore', 'ignore', 'inherit'] });
   return checkout;
 }

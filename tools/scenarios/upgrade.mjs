@@ -1,20 +1,21 @@
 // Replaces the nodes of an older release by those of this one, one after the other, while clients write.
-// npx nx run tools:upgrade --from ../older   (a built checkout)
+// npx nx run tools:upgrade [--from DIRECTORY: a built checkout, in place of the last release]
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
 
 import { startSeaworthy } from '../bench/clusters/seaworthy.mjs';
+import { buildLastRelease } from '../bench/last-release.mjs';
 import { stop } from '../bench/processes.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
 
-const { from } = parseArgs({ options: { from: { type: 'string' } } }).values;
-if (from === undefined)
-  throw new RangeError('--from: expected the path of a built checkout of the older release');
+const { values: flags } = parseArgs({ options: { from: { type: 'string' } } });
 const HERE = fileURLToPath(new URL('../..', import.meta.url));
 const WRITERS = 4;
 const APPENDS_BETWEEN = 500;
@@ -36,7 +37,31 @@ async function write(kv, key, load) {
   }
 }
 
+/** The highest feature level of a built checkout. The first release, of level 1, lacks the module. */
+async function featureLevelOf(checkout) {
+  const module = resolve(checkout, 'packages/kv-server/dist/machine/entries/level.js');
+  return existsSync(module) ? (await import(pathToFileURL(module).href)).NEWEST_LEVEL : 1;
+}
+
+async function checkOlderIsRefused(cluster, kv, from) {
+  const { endpoints, processes } = cluster;
+  await stop([processes[2]], 'SIGTERM');
+  const older = cluster.restart(2, from);
+  const hasEnded = () => older.exitCode !== null;
+  const answers = async () => hasEnded() || (await statusOf(endpoints[2]));
+  await until('the older release to answer or end', answers, { retryOnError: true });
+  // The check is that nothing happens, so there is no condition to wait for.
+  await pause(3_000);
+  await kv.increment('number');
+  assert.ok(
+    hasEnded() ? older.exitCode !== 0 : (await statusOf(endpoints[2])).leader === null,
+    'the older release takes part in a cluster that it does not understand',
+  );
+  console.log(`a node of the older release ${hasEnded() ? `exits with ${older.exitCode}` : 'is refused'}`);
+}
+
 await inDirectory(undefined, async (directory) => {
+  const from = flags.from ?? buildLastRelease(directory);
   const cluster = await startSeaworthy(directory, { checkout: from });
   const { endpoints, processes } = cluster;
   const kv = await connect({ endpoints, timeoutMs: 10_000 });
@@ -75,19 +100,13 @@ await inDirectory(undefined, async (directory) => {
     `${load.done} appends, none failed, each once; the longest took ${load.longestMs.toFixed(0)} ms`,
   );
 
-  await stop([processes[2]], 'SIGTERM');
-  const older = cluster.restart(2, from);
-  const hasEnded = () => older.exitCode !== null;
-  const answers = async () => hasEnded() || (await statusOf(endpoints[2]));
-  await until('the older release to answer or end', answers, { retryOnError: true });
-  // The check is that nothing happens, so there is no condition to wait for.
-  await pause(3_000);
-  await kv.increment('number');
+  const [olderLevel, level] = await Promise.all([from, HERE].map(featureLevelOf));
   assert.ok(
-    hasEnded() ? older.exitCode !== 0 : (await statusOf(endpoints[2])).leader === null,
-    'the older release takes part in a cluster that it does not understand',
+    level > 1 && level >= olderLevel,
+    `this checkout has feature level ${level}, the older one ${olderLevel}`,
   );
-  console.log(`a node of the older release ${hasEnded() ? `exits with ${older.exitCode}` : 'is refused'}`);
+  if (olderLevel < level) await checkOlderIsRefused(cluster, kv, from);
+  else console.log(`both releases have feature level ${level}, so the older one need not be refused`);
   await kv.close();
   await cluster.stop();
 });
