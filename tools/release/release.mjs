@@ -1,5 +1,5 @@
-// Makes a release out of a clean checkout: builds, lints and tests it, sets the new version in every package, the image, the chart
-// and CHANGELOG.md, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
+// Makes a release out of a clean checkout: builds and tests it, sets the new version in every package, the image, the chart and
+// CHANGELOG.md, records its names and data, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -11,8 +11,8 @@ import { unreleasedNotes, withRelease } from './release-notes.mjs';
 
 const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
 
-  --dry-run      does everything but write: no file, commit or tag changes
-  --skip-tests   leaves out lint, tests and the comparison of speed, for a commit that has passed them`;
+  --dry-run      builds, tests and prints the notes: no file, commit or tag changes
+  --skip-tests   leaves out CI, the rolling upgrade and the comparison of speed, for a commit that has passed them`;
 
 /** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
 const VERSIONED = {
@@ -55,8 +55,9 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
 
   show('npm', 'run', 'build');
   if (!skipTests) {
-    show('npm', 'run', 'lint');
-    show('npm', 'run', 'test:all');
+    show('bash', '.ci/run');
+    show('bash', '.ci/run', 'nightly');
+    show('node', 'tools/scenarios/upgrade.mjs');
     show('node', 'tools/bench/commands/check.mjs');
   }
 
@@ -81,9 +82,23 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
       readFileSync(file, 'utf8').replace(pattern, (_, before) => `${before}${version}`),
     );
   show('npx', 'prettier', '--write', 'CHANGELOG.md');
+  record(version);
   git('commit', '--all', '--message', `Release ${version}`);
   git('tag', '--annotate', tag, '--message', `Release ${version}`);
   console.log(`\n${tag} is committed and tagged. To publish it: git push --follow-tags`);
+}
+
+/** Adds the names and data that later releases must keep, and checks that the tests can open that data. */
+function record(version) {
+  try {
+    // The bundled commands contain the version, and write it into backups.
+    show('npm', 'run', 'build');
+    show('npx', 'tsx', 'tools/release/record.ts', version);
+    git('add', `tools/release/testdata/${version}`);
+    show('npx', 'vitest', 'run', '--root', 'tools', 'released-data', '-t', ` of ${version} `);
+  } catch (cause) {
+    throw new Error(`${cause.message}\nNothing was committed. To start again: git reset --hard`, { cause });
+  }
 }
 
 function git(...args) {

@@ -4,7 +4,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { promisify, stripVTControlCharacters } from 'node:util';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -20,6 +20,7 @@ const NEXT = `${major}.${minor + 1}.0`;
 const HEAD = '# Changelog\n\n## Unreleased\n\n';
 const NOTES = '- `answer` is new.\n\n';
 const OLDER = '## 0.1.0\n\nThe first release.\n';
+const STUB_OUTPUT = /(?<=^stub: ).+/gm;
 
 let repository: string;
 
@@ -37,35 +38,53 @@ beforeAll(async () => {
     });
   }
   await linkDependencies();
+  await reuseBuild();
+  await stubChecks();
   await git('init', '--quiet', '--initial-branch', 'main');
   await git('config', 'user.name', 'Somebody');
   await git('config', 'user.email', 'somebody@example.org');
   await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${OLDER}`);
   await commit('Begin');
   await git('tag', `v${CURRENT}`);
-  await writeFile(join(repository, 'packages/core/src/new.ts'), 'export const answer = 42;\n');
-  await commit('Answer everything');
 });
 
 afterAll(() => rm(repository, { recursive: true, force: true }));
 
 it('refuses to release without notes, before it builds, and warns that --since has no effect', async () => {
-  await expect(release('--since', 'v0.1.0')).rejects.toMatchObject({
+  await expect(release(['--since', 'v0.1.0'])).rejects.toMatchObject({
     code: 1,
     stdout: '',
     stderr: expect.stringMatching(/--since has no effect[^]*no notes under "## Unreleased"/) as unknown,
   });
 });
 
+it('stops before it writes anything if the rolling upgrade fails', async () => {
+  await writeNotes();
+  await expect(release([], { UPGRADE_EXIT_CODE: '1' })).rejects.toThrow('upgrade.mjs');
+  expect(await git('status', '--porcelain')).toBe('');
+});
+
 it('rehearses a release, and makes it', async () => {
-  await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${NOTES}${OLDER}`);
-  await commit('Write the notes');
-  const rehearsal = await release('--dry-run');
+  await writeNotes();
+  const rehearsal = await release(['--dry-run']);
+  expect(rehearsal.match(STUB_OUTPUT)).toEqual(['build', 'ci', 'ci nightly', 'upgrade', 'speed']);
   expect(rehearsal).toContain(NOTES);
   expect(rehearsal).toContain(`this becomes v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
 
-  await release();
+  const output = await release(['--skip-tests']);
+  expect(output.match(STUB_OUTPUT)).toEqual(['build', 'build']);
+  // The tests have opened the new store, its two backups, the replicas and the chaos run.
+  expect(output).toMatch(/Tests +5 passed/);
+  const recorded = `tools/release/testdata/${NEXT}`;
+  expect((await git('ls-tree', '--name-only', `v${NEXT}:${recorded}`)).split('\n')).toEqual([
+    'backups.json.br',
+    'names.txt',
+    'replica.json.br',
+    'run.json.br',
+    'store.json.br',
+  ]);
+  expect(await read(`${recorded}/names.txt`)).toContain('\n@seaworthy/client value connect:');
   expect(await git('describe')).toBe(`v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
   expect(await read('CHANGELOG.md')).toBe(`${HEAD}## ${NEXT}\n\n${NOTES}${OLDER}`);
@@ -99,16 +118,52 @@ async function linkDependencies(): Promise<void> {
   }
 }
 
-async function release(...flags: string[]): Promise<string> {
-  const { stdout } = await run(
-    'node',
-    ['tools/release/release.mjs', '--bump', 'minor', '--skip-tests', ...flags],
-    {
-      cwd: repository,
-      env: { ...process.env, NX_CACHE_DIRECTORY: join(repository, '.git', 'nx') },
-    },
+/** Copies the build of this checkout, because building again would take minutes. */
+async function reuseBuild(): Promise<void> {
+  const packages = (await readdir(join(root, 'packages'))).map((name) => `packages/${name}`);
+  for (const folder of [...packages, 'tools/test-support'])
+    await cp(join(root, folder, 'dist'), join(repository, folder, 'dist'), {
+      recursive: true,
+      preserveTimestamps: true,
+    });
+  const generated = await run('git', ['ls-files', '-z', '--others', 'packages/*.generated.ts'], {
+    cwd: root,
+  });
+  for (const file of generated.stdout.split('\0').slice(0, -1))
+    await cp(join(root, file), join(repository, file));
+  const manifest = JSON.parse(await read('package.json')) as object;
+  await writeFile(
+    join(repository, 'package.json'),
+    JSON.stringify({ ...manifest, scripts: { build: 'echo stub: build' } }),
   );
-  return stdout;
+}
+
+/** Replaces the long checks, which include this test, by programs that print their names. */
+async function stubChecks(): Promise<void> {
+  const stubs = {
+    '.ci/run': 'echo stub: ci "$@"',
+    'tools/scenarios/upgrade.mjs':
+      "console.log('stub: upgrade'); process.exitCode = process.env.UPGRADE_EXIT_CODE;",
+    'tools/bench/commands/check.mjs': "console.log('stub: speed');",
+  };
+  // Removing a missing file fails, so a stub cannot hide that its program has moved.
+  for (const [file, text] of Object.entries(stubs)) {
+    await rm(join(repository, file));
+    await writeFile(join(repository, file), text);
+  }
+}
+
+async function writeNotes(): Promise<void> {
+  await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${NOTES}${OLDER}`);
+  await commit('Write the notes');
+}
+
+async function release(flags: string[] = [], env: NodeJS.ProcessEnv = {}): Promise<string> {
+  const { stdout } = await run('node', ['tools/release/release.mjs', '--bump', 'minor', ...flags], {
+    cwd: repository,
+    env: { ...process.env, ...env, NX_CACHE_DIRECTORY: join(repository, '.git', 'nx') },
+  });
+  return stripVTControlCharacters(stdout);
 }
 
 async function git(...args: string[]): Promise<string> {
@@ -117,7 +172,7 @@ async function git(...args: string[]): Promise<string> {
 
 async function commit(subject: string): Promise<void> {
   await git('add', '--all');
-  await git('commit', '--quiet', '--message', subject);
+  await git('commit', '--quiet', '--allow-empty', '--message', subject);
 }
 
 function read(file: string): Promise<string> {

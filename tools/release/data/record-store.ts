@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import type { Client } from '@seaworthy/client';
+
+import { untilIdentical, withServers } from './servers.ts';
+import {
+  openSession,
+  readChanges,
+  readKeys,
+  sendFirstWrite,
+  type Contents,
+  type StoreContents,
+} from './store-contents.ts';
+
+const DAY_MS = 86_400_000;
+const BACKUP_KEY = 'the key of a test backup';
+
+/** Fills a store of three nodes in `folder`, and writes a plain and an encrypted backup of it to `backups`. */
+export function recordStore(folder: string, backups: string): Promise<StoreContents> {
+  return withServers({ folder }, async (servers) => {
+    const anonymous = await servers.connect();
+    const access = await enableAccessControl(anonymous);
+    await anonymous.close();
+    const kv = await servers.connect(access.admin);
+
+    // The first half ends up in a snapshot, and the end of the second half only in the log.
+    const early = await writeHalf(kv, 'early');
+    const { revision: past } = await kv.put('shop/open', 'yes');
+    const id = await openSession(servers, access);
+    const session = { id, revision: await sendFirstWrite(servers, access, id) };
+    const late = await writeHalf(kv, 'late');
+    const { revision: last } = await kv.put(Uint8Array.of(0, 255, 1), Uint8Array.of(0, 0, 255));
+
+    const history = {
+      past,
+      last,
+      keys: await readKeys(kv, past),
+      changes: await readChanges(kv, past, last),
+    };
+    const keys = await readKeys(kv);
+    await mkdir(backups);
+    await writeFile(join(backups, 'backup.key'), BACKUP_KEY);
+    await kv.backup(join(backups, 'plain.backup'));
+    await kv.backup(join(backups, 'encrypted.backup'), { key: BACKUP_KEY });
+    await kv.close();
+    await untilIdentical(servers);
+    // One directory is left as after a crash, and two as after a shutdown.
+    await Promise.all(servers.processes.map((server, at) => server.stop(at === 0 ? 'SIGKILL' : 'SIGTERM')));
+    return { clusterId: 'seaworthy', keys, leases: { ...early, ...late }, access, history, session };
+  });
+}
+
+async function enableAccessControl({ access }: Client): Promise<NonNullable<Contents['access']>> {
+  const admin = { user: 'admin', password: 'released-admin' };
+  await access.setUser(admin.user, { password: admin.password, roles: ['root'] });
+  await access.setRole('shop', [{ prefix: 'shop/', access: 'readwrite' }]);
+  await access.setUser('shop', { roles: ['shop'] });
+  const { token } = await access.createToken('shop', { ttlMs: DAY_MS });
+  await access.enable();
+  return { admin, token };
+}
+
+/** Writes about 250 entries of various kinds, and returns the leases among them. */
+async function writeHalf(kv: Client, half: string): Promise<Contents['leases']> {
+  for (let count = 0; count < 250; count++) await kv.put(`config/${count % 100}`, `${half} ${count}`);
+  await kv.put(`${half}/empty`, '');
+  await kv.put(`${half}/large`, half.repeat(10_000));
+  await kv.put(`${half}/über/ключ/鍵`, 'käse');
+  await kv.append('log', half);
+  await kv.increment('counter');
+  await kv.delete('config/99');
+  const { results } = await kv.transaction({ then: [{ grant: DAY_MS }] });
+  const lease = results[0]?.lease;
+  assert.ok(lease !== undefined);
+  await kv.put(`workers/${half}`, half, { lease });
+  return { [`workers/${half}`]: lease };
+}

@@ -1,0 +1,86 @@
+import { readFileSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
+
+import { Command } from 'commander';
+
+import { runCli as runChaos } from '../../../packages/chaos/src/cli/program.ts';
+import { runCli as runClient } from '../../../packages/client/src/cli/program.ts';
+import { certs } from '../../../packages/kv-server/src/commands/certs/certs.ts';
+import { inspect } from '../../../packages/kv-server/src/commands/inspect.ts';
+import { recover } from '../../../packages/kv-server/src/commands/recover/recover.ts';
+import { restore } from '../../../packages/kv-server/src/commands/restore/restore.ts';
+import { upHelp } from '../../../packages/kv-server/src/commands/up/up-options.ts';
+import { configurationHelp } from '../../../packages/kv-server/src/config/configuration.ts';
+import { USAGE as PORCUPINE_HELP } from '../../../packages/porcupine/src/cli/command.ts';
+import type { Names } from './name-list.ts';
+
+type Entry = [command: string, flags: string[]];
+
+/** The commands of the four programs, with their flags. */
+export async function commandNames(): Promise<Names> {
+  const stream = new PassThrough();
+  const ignore = (): void => undefined;
+  const output = { isTerminal: false, columns: 80, write: ignore };
+  const entries: Entry[] = [
+    ...(await commanderEntries(() =>
+      runClient(['--version'], { stdin: stream, stdout: stream, stderr: stream, env: {} }),
+    )),
+    ...(await commanderEntries(() => runChaos(['--version'], { output, printError: ignore }))),
+    ...(await serverEntries()),
+    ['porcupine check', flagsIn(PORCUPINE_HELP)],
+  ];
+  return new Map(entries.map(([command, flags]) => [`command ${command}`, flags]));
+}
+
+/** Reads a program's parser, because its help leaves out hidden commands and flags. */
+async function commanderEntries(run: () => Promise<number>): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  const visit = (command: Command, path: string): void => {
+    entries.push([path, command.options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat())]);
+    for (const child of command.commands)
+      for (const name of [child.name(), ...child.aliases()]) visit(child, `${path} ${name}`);
+  };
+  await withMethod(Command.prototype, 'parseAsync', run, function (this: Command) {
+    visit(this, this.name());
+  });
+  return entries;
+}
+
+async function serverEntries(): Promise<Entry[]> {
+  const helps: Record<string, string> = { run: configurationHelp(), up: upHelp(), help: '' };
+  for (const [name, command] of Object.entries({ certs, inspect, recover, restore }))
+    await withMethod(
+      process.stdout,
+      'write',
+      () => command(['--help']),
+      (text: string) => (helps[name] = text),
+    );
+  // Importing the server's main module would start a node, so its commands are read from the source.
+  const main = readFileSync(new URL('../../../packages/kv-server/src/cli.ts', import.meta.url), 'utf8');
+  return [...main.matchAll(/command === '([\w-]+)'/g)].map(([, name = '']) => {
+    const help = helps[name];
+    if (help === undefined) throw new Error(`add the help of seaworthy-server ${name} to ${import.meta.url}`);
+    return [`seaworthy-server ${name}`, flagsIn(help)];
+  });
+}
+
+/** The flags that a help text defines in its usage line or its table. A mention in a description does not count. */
+function flagsIn(help: string): string[] {
+  return (help.match(/^Usage: .*|^ {2}--\S+/gm) ?? []).join(' ').match(/--[\w-]+/g) ?? [];
+}
+
+/** Replaces a method while `run` runs. The recorder runs outside Vitest, and so cannot use its spies. */
+async function withMethod(
+  target: object,
+  name: string,
+  run: () => unknown,
+  replacement: unknown,
+): Promise<void> {
+  const original: unknown = Reflect.get(target, name);
+  Reflect.set(target, name, replacement);
+  try {
+    await run();
+  } finally {
+    Reflect.set(target, name, original);
+  }
+}

@@ -1,0 +1,64 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import ts from 'typescript';
+
+import { entryPointsOf, PACKAGES, readExports } from '../../checks/exports/read-exports.ts';
+import type { Names } from './name-list.ts';
+
+/** The entry points and programs of each package, and each export with its members. */
+export function exportedNames(): Names {
+  const packages = readdirSync(PACKAGES);
+  const names = new Map(['..', ...packages].map(manifestNames));
+  const entryPoints = packages.flatMap((name) => [...entryPointsOf(name)]);
+  // Inherited and mapped members need the type checker, which reads the built declarations much faster than the sources.
+  const program = ts.createProgram(
+    entryPoints.map(([, source]) => declarationsOf(source)),
+    { module: ts.ModuleKind.NodeNext, lib: ['lib.es2023.d.ts'], types: [], strict: true },
+  );
+  const checker = program.getTypeChecker();
+  for (const [specifier, source] of entryPoints) {
+    const file = program.getSourceFile(declarationsOf(source));
+    const module = file && checker.getSymbolAtLocation(file);
+    if (module === undefined) throw new Error(`${specifier} has no declarations: run npm run build`);
+    const values = new Set(readExports(source).flatMap(({ name, isValue }) => (isValue ? [name] : [])));
+    for (const exported of checker.getExportsOfModule(module)) {
+      const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+      if (symbol.flags & ts.SymbolFlags.Type)
+        names.set(`${specifier} type ${exported.name}`, membersOf(checker.getDeclaredTypeOfSymbol(symbol)));
+      if (values.has(exported.name))
+        names.set(`${specifier} value ${exported.name}`, membersOf(checker.getTypeOfSymbol(symbol)));
+    }
+  }
+  return names;
+}
+
+function manifestNames(folder: string): [string, string[]] {
+  const { name, exports, bin } = JSON.parse(readFileSync(join(PACKAGES, folder, 'package.json'), 'utf8')) as {
+    name: string;
+    exports: object;
+    bin?: object;
+  };
+  return [`package ${name}`, Object.keys({ ...exports, ...bin })];
+}
+
+function declarationsOf(source: string): string {
+  return source.replace(/^(.*[\\/])src([\\/].+)\.ts$/, '$1dist$2.d.ts');
+}
+
+/** The properties of a type. A union has those of all its variants, and its strings, such as error codes. */
+function membersOf(type: ts.Type): string[] {
+  if (!type.isUnion())
+    return type.getProperties().flatMap((member) => (isPublic(member) ? [member.name] : []));
+  return type.types.flatMap((variant) =>
+    variant.isStringLiteral() ? [`'${encodeURI(variant.value)}'`] : membersOf(variant),
+  );
+}
+
+/** Members of the language and of dependencies, such as `length`, are not ours to keep. */
+function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
+  const isHidden = (declaration: ts.Declaration): boolean =>
+    declaration.getSourceFile().fileName.includes('/node_modules/') ||
+    (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) !== 0;
+  return /^[a-z][\w-]*$/i.test(name) && name !== 'prototype' && !declarations.some(isHidden);
+}

@@ -1,0 +1,30 @@
+// Where the repository keeps the public names and the stored data of each release.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export type Part = 'names.txt' | 'store.json.br' | 'backups.json.br' | 'replica.json.br' | 'run.json.br';
+
+const TESTDATA = fileURLToPath(new URL('testdata', import.meta.url));
+
+/** The releases before 0.2.0 share a version and have only these parts. Every other release must have all parts. */
+const EARLY_RELEASES: Readonly<Record<string, readonly Part[]>> = {
+  '0.1.0-0fd5ceb': ['store.json.br'],
+  '0.1.0-84624c2': ['store.json.br', 'backups.json.br', 'run.json.br'],
+  '0.1.0-f4369ab': ['store.json.br', 'backups.json.br', 'replica.json.br', 'run.json.br'],
+};
+
+export function folderOf(release: string): string {
+  return join(TESTDATA, release);
+}
+
+export function fileOf(release: string, part: Part): string {
+  return join(folderOf(release), part);
+}
+
+/** The releases that must have `part`. A missing file thus fails its test instead of removing it. */
+export function releasesWith(part: Part): string[] {
+  const recorded = readdirSync(TESTDATA).filter((name) => /^\d/.test(name));
+  const releases = new Set([...Object.keys(EARLY_RELEASES), ...recorded]);
+  return [...releases].filter((release) => EARLY_RELEASES[release]?.includes(part) ?? true);
+}
