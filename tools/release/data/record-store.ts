@@ -72,8 +72,9 @@ async function writeHalf(kv: Client, half: string): Promise<Contents['leases']> 
   await kv.increment('counter');
   await kv.delete('config/99');
   const { results } = await kv.transaction({ then: [{ grant: DAY_MS }] });
-  const lease = results[0]?.lease;
-  assert.ok(lease !== undefined);
+  const [granted] = results;
+  assert.ok(granted !== undefined && 'lease' in granted);
+  const { lease } = granted;
   await kv.put(`workers/${half}`, half, { lease });
   return { [`workers/${half}`]: lease };
 }

@@ -3,15 +3,15 @@ import { PassThrough } from 'node:stream';
 
 import { Command } from 'commander';
 
-import { runCli as runChaos } from '../../../packages/chaos/src/cli/program.ts';
-import { runCli as runClient } from '../../../packages/client/src/cli/program.ts';
-import { certs } from '../../../packages/kv-server/src/commands/certs/certs.ts';
-import { inspect } from '../../../packages/kv-server/src/commands/inspect.ts';
-import { recover } from '../../../packages/kv-server/src/commands/recover/recover.ts';
-import { restore } from '../../../packages/kv-server/src/commands/restore/restore.ts';
-import { upHelp } from '../../../packages/kv-server/src/commands/up/up-options.ts';
-import { configurationHelp } from '../../../packages/kv-server/src/config/configuration.ts';
-import { USAGE as PORCUPINE_HELP } from '../../../packages/porcupine/src/cli/command.ts';
+import { runCli as runChaos } from '../../../packages/chaos/dist/cli/program.js';
+import { runCli as runClient } from '../../../packages/client/dist/cli/program.js';
+import { certs } from '../../../packages/kv-server/dist/commands/certs/certs.js';
+import { inspect } from '../../../packages/kv-server/dist/commands/inspect.js';
+import { recover } from '../../../packages/kv-server/dist/commands/recover/recover.js';
+import { restore } from '../../../packages/kv-server/dist/commands/restore/restore.js';
+import { upHelp } from '../../../packages/kv-server/dist/commands/up/up-options.js';
+import { configurationHelp } from '../../../packages/kv-server/dist/config/configuration.js';
+import { USAGE as PORCUPINE_HELP } from '../../../packages/porcupine/dist/cli/command.js';
 import type { Names } from './name-list.ts';
 
 type Entry = [command: string, flags: string[]];

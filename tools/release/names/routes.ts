@@ -1,5 +1,5 @@
-import { createEtcdApi } from '../../../packages/kv-server/src/api/etcd/etcd-api.ts';
-import { createHttpApi } from '../../../packages/kv-server/src/api/listener/http-api.ts';
+import { createEtcdApi } from '../../../packages/kv-server/dist/api/etcd/etcd-api.js';
+import { createHttpApi } from '../../../packages/kv-server/dist/api/listener/http-api.js';
 import type { Names } from './name-list.ts';
 
 interface Schema {
