@@ -1,14 +1,20 @@
-import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 
 import { until } from './until.ts';
 
-// Below the ephemeral range, so that no outgoing connection takes a port before its server listens, or while it restarts.
-const FIRST = 15_000;
-const END = 30_000;
+// Above the last port that `fetch` refuses, and below the ports of the chaos runner. They are also below the ephemeral range,
+// so that no outgoing connection takes a port before its server listens, or while it restarts.
+const FIRST = 10_100;
+const END = 17_000;
+/** Each process has a range of this size to itself, because a port looks free until its server listens. */
+const RANGE_SIZE = 430;
 
-/** A port that was handed out looks free until its server listens, so it is never handed out again. */
-const handedOut = new Set<number>();
+let rangeStart: Promise<number> | undefined;
+/** The next position to try in the range. */
+let cursor = 0;
+/** The ports that were handed out last, oldest first. Their servers may not listen yet, or be down for a restart. */
+const recent: number[] = [];
 
 /** A free port of the loopback interface, for a server whose address must be known before it starts. */
 export function freePort(): Promise<number> {
@@ -23,18 +29,32 @@ export async function freePorts(count: number): Promise<number[]> {
 }
 
 /** The first of `count` consecutive free ports, such that as many are free from `offset` above it. */
-export function freeBasePort(count: number, offset: number): Promise<number> {
+export async function freeBasePort(count: number, offset: number): Promise<number> {
+  const start = await (rangeStart ??= until('a range of ports that no other process uses', lockRange));
   const probe = async (): Promise<number | undefined> => {
-    const base = randomInt(FIRST, END - offset - count);
+    if (cursor + offset + count > RANGE_SIZE) cursor = 0;
+    const base = start + cursor++;
     const ports = new Set(Array.from({ length: count }, (_, at) => [base + at, base + offset + at]).flat());
-    for (const port of ports) {
-      if (handedOut.has(port)) return undefined;
-      handedOut.add(port);
-      if (!(await isFree(port))) return undefined;
-    }
+    if (recent.some((port) => ports.has(port))) return undefined;
+    recent.push(...ports);
+    recent.splice(0, recent.length - RANGE_SIZE / 2);
+    for (const port of ports) if (!(await isFree(port))) return undefined;
     return base;
   };
-  return until(`free ports between ${FIRST} and ${END}`, probe);
+  return until(`free ports between ${start} and ${start + RANGE_SIZE}`, probe, { intervalMs: 0 });
+}
+
+/** The lock of a range is a UDP socket on the port before it: it holds across checkouts and users, and ends with the process. */
+async function lockRange(): Promise<number | undefined> {
+  for (let port = FIRST; port + RANGE_SIZE < END; port += RANGE_SIZE + 1) {
+    const socket = createSocket('udp4').unref();
+    const isLocked = await new Promise((resolve) => {
+      socket.once('error', () => socket.close(() => resolve(false)));
+      socket.bind(port, '127.0.0.1', () => resolve(true));
+    });
+    if (isLocked) return port + 1;
+  }
+  return undefined;
 }
 
 function isFree(port: number): Promise<boolean> {

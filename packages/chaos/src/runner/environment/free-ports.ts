@@ -1,4 +1,4 @@
-import { createSocket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
 
 import { ChaosError } from '../../errors.ts';
@@ -8,12 +8,20 @@ import { ChaosError } from '../../errors.ts';
 const FIRST = 17_000;
 const LAST = 29_999;
 
-/** A port is taken only once its node listens, so two runs in this process must not search the same ones. */
-let cursor = process.pid * 97;
+/**
+ * A port looks free until its node listens, and again while the node is down. So a process takes ports only from blocks
+ * that it has locked, by binding the first port of the block for UDP.
+ */
+const BLOCK_SIZE = 50;
+/** A process that makes many runs gives its oldest blocks back. */
+const MAX_LOCKS = 10;
+
+/** Shared by all runs in this process, so that they get different ports. */
+const candidates = lockedPorts();
 
 /**
  * Free loopback ports, except `taken`: the ports of nodes that may be down. The search starts at `first`, if
- * given; otherwise concurrent runs are spread by their process ids.
+ * given; otherwise no concurrent run gets the same ports.
  */
 export async function freePorts(
   count: number,
@@ -25,8 +33,9 @@ export async function freePorts(
   const last = first === undefined ? LAST : 65_535;
   const size = last - from + 1;
   for (let step = 0; step < size && found.length < count; step += 1) {
-    const port = from + (first === undefined ? cursor++ % size : step);
-    if (!taken.includes(port) && (await isFreeForTcp(port)) && (await isFreeForUdp(port))) found.push(port);
+    const port = first === undefined ? (await candidates.next()).value : first + step;
+    if (port === undefined || taken.includes(port)) continue;
+    if ((await isFreeForTcp(port)) && (await isFreeForUdp(port))) found.push(port);
   }
   if (found.length < count) {
     const range = `${from} to ${last}`;
@@ -38,6 +47,22 @@ export async function freePorts(
   return found;
 }
 
+/** Cycles through the range. Yields `undefined` for a block that another process has locked, so that the search can end. */
+async function* lockedPorts(): AsyncGenerator<number | undefined, never> {
+  const blocks = (LAST - FIRST + 1) / BLOCK_SIZE;
+  const locks: Socket[] = [];
+  for (let block = process.pid; ; block += 1) {
+    const start = FIRST + (block % blocks) * BLOCK_SIZE;
+    const lock = await bindUdp(start);
+    if (lock === undefined) {
+      yield undefined;
+      continue;
+    }
+    if (locks.push(lock.unref()) > MAX_LOCKS) locks.shift()?.close();
+    for (let port = start + 1; port < start + BLOCK_SIZE; port += 1) yield port;
+  }
+}
+
 async function isFreeForTcp(port: number): Promise<boolean> {
   const server = createServer();
   return await new Promise((resolve) => {
@@ -47,9 +72,14 @@ async function isFreeForTcp(port: number): Promise<boolean> {
 }
 
 async function isFreeForUdp(port: number): Promise<boolean> {
+  const socket = await bindUdp(port);
+  return socket !== undefined && (await new Promise((resolve) => socket.close(() => resolve(true))));
+}
+
+async function bindUdp(port: number): Promise<Socket | undefined> {
   const socket = createSocket('udp4');
   return await new Promise((resolve) => {
-    socket.once('error', () => socket.close(() => resolve(false)));
-    socket.bind(port, '127.0.0.1', () => socket.close(() => resolve(true)));
+    socket.once('error', () => socket.close(() => resolve(undefined)));
+    socket.bind(port, '127.0.0.1', () => resolve(socket));
   });
 }
