@@ -12,7 +12,9 @@ export const alias = [
   { find: /^fast-check$/, replacement: fileURLToPath(new URL('./seeded-fast-check.ts', import.meta.url)) },
 ];
 
-export const setupFiles = [fileURLToPath(new URL('./equal-bytes.ts', import.meta.url))];
+export const setupFiles = ['./equal-bytes.ts', './leak-check.ts'].map((file) =>
+  fileURLToPath(new URL(file, import.meta.url)),
+);
 
 /**
  * Ends a test that hangs. It is longer than the deadline of `until`, whose message says more, and leaves a test of 25 seconds

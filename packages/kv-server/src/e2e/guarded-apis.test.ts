@@ -87,8 +87,10 @@ it('requires authentication on every HTTP route but the open ones', async () => 
     const isRange = path === '/v1/kv' && method === 'delete';
     const url = `${path.replaceAll(/\{\w+\}/g, '1')}${isRange ? '?prefix=a' : ''}`;
     const body = method === 'get' || method === 'delete' ? undefined : (bodies[path] ?? {});
-    const { status } = await call(method.toUpperCase(), url, body);
-    if (status !== 401) found.push(`${method} ${path}`);
+    const response = await call(method.toUpperCase(), url, body);
+    // An unread body would keep its connection open.
+    await response.body?.cancel();
+    if (response.status !== 401) found.push(`${method} ${path}`);
   }
   expect(found.sort()).toEqual([...OPEN].sort());
   expect((await call('GET', '/v1/kv', undefined, ROOT)).status).toBe(200);

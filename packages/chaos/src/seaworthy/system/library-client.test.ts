@@ -10,7 +10,7 @@ let clientUrl: string;
 
 beforeEach(async () => {
   // Takes connections and says nothing.
-  server = createServer((socket) => socket.on('error', () => undefined));
+  server = createServer((socket) => socket.on('error', () => undefined).resume());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   clientUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });

@@ -1,0 +1,17 @@
+import { afterAll } from 'vitest';
+
+import { activeResources, untilReleased } from '../tools/test-support/src/active-resources.ts';
+
+/** What earlier files of this worker have left, and failed for. */
+const REPORTED = Symbol.for('seaworthy.reportedLeaks');
+const worker = globalThis as { [REPORTED]?: string[] };
+
+// A worker runs many files, so what one file leaves running could make a later one fail. This hook is registered first, and
+// therefore runs after the file's own hooks.
+afterAll(async () => {
+  try {
+    await untilReleased(worker[REPORTED] ?? []);
+  } finally {
+    worker[REPORTED] = activeResources();
+  }
+});
