@@ -2,9 +2,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startKeysCli, type KeysCli } from '../keys-cli.test.support.ts';
 import { untilShown } from '../../testing/until-shown.test.support.ts';
+import { VirtualClock } from '../../testing/virtual-clock.test.support.ts';
+import { systemClock } from '../../system/clock.ts';
 import { supervise } from '../subprocess/supervise.ts';
 
 let kv: KeysCli;
@@ -26,6 +28,15 @@ const script = (before: string, after = ''): readonly string[] => [
 ];
 const begun = () => until('the command to start', () => existsSync(join(folder, 'begun')));
 const WAIT = 'while :; do sleep 0.01; done';
+
+/** Gives the command's client a clock that only the test advances, so that a busy machine does not end its lease. */
+function stopClock(): VirtualClock {
+  const clock = new VirtualClock();
+  vi.spyOn(systemClock, 'monotonicNow').mockImplementation(() => clock.monotonicNow());
+  vi.spyOn(systemClock, 'schedule').mockImplementation((delayMs, run) => clock.schedule(delayMs, run));
+  onTestFinished(() => void vi.restoreAllMocks());
+  return clock;
+}
 
 describe('lease', () => {
   it('grants, renews, shows, lists and revokes', async () => {
@@ -109,9 +120,11 @@ describe('lock', () => {
   });
 
   it('ends the command if the lock is lost', async () => {
+    const clock = stopClock();
     const ended = kv.cli('lock', 'jobs', '--ttl', '150ms', '--', ...script('', WAIT));
     await begun();
     kv.model.end(1);
+    await clock.advance(75);
     const { code, stderr } = await ended;
     expect(code).toBe(1);
     expect(stderr).toMatch(/no longer holding jobs: .*\(lease_not_found\)\n$/);
