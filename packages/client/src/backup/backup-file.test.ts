@@ -3,6 +3,7 @@ import { copyFile, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { sweepStep } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import {
@@ -57,7 +58,7 @@ describe.each([
     await write(key);
     const whole = await readFile(file);
     // Key derivation is slow on purpose.
-    const step = key === null ? 1 : 67;
+    const step = (key === null ? 1 : 67) * sweepStep();
     for (let at = 0; at < whole.length; at += step) {
       const damaged = Buffer.from(whole);
       damaged[at] = (damaged[at] as number) ^ 4;

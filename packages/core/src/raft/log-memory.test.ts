@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { beat, ledByN1, peerOf } from '../testing/internal/stage.ts';
@@ -70,7 +71,7 @@ describe('a log of which memory holds only the tail', () => {
   });
 
   it('is otherwise what it would be with everything in memory', () => {
-    for (let seed = 1; seed <= 300; seed++) compareWithWhole(seed);
+    for (let seed = 1; seed <= share(300); seed++) compareWithWhole(seed);
   });
 });
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { Rng } from '../rng.test.support.ts';
 import { ConfigSet } from './config-set.ts';
@@ -15,7 +16,7 @@ describe('ConfigSet', () => {
       const length = 1 + rng.below(8);
       for (let word = 0; word < length; word++) key[word] = rng.below(6) - 3;
       const text = key.subarray(0, length).join();
-      expect(set.add(key, length)).toBe(!reference.has(text));
+      assert.equal(set.add(key, length), !reference.has(text));
       reference.add(text);
     }
     expect(set.size).toBe(reference.size);

@@ -108,5 +108,5 @@ function dataBytes(random: SeededRandom): number {
 }
 
 export function randomBytes(random: SeededRandom, length: number): Uint8Array {
-  return Uint8Array.from({ length }, () => random.below(256));
+  return new Uint8Array(length).map(() => random.below(256));
 }

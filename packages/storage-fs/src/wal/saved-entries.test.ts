@@ -1,5 +1,6 @@
 import type { Entry, StoredLog } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import {
@@ -148,7 +149,7 @@ describe('what stands behind damage', () => {
 
   it('is never anything but what was there, whatever is damaged, once or twice', async () => {
     const found = { saved: 0, gaps: 0, again: 0 };
-    for (let seed = 1; seed <= 150; seed++) {
+    for (let seed = 1; seed <= share(150); seed++) {
       const random = new SeededRandom(seed);
       const what = `seed ${seed}`;
       const { fileSystem, truth } = await randomLog(random);
@@ -166,9 +167,9 @@ describe('what stands behind damage', () => {
       found.again++;
       gapsBetween(second, next, `${what}, again`);
     }
-    expect(found.saved).toBeGreaterThan(40);
-    expect(found.gaps).toBeGreaterThan(40);
-    expect(found.again).toBeGreaterThan(12);
+    expect(found.saved).toBeGreaterThan(share(40));
+    expect(found.gaps).toBeGreaterThan(share(40));
+    expect(found.again).toBeGreaterThan(share(12));
   });
 });
 

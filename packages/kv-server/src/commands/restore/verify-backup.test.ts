@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { backupEnd, BackupError, backupFrame, backupStart, verifyBackup } from '@seaworthy/client/backup';
 import { encodeCommand, stampTime } from '@seaworthy/client/wire';
+import { shareOf } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
@@ -75,7 +76,7 @@ it.each([1, 4, NEWEST_LEVEL])(
     };
     let records: readonly EditableRecord[] = [];
     expect(await judge((all) => (records = all))).toEqual({ isVerified: true, isRestored: true });
-    for (const [name, edit] of editsOf(records)) {
+    for (const [name, edit] of shareOf([...editsOf(records)])) {
       const { isVerified, isRestored } = await judge(edit);
       expect.soft(isVerified, name).toBe(isRestored);
     }

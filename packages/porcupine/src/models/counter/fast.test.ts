@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { counter } from './model.ts';
 import type { CounterInput, CounterOutput } from './operations.ts';
@@ -33,10 +34,10 @@ describe('counters of one amount', () => {
     ['many lost outcomes', 1, 0.6, { crashes: 0.4, processes: 5, lies: 0.4 }, 4],
     ['one at a time', 1, 0.6, { crashes: 0, processes: 2, lies: 0.05, shifts: 0.2 }, 5],
   ])('agree with every order there is: %s', (_name, amount, adds, change, number) => {
-    const seeds = { from: number * 1_000_000, count: 4_000 };
+    const seeds = { from: number * 1_000_000, count: share(4_000) };
     const tested = subject(amount, adds);
     const { decided, valid } = expectAgreement(uniformCounter, tested, { ...shape, ...change }, seeds);
-    expect(decided).toBeGreaterThan(3_000);
+    expect(decided).toBeGreaterThan(share(3_000));
     expect(valid / decided).toBeGreaterThan(0.2);
     expect(valid / decided).toBeLessThan(0.85);
   });

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { toArray } from '../chain.ts';
 import type { Chain } from '../chain.ts';
@@ -33,9 +34,9 @@ describe('lists of unique values', () => {
     ['many lost outcomes', { crashes: 0.4, processes: 6, lies: 0.35 }, 1],
     ['one at a time', { processes: 2, operations: 7 }, 2],
   ])('agree with every order there is: %s', (_name, change, number) => {
-    const seeds = { from: number * 1_000_000, count: 5_000 };
+    const seeds = { from: number * 1_000_000, count: share(5_000) };
     const { decided, valid } = expectAgreement(listAppends, subject, { ...shape, ...change }, seeds);
-    expect(decided).toBeGreaterThan(4_000);
+    expect(decided).toBeGreaterThan(share(4_000));
     expect(valid / decided).toBeGreaterThan(0.2);
     expect(valid / decided).toBeLessThan(0.8);
   });

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { mutex } from './model.ts';
 import type { MutexInput, MutexOutput } from './operations.ts';
@@ -49,10 +50,10 @@ describe('locks whose owners do one thing after the other', () => {
     ['in error', { pause: 5, swaps: 0.03, crashes: 0.2 }, 2],
     ['at leisure', { pause: 10, swaps: 0, crashes: 0.2 }, 3],
   ])('agree with every order there is: %s', (_name, habits, number) => {
-    const seeds = { from: number * 1_000_000, count: 6_000 };
+    const seeds = { from: number * 1_000_000, count: share(6_000) };
     const make = (rng: Rng) => randomOwners(rng, habits);
     const { decided, valid } = expectAgreementOn(sequentialOwners, mutex, make, seeds);
-    expect(decided).toBe(6_000);
+    expect(decided).toBe(share(6_000));
     expect(valid / decided).toBeGreaterThan(0.15);
     expect(valid / decided).toBeLessThan(0.85);
   });

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import type { Value } from '../../values/cell.ts';
 import { queue } from './model.ts';
@@ -30,14 +31,14 @@ describe('queues of unique values', () => {
     ['many lost outcomes', 0.5, { crashes: 0.25, processes: 5 }, 3],
     ['no lost outcomes, much at once', 0.55, { crashes: 0, processes: 6, operations: 9, lies: 0.05 }, 4],
   ])('agree with every order there is: %s', (_name, dequeues, change, number) => {
-    const seeds = { from: number * 1_000_000, count: 4_000 };
+    const seeds = { from: number * 1_000_000, count: share(4_000) };
     const { decided, valid } = expectAgreement(
       uniqueQueue,
       subject(dequeues),
       { ...shape, ...change },
       seeds,
     );
-    expect(decided).toBeGreaterThan(2_500);
+    expect(decided).toBeGreaterThan(share(2_500));
     expect(valid / decided).toBeGreaterThan(0.2);
     expect(valid / decided).toBeLessThan(0.9);
   });

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { set } from './model.ts';
 import type { SetInput, SetOutput } from './operations.ts';
@@ -51,9 +52,9 @@ describe('a value that is added once', () => {
     ['many lost outcomes', { crashes: 0.3, processes: 5 }, 1],
     ['no lost outcomes, moved in time', { crashes: 0, lies: 0.05, shifts: 0.3, processes: 5 }, 2],
   ])('agrees with every order there is: %s', (_name, change, number) => {
-    const seeds = { from: number * 1_000_000, count: 8_000 };
+    const seeds = { from: number * 1_000_000, count: share(8_000) };
     const { decided, valid } = expectAgreement(valueOnce, oneValue, { ...shape, ...change }, seeds);
-    expect(decided).toBeGreaterThan(2_500);
+    expect(decided).toBeGreaterThan(share(2_500));
     expect(valid / decided).toBeGreaterThan(0.2);
     expect(valid / decided).toBeLessThan(0.85);
   });
@@ -65,9 +66,9 @@ describe('a set that grows', () => {
     ['many lost outcomes', { crashes: 0.4, processes: 5, lies: 0.2 }, 1],
     ['one at a time', { processes: 2, operations: 7 }, 2],
   ])('agrees with every order there is: %s', (_name, change, number) => {
-    const seeds = { from: number * 1_000_000, count: 4_000 };
+    const seeds = { from: number * 1_000_000, count: share(4_000) };
     const { decided, valid } = expectAgreement(growingSet, reads, { ...shape, ...change }, seeds);
-    expect(decided).toBeGreaterThan(3_000);
+    expect(decided).toBeGreaterThan(share(3_000));
     expect(valid / decided).toBeGreaterThan(0.2);
     expect(valid / decided).toBeLessThan(0.85);
   });

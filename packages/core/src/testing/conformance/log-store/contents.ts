@@ -37,7 +37,7 @@ async function keeps(harness: LogStoreHarness, ...calls: readonly Call[]): Promi
 }
 
 function bytes(length: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, place) => (place * 31 + (place >> 8)) & 255);
+  return new Uint8Array(length).map((_, place) => (place * 31 + (place >> 8)) & 255);
 }
 
 /** What a store gives back. */

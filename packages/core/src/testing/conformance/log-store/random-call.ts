@@ -27,5 +27,5 @@ export function randomCall(random: SeededRandom, model: LogModel): Call {
 
 function randomData(random: SeededRandom): Uint8Array {
   const length = random.chance(0.05) ? 3_000 + random.below(9_000) : random.below(300);
-  return Uint8Array.from({ length }, () => random.below(256));
+  return new Uint8Array(length).map(() => random.below(256));
 }
