@@ -1,0 +1,62 @@
+// Runs what the README and the guide to installing tell users to run, with every supported Node.js and npm.
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { buildImage, installFromGit, installFromTarballs } from './installs.ts';
+import { UserAccount, type Toolchain } from './user-account.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const TOOLCHAINS: readonly Toolchain[] = [
+  { name: 'node-20.19', node: '20.19' },
+  { name: 'node-22', node: '22' },
+  { name: 'node-24', node: '24' },
+  { name: 'node-26', node: '26' },
+  { name: 'npm-12', node: '24', npm: '12' },
+];
+
+const names = process.argv.slice(2);
+const known = TOOLCHAINS.map(({ name }) => name);
+if (!names.every((name) => known.includes(name))) {
+  console.error(`usage: npx nx run tools:toolchains [${known.join('] [')}]`);
+  process.exit(2);
+}
+
+const table: Record<string, Record<string, string>> = {};
+for (const toolchain of TOOLCHAINS) {
+  if (names.length > 0 && !names.includes(toolchain.name)) continue;
+  const account = new UserAccount(toolchain, join(ROOT, 'store', 'toolchains', toolchain.name));
+  try {
+    table[toolchain.name] = await runSteps(account);
+  } finally {
+    account.remove();
+  }
+}
+console.table(table);
+
+/** The result of each step. */
+async function runSteps(account: UserAccount): Promise<Record<string, string>> {
+  const results: Record<string, string> = {};
+  const step = async (name: string, script: string): Promise<boolean> => {
+    const start = performance.now();
+    const { isOk, log } = await account.run(name, script);
+    results[name] = isOk ? `ok, ${Math.round((performance.now() - start) / 1000)} s` : 'FAILED';
+    console.log(`${account.toolchain.name}, ${name}: ${results[name]}${isOk ? '' : `, see ${log}`}`);
+    if (!isOk) process.exitCode = 1;
+    return isOk;
+  };
+
+  console.log(`${account.toolchain.name}: ${account.setUp(ROOT)}`);
+  const inClone = async (): Promise<void> => {
+    if (!(await step('npm ci', 'cd seaworthy && npm ci'))) return;
+    await step('chaos:test', 'cd seaworthy && npx nx run chaos:test');
+    await step('tarballs', installFromTarballs());
+    await step('npm test', 'cd seaworthy && npm test');
+  };
+  // These read only the clone's commit, so they can run meanwhile.
+  const fromCommit = async (): Promise<void> => {
+    await step('git', installFromGit());
+    await step('image', buildImage());
+  };
+  await Promise.all([inClone(), fromCommit()]);
+  return results;
+}
