@@ -5,10 +5,16 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 import { compiledCode } from './compiled-code.ts';
+import { ProgressReporter } from './progress-reporter.ts';
 import { alias, longTimeouts, setupFiles, timeouts } from './vitest.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const cores = availableParallelism();
+/** Each worker locks one of 16 ranges of ports; see `free-ports.ts` of the test support. */
+const cores = Math.min(availableParallelism(), 6);
+/** `.ci/run` keeps the result and the duration of every test in this file. */
+const resultsFile = process.env['SEAWORTHY_TEST_RESULTS'];
+// Some tests start Vitest themselves.
+delete process.env['SEAWORTHY_TEST_RESULTS'];
 
 /** The files of the first tier run in this order; those that match nothing come last. */
 const ORDER = [
@@ -35,37 +41,72 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
   return { root, plugins: [compiledCode()], resolve: { alias }, test: { setupFiles, ...test } };
 }
 
-/** All tests of the repository, run against the build: `x.test.ts` is in the first tier, `x.KIND.test.ts` in the second. */
+/** Tests that talk only to loopback need no further authorities, and every Node.js that they start would parse them. */
+const env = { NODE_EXTRA_CA_CERTS: '' };
+
+const firstTier = {
+  ...timeouts,
+  env,
+  // A worker runs many files, and so loads and optimizes the packages once.
+  isolate: false,
+  // Many files mostly wait for timers and other processes.
+  maxWorkers: 2 * cores,
+};
+
+/** All tests of the repository, run against the build. The `KIND` of `x.KIND.test.ts` decides the project. */
 export default defineConfig({
   root,
   test: {
     sequence: { sequencer: OrderedSequencer },
+    reporters: [new ProgressReporter(), ...(resultsFile === undefined ? [] : ['json'])],
+    outputFile: resultsFile,
+    silent: 'passed-only',
     projects: [
       project({
-        name: 'quick',
-        ...timeouts,
-        include: named('*'),
-        exclude: ['**/node_modules/**', ...named('*.*')],
-        // A worker runs many files, and so loads and optimizes the packages once.
-        isolate: false,
-        // Many files mostly wait for timers and other processes.
-        maxWorkers: 2 * cores,
+        name: 'check',
+        ...firstTier,
+        include: named('*.check'),
+        maxWorkers: cores,
         sequence: { groupOrder: 1 },
       }),
       project({
-        name: 'slow',
-        ...longTimeouts,
-        include: named('*.{browser,cluster,docker,external,self,sweep}'),
-        maxWorkers: cores,
+        name: 'quick',
+        ...firstTier,
+        include: named('*'),
+        exclude: ['**/node_modules/**', ...named('*.*')],
         sequence: { groupOrder: 2 },
       }),
-      // Packing builds the packages anew, and chaos runs would disturb each other's timing.
       project({
-        name: 'serial',
+        name: 'integration',
         ...longTimeouts,
-        include: named('*.{package,teeth,examples}'),
-        maxWorkers: 1,
+        env,
+        include: named('*.{browser,cluster,docker,external}'),
+        maxWorkers: 2 * cores,
         sequence: { groupOrder: 3 },
+      }),
+      // Packing builds the packages anew.
+      project({
+        name: 'package',
+        ...longTimeouts,
+        include: named('*.package'),
+        maxWorkers: 1,
+        sequence: { groupOrder: 4 },
+      }),
+      project({
+        name: 'search',
+        ...longTimeouts,
+        env,
+        include: named('*.{self,sweep}'),
+        maxWorkers: cores,
+        sequence: { groupOrder: 5 },
+      }),
+      // These chaos runs would disturb each other's timing.
+      project({
+        name: 'detection',
+        ...longTimeouts,
+        include: named('*.{teeth,examples}'),
+        maxWorkers: 1,
+        sequence: { groupOrder: 6 },
       }),
     ],
   },

@@ -1,0 +1,114 @@
+# Installs and starts the programs of others that the stages of .ci/run need.
+programs=$scratch/programs
+PATH=$PATH:$programs/bin:/usr/sbin
+started_dockerd=
+
+# The programs that some tests need, each with its package in Debian and Ubuntu. Without them, those tests are skipped.
+declare -A PACKAGE_OF=(
+  [dockerd]=docker.io [docker-compose]=docker-compose [iptables]=iptables [debootstrap]=debootstrap [chromium]=chromium
+  [etcd]=etcd-server [etcdctl]=etcd-client [prometheus]=prometheus [nats-server]=nats-server [pg_ctlcluster]=postgresql
+  [mkfs.ext4]=e2fsprogs [curl]=curl [openssl]=openssl [redis-server]=redis-server [tc]=iproute2
+  [sshd]=openssh-server [faketime]=faketime [python3]=python3 [jq]=jq
+  [mariadbd]=mariadb-server-core [mariadb]=mariadb-client-core [erl]=erlang-base [zookeeper]=zookeeper
+)
+# Kubernetes, Helm, Bun and Deno come from conda-forge, and systemd is not added to a machine that has none.
+OTHER_PROGRAMS=(promtool kube-apiserver kube-controller-manager kube-scheduler kubectl helm bun deno systemd-analyze)
+
+has() {
+  case $1 in
+    docker-compose) docker compose version || command -v docker-compose ;;
+    zookeeper) [ -e /usr/share/zookeeper/bin/zkServer.sh ] ;;
+    chromium) find_browser ;;
+    *) command -v "$1" ;;
+  esac >/dev/null 2>&1
+}
+
+find_browser() {
+  command -v "${CHROMIUM_PATH:-chromium}" || command -v google-chrome
+}
+
+# Runs a command as root. sudo is used only if CI_SUDO allows it.
+as_root() {
+  if [ "$(id -u)" -eq 0 ]; then
+    "$@"
+  elif [ -n "${CI_SUDO:-}" ]; then
+    sudo -n env "PATH=$PATH" "$@"
+  else
+    echo "not root, and CI_SUDO is not set: did not run $*" >&2
+    return 1
+  fi
+}
+
+# Installs only what is missing: docker.io would replace a Docker engine from another source.
+install_packages() {
+  local program packages=()
+  for program in "${!PACKAGE_OF[@]}"; do has "$program" || packages+=("${PACKAGE_OF[$program]}"); done
+  [ "${#packages[@]}" -gt 0 ] || return 0
+  # Runlevel 1 keeps servers from being started.
+  as_root apt-get update &&
+    as_root env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${packages[@]}"
+}
+
+check_programs() {
+  local program missing=()
+  for program in "${!PACKAGE_OF[@]}" "${OTHER_PROGRAMS[@]}"; do has "$program" || missing+=("$program"); done
+  [ "${#missing[@]}" -gt 0 ] || return 0
+  echo "MISSING: ${missing[*]}. The tests that need them are skipped."
+  return 1
+}
+
+install_from_conda_forge() {
+  local packages=()
+  has kube-apiserver || packages+=(kubernetes-server kubernetes-client)
+  has helm || packages+=(kubernetes-helm)
+  has bun || packages+=(bun)
+  has deno || packages+=(deno)
+  [ "${#packages[@]}" -gt 0 ] || return 0
+  has micromamba || { echo 'no micromamba'; return; }
+  micromamba create -y -q -p "$programs" -c conda-forge "${packages[@]}"
+}
+
+start_docker() {
+  docker info >/dev/null 2>&1 && return
+  setsid dockerd >"$logs/dockerd.log" 2>&1 </dev/null &
+  started_dockerd=$!
+  for _ in $(seq 60); do
+    docker info >/dev/null 2>&1 && return
+    sleep 1
+  done
+  tail -n 20 "$logs/dockerd.log"
+  return 1
+}
+
+# Where the official Node image cannot be pulled, a base image is made from the distribution's packages.
+base_image() {
+  timeout 120 docker pull -q node:24-bookworm-slim >/dev/null 2>&1 || as_root bash tools/offline-base-image.sh
+}
+
+stop_docker() {
+  [ -z "$started_dockerd" ] || { kill "$started_dockerd" && wait "$started_dockerd"; } 2>/dev/null
+}
+
+# once FUNCTION: runs a preparation for the first stage that needs it. It is no test: if it fails, the steps fail and say why.
+once() {
+  mkdir "$scratch/$1" 2>/dev/null || return 0
+  "$1" >"$logs/$1.log" 2>&1 </dev/null || tail -n 20 "$logs/$1.log"
+}
+
+# A warning, or with CI_REQUIRE_PROGRAMS a step that fails.
+required_on_request() {
+  if [ -n "${CI_REQUIRE_PROGRAMS:-}" ]; then step "$@"; else "${@:2}"; fi
+}
+
+need_programs() {
+  if command -v apt-get >/dev/null; then once install_packages; fi
+  once install_from_conda_forge
+  if CHROMIUM_PATH=$(find_browser); then export CHROMIUM_PATH; else unset CHROMIUM_PATH; fi
+  required_on_request 'programs of others' check_programs
+}
+
+need_docker() {
+  need_programs
+  once start_docker
+  once base_image
+}
