@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import type { Environment } from '../environment.ts';
@@ -13,10 +14,7 @@ describe('local processes', () => {
   let directory: string;
   let environment: Environment;
 
-  afterAll(async () => {
-    expect(await readFile(environment.logFile('n2'), 'utf8')).toMatch(/1\. time\n.*2\. time\n/);
-    await rm(directory, { recursive: true });
-  });
+  afterAll(() => rm(directory, { recursive: true }));
 
   environmentContract(async () => {
     directory = await mkdtemp(join(tmpdir(), 'seaworthy-local-'));
@@ -27,6 +25,15 @@ describe('local processes', () => {
       directory,
     });
     return environment;
+  });
+
+  it('keeps the log of a node through a restart', async () => {
+    await environment.kill('n1');
+    await environment.restart('n1');
+    const log = await until('the second start of n1', () => readFile(environment.logFile('n1'), 'utf8'), {
+      accept: (text) => text.includes('2. time\n'),
+    });
+    expect(log).toMatch(/1\. time\n.*2\. time\n/);
   });
 
   it('tells what cannot be done to a program that is none for Node.js', async () => {

@@ -165,7 +165,8 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await environment.setClock('n1', { offsetMs: 90_000, rate: 1, clocks: 'wall' });
       const forward = await environment.readClock('n1');
       expect(Math.abs(forward.wallOffsetMs - 90_000)).toBeLessThan(30 + forward.uncertaintyMs);
-      expect(Math.abs((await environment.readClock('n2')).wallOffsetMs)).toBeLessThan(100);
+      const other = await environment.readClock('n2');
+      expect(Math.abs(other.wallOffsetMs)).toBeLessThan(30 + other.uncertaintyMs);
       await environment.setClock('n1', { offsetMs: -5000, rate: 1, clocks: 'wall' });
       const back = await environment.readClock('n1');
       expect(Math.abs(back.wallOffsetMs + 5000)).toBeLessThan(30 + back.uncertaintyMs);
@@ -183,25 +184,33 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await environment.resetClock('n2');
       const after = await environment.readClock('n2');
       // A monotonic clock keeps what it gained.
-      expect(Math.abs(after.monotonicOffsetMs - jumped.monotonicOffsetMs)).toBeLessThan(slack);
-      expect(Math.abs(after.wallOffsetMs)).toBeLessThan(slack);
+      expect(Math.abs(after.monotonicOffsetMs - jumped.monotonicOffsetMs)).toBeLessThan(
+        30 + jumped.uncertaintyMs + after.uncertaintyMs,
+      );
+      expect(Math.abs(after.wallOffsetMs)).toBeLessThan(30 + after.uncertaintyMs);
     });
 
     it('drifts', async () => {
       await environment.setClock('n3', { offsetMs: 0, rate: 2, clocks: 'wall-and-monotonic' });
-      const [early, begin] = [await environment.readClock('n3'), performance.now()];
-      const late = await until(
+      const beforeEarly = performance.now();
+      const early = await environment.readClock('n3');
+      const afterEarly = performance.now();
+      const { late, beforeLate } = await until(
         'half a second of drift',
         async () => {
+          const askedAt = performance.now();
           const reading = await environment.readClock('n3');
-          return reading.wallOffsetMs - early.wallOffsetMs > 500 && reading;
+          return reading.wallOffsetMs - early.wallOffsetMs > 500 && { late: reading, beforeLate: askedAt };
         },
         RETRY,
       );
+      const afterLate = performance.now();
+      // At twice the rate, a clock gains the time between two readings, each of which was taken during its call.
       const gained = late.monotonicOffsetMs - early.monotonicOffsetMs;
-      const elapsed = performance.now() - begin;
-      expect(gained).toBeGreaterThan(450);
-      expect(gained).toBeLessThan(elapsed + 100);
+      const uncertaintyMs = early.uncertaintyMs + late.uncertaintyMs;
+      expect(gained).toBeGreaterThan(500 - uncertaintyMs);
+      expect(gained).toBeGreaterThanOrEqual(beforeLate - afterEarly - uncertaintyMs);
+      expect(gained).toBeLessThanOrEqual(afterLate - beforeEarly + uncertaintyMs);
       await environment.resetClock('n3');
     });
 
