@@ -18,7 +18,7 @@ import { seaworthyServer } from '../../src/seaworthy/system/server.ts';
 import type { Bug } from '../planting/bug.ts';
 import { bundleServer } from './bundle-server.ts';
 import { MUTANTS } from './mutants.ts';
-import { restartVoters, isolateLeader, isolateLeaderWithSlowClock, script, split } from './script.ts';
+import { restartVoters, isolateLeader, KEYS, script, split } from './script.ts';
 
 let folder: string;
 
@@ -36,16 +36,11 @@ interface Play {
 }
 
 const PLAYS = {
-  oblivion: { nemesis: script(['partition-leader'], isolateLeaderWithSlowClock), seconds: 8 },
-  // A client of the isolated leader stalls at its first read, and a later put may hide the few writes before it.
-  exile: {
-    nemesis: script(['partition-leader'], ...Array.from({ length: 4 }, () => isolateLeader)),
-    seconds: 18,
-  },
-  amnesia: { nemesis: script(['kill'], restartVoters), seconds: 7 },
-  split: { nemesis: script(['partition-halves'], split), seconds: 6 },
+  isolation: { nemesis: script(['partition-leader'], isolateLeader), seconds: 3 },
+  restarts: { nemesis: script(['kill'], restartVoters), seconds: 3 },
+  split: { nemesis: script(['partition-halves'], split), seconds: 3 },
   all: {
-    nemesis: script(['partition-leader', 'kill'], restartVoters, isolateLeader, isolateLeaderWithSlowClock),
+    nemesis: script(['partition-leader', 'kill'], restartVoters, isolateLeader, isolateLeader),
     seconds: 19,
   },
 } as const satisfies Record<string, Play>;
@@ -93,15 +88,11 @@ async function runMutant(mutant: Bug | null, play: Play): Promise<RunOutcome> {
   return await run(seaworthyServer({ program }), makeSeaworthyClient, play);
 }
 
-/** The operations that the explanations name. A single one need not name a write: two reads may contradict each other. */
-function named({
-  results,
-  history,
-}: {
-  results: RunOutcome['results'];
-  history: RunOutcome['history'];
-}): string[] {
-  const indices = new Set(results.linearizability.anomalies.flatMap(({ operations }) => operations));
+/** The functions of the operations that explain the anomaly of `key`. */
+function named({ results, history }: RunOutcome, key: string): string[] {
+  const indices = new Set(
+    results.linearizability.anomalies.find((anomaly) => anomaly.key === key)?.operations,
+  );
   return history.flatMap((event) =>
     event.process !== 'nemesis' && indices.has(event.index) ? [event.f] : [],
   );
@@ -109,27 +100,22 @@ function named({
 
 describe('a run catches', () => {
   it('a leader that answers reads without confirming that it leads', async () => {
-    const outcome = await runMutant(MUTANTS.unconfirmedReads, PLAYS.oblivion);
+    const outcome = await runMutant(MUTANTS.unconfirmedReads, PLAYS.isolation);
     expect(outcome.results.verdict).toBe('invalid');
     expect(exitCodeOf(outcome.results.verdict)).toBe(1);
-    const functions = named(outcome);
-    expect(functions.some((f) => f === 'get' || f === 'cas')).toBe(true);
-    expect(functions.length).toBeGreaterThan(1);
-    // Where the stale answer is that of a cas, the checker may list the operations instead of blaming one.
-    expect(outcome.results.reasons[0]).toMatch(
-      /not linearizable: (?:no order of these operations [^:]+: )?process \d+/,
-    );
+    expect(named(outcome, KEYS.majority)).toEqual(['put', 'get']);
+    expect(outcome.results.reasons).toContainEqual(expect.stringMatching(/not linearizable: process \d+/));
   });
 
   it('answers that are sent before commit', async () => {
-    const outcome = await runMutant(MUTANTS.earlyAnswers, PLAYS.exile);
+    const outcome = await runMutant(MUTANTS.earlyAnswers, PLAYS.isolation);
     expect(outcome.results.verdict).toBe('invalid');
-    expect(named(outcome).some((f) => f === 'put' || f === 'append')).toBe(true);
+    expect(named(outcome, KEYS.minority)).toEqual(['put', 'get']);
     expect(outcome.results.invariants.verdict).toBe('valid');
   });
 
   it('a vote that is not persisted', async () => {
-    const { results } = await runMutant(MUTANTS.forgottenVote, PLAYS.amnesia);
+    const { results } = await runMutant(MUTANTS.forgottenVote, PLAYS.restarts);
     expect(results.verdict).toBe('invalid');
     expect(results.invariants.violations[0]).toMatchObject({ invariant: 'votes are remembered' });
     expect(results.invariants.violations[0]?.sentence).toMatch(
@@ -140,7 +126,7 @@ describe('a run catches', () => {
   it('naive replication', async () => {
     const outcome = await run(naiveSystem(), makeHttpClient, PLAYS.split);
     expect(outcome.results.verdict).toBe('invalid');
-    expect(named(outcome).length).toBeGreaterThan(0);
+    expect(named(outcome, KEYS.minority)).toEqual(['put', 'get']);
   });
 });
 

@@ -1,15 +1,25 @@
 import type { Environment, Link } from '../../src/runner/environment/environment.ts';
 import type { FaultRecord } from '../../src/runner/history/event.ts';
+import type { Invocation } from '../../src/runner/history/recorder.ts';
 import type { Nemesis, NemesisContext } from '../../src/runner/nemesis/nemesis.ts';
 import { pauseFor } from '../../src/util/pause-for.ts';
+import { ScriptedClient } from './scripted-client.ts';
+
+/** The keys of the scripted operations, named by the side of the partition that writes them. The workload uses other keys. */
+export const KEYS = { minority: 'written-by-minority', majority: 'written-by-majority' } as const;
+
+const put = (key: string): Invocation => ({ f: 'put', key, value: 'written' });
+const get = (key: string): Invocation => ({ f: 'get', key, value: null });
 
 /** Helpers for scripted nemeses, which inject faults at known times into nodes chosen by role. */
 export class ScriptContext {
+  readonly client: ScriptedClient;
   readonly #context: NemesisContext;
   #faults = 0;
 
   constructor(context: NemesisContext) {
     this.#context = context;
+    this.client = new ScriptedClient(context);
   }
 
   get environment(): Environment {
@@ -79,6 +89,8 @@ export type ScriptStep = (stage: ScriptContext) => Promise<void>;
 export function script(names: readonly string[], ...acts: readonly ScriptStep[]): Nemesis {
   return {
     names,
+    // The run lasts until the script has ended, however slow the machine is.
+    overtimeMs: 120_000,
     run: async (context) => {
       const stage = new ScriptContext(context);
       for (const act of acts) await act(stage);
@@ -87,21 +99,24 @@ export function script(names: readonly string[], ...acts: readonly ScriptStep[])
 }
 
 /**
- * The leader is partitioned while its clocks nearly stand still, so it believes that it leads for seconds
- * after a successor was elected.
+ * Isolates the leader and nearly stops its clocks, so that it still believes that it leads when it has a successor. Each of
+ * the two is then asked to write a key, which is read at the other.
  */
-export const isolateLeaderWithSlowClock: ScriptStep = async (stage) => {
-  await stage.wait(1500);
-  const leader = await stage.leader();
-  const { environment } = stage;
+export const isolateLeader: ScriptStep = async (stage) => {
+  const { environment, client } = stage;
+  // A leader that has served a read has committed an entry of its term, and needs no other node for that again.
+  const leader = await client.perform(() => stage.leader(), get(KEYS.majority));
+  const successor = (): Promise<string> => stage.leader(leader);
   await stage.fault('partition-leader', [leader], {
     inject: async () => {
       await environment.cut(stage.linksOf(leader));
-      await environment.setClock(leader, { offsetMs: 0, rate: 0.1, clocks: 'wall-and-monotonic' });
+      await environment.setClock(leader, { offsetMs: 0, rate: 0.01, clocks: 'wall-and-monotonic' });
     },
     during: async () => {
-      await stage.leader(leader);
-      await stage.wait(3500);
+      await client.attempt(leader, put(KEYS.minority));
+      await client.perform(successor, get(KEYS.minority));
+      await client.perform(successor, put(KEYS.majority));
+      await client.attempt(leader, get(KEYS.majority));
     },
     heal: async () => {
       await environment.resetClock(leader);
@@ -111,25 +126,9 @@ export const isolateLeaderWithSlowClock: ScriptStep = async (stage) => {
   await stage.leader();
 };
 
-/** The leader is cut off and comes back to a cluster that went on without it. */
-export const isolateLeader: ScriptStep = async (stage) => {
-  await stage.wait(1500);
-  const leader = await stage.leader();
-  await stage.fault('partition-leader', [leader], {
-    inject: () => stage.environment.cut(stage.linksOf(leader)),
-    during: async () => {
-      await stage.leader(leader);
-      await stage.wait(1500);
-    },
-    heal: () => stage.environment.cut([]),
-  });
-  await stage.leader();
-};
-
 /** Followers die right after an election, and come back within the same term. */
 export const restartVoters: ScriptStep = async (stage) => {
   const leader = await stage.leader();
-  await stage.wait(500);
   // A leader of five has the votes of two of its four followers, so any three followers include one of its
   // voters.
   for (const follower of stage.others(leader).slice(0, 3)) {
@@ -138,17 +137,21 @@ export const restartVoters: ScriptStep = async (stage) => {
       during: () => stage.wait(300),
       heal: () => stage.environment.restart(follower),
     });
-    await stage.wait(500);
+    // A node that serves a read has started, and has logged the vote that it remembers.
+    await stage.client.perform(() => follower, get(KEYS.majority));
   }
 };
 
-/** The nodes are split into two groups, the first two and the rest. */
+/** Separates n1 and n2 from the other three nodes, writes at n1, and reads at n3. */
 export const split: ScriptStep = async (stage) => {
-  await stage.wait(1500);
-  const ids = stage.environment.nodes.map(({ id }) => id);
-  await stage.fault('partition-halves', ids, {
-    inject: () => stage.environment.cut(stage.linksBetween(ids.slice(0, 2), ids.slice(2))),
-    during: () => stage.wait(3000),
+  const minority = ['n1', 'n2'];
+  const majority = ['n3', 'n4', 'n5'];
+  await stage.fault('partition-halves', [...minority, ...majority], {
+    inject: () => stage.environment.cut(stage.linksBetween(minority, majority)),
+    during: async () => {
+      await stage.client.perform(() => 'n1', put(KEYS.minority));
+      await stage.client.perform(() => 'n3', get(KEYS.minority));
+    },
     heal: () => stage.environment.cut([]),
   });
 };
