@@ -335,8 +335,7 @@ describe('up', () => {
     // The ports are as they were, too.
     const larger = start(['up', '--nodes', '4', '--data-dir', join(directory, 'data')]);
     await larger.printed(/n4 follower/);
-    // n2 and n3 can add n4 before n1 listens.
-    await larger.printed(/n1 (?:follower|leader)/);
+    expect(larger.stdout).toMatch(/(?:n[123] runs: .*){3}In a browser: .*n4 is joining/s);
     expect(await get(url, 'a')).toBe('1');
     expect(await larger.stop('SIGINT')).toBe(0);
   });

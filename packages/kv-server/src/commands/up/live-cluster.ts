@@ -40,6 +40,8 @@ export class LiveCluster {
   #missing: number;
   /** Whether any node has reported that it belongs to a cluster. */
   #hasBegun = false;
+  /** Whether, in addition, every node has listened or exited. */
+  #hasStarted = false;
   #hasHadLeader = false;
   #failed: ChildNode | null = null;
   #interrupted = false;
@@ -88,13 +90,18 @@ export class LiveCluster {
       if (!this.#hasBegun && rows.some(({ state }) => state.kind === 'status')) {
         this.#hasBegun = true;
         this.#cluster.remember();
-        const url = rows[0]?.url ?? '';
-        this.#say(this.#failed === null ? `In a browser: ${url}` : whyEnded(this.#failed));
+        if (this.#failed !== null) this.#say(whyEnded(this.#failed));
       }
-      if (leaderAmong(rows) !== null) {
-        this.#hasHadLeader = true;
-        await this.#addMissing();
+      const hasLeader = leaderAmong(rows) !== null;
+      this.#hasHadLeader ||= hasLeader;
+      // A majority can serve while the node whose address is announced does not listen yet.
+      if (this.#hasBegun && !this.#hasStarted && rows.every(({ state }) => state.kind !== 'starting')) {
+        this.#hasStarted = true;
+        // On a terminal, the address would replace the message that explains an exit.
+        if (rows.every(({ state }) => state.kind !== 'ended'))
+          this.#say(`In a browser: ${rows[0]?.url ?? ''}`);
       }
+      if (hasLeader && this.#hasStarted) await this.#addMissing();
       const isIdle = rows.every(({ state }) => state.kind === 'ended' || state.kind === 'waiting');
       if (this.#failed !== null && !this.#hasBegun && isIdle) return this.#giveUp(this.#failed);
       if (this.#screen === null && rows.every(({ state }) => state.kind === 'ended')) return EXIT.internal;
