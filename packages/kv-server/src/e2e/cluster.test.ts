@@ -161,8 +161,6 @@ describe('three nodes', () => {
   it('survive the loss of any one of them, which catches up by a snapshot when it returns', async () => {
     const more = { snapshotEveryEntries: 20, keepEntries: 5 };
     await cluster.startThree(more);
-    // The cluster bootstraps only with all initial members running.
-    await cluster.leader();
     let writes = 0;
     for (const id of ['n1', 'n2', 'n3']) {
       await cluster.stop(id);

@@ -7,6 +7,7 @@ import {
   cluster,
   findLeader,
   ProcessCluster,
+  startReady,
   untilVoters,
   type Machine,
 } from '../testing/process-cluster.ts';
@@ -27,7 +28,7 @@ beforeAll(async () => {
   newest = join(processCluster.directory, 'newest');
   nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
-  for (const each of nodes) each.start(...list);
+  await startReady(nodes, ...list);
   writer = new Writer(...nodes);
   await writer.write();
 });

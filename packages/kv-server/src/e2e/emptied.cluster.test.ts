@@ -5,6 +5,8 @@ import {
   cluster,
   findLeader,
   ProcessCluster,
+  startAll,
+  startReady,
   untilVoters,
   type Machine,
 } from '../testing/process-cluster.ts';
@@ -20,7 +22,7 @@ beforeAll(async () => {
   nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);
-  for (const node of nodes) node.start(...list);
+  await startReady(nodes, ...list);
   await writer.write();
 });
 afterAll(() => processCluster.close());
@@ -58,7 +60,7 @@ describe('a node whose disk was emptied', () => {
     second.start(...list);
     await writer.confirm(...nodes);
     for (const node of nodes) await node.kill();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     await writer.confirm(...nodes);
   });
 
@@ -86,7 +88,7 @@ describe('a node whose disk was emptied', () => {
     // With its peers down, the node is indistinguishable from a new one.
     n2.start();
     await new Writer(n2).write();
-    for (const node of [n1, n3]) node.start(...list);
+    await startAll([n1, n3], ...list);
     expect(await n2.refusal()).toMatch(
       /contains n2 of a separate cluster, but n\S+ leads another cluster that has n2\S* as a member.*exist only in this directory/,
     );
@@ -103,7 +105,7 @@ describe('a node whose disk was emptied', () => {
     for (const node of nodes) await node.kill();
     await n1.empty();
     await n2.empty();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     for (const node of [n1, n2])
       expect(await node.says(/knows no leader/)).toContain('seaworthy-server recover');
     await n3.stop();
@@ -111,7 +113,7 @@ describe('a node whose disk was emptied', () => {
     n3.start(...list);
     // Their list is that of the old cluster.
     for (const node of [n1, n2]) expect(await node.refusal()).toContain(`--join ${n3.peers}`);
-    for (const node of [n1, n2]) node.start('--join', n3.peers);
+    await startAll([n1, n2], '--join', n3.peers);
     await writer.write();
     await untilVoters(n3, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
@@ -122,7 +124,7 @@ describe('a node whose disk was emptied', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');
     const [, n2, , n4] = nodes;
     const list = cluster(...nodes);
-    for (const node of nodes) node.start(...list);
+    await startReady(nodes, ...list);
     const writer = new Writer(...nodes);
     await writer.write();
     await Promise.all([n2.kill(), n4.kill()]);

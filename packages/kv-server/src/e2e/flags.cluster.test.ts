@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, ProcessCluster } from '../testing/process-cluster.ts';
+import { cluster, ProcessCluster, startAll, startReady } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
 
@@ -16,7 +16,7 @@ describe('a node that is started with the wrong --cluster', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);
-    for (const node of nodes) node.start(...list);
+    await startReady(nodes, ...list);
     const writer = new Writer(...nodes);
     await writer.write();
     await n3.stop();
@@ -32,7 +32,7 @@ describe('a node that is started with the wrong --cluster', () => {
     expect(alone?.voters).toEqual(['n1', 'n2', 'n3']);
     // Corrected.
     await n3.stop();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     await writer.write();
     await writer.confirm(...nodes);
   });

@@ -1,7 +1,14 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { change, cluster, membersOf, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
+import {
+  change,
+  cluster,
+  membersOf,
+  ProcessCluster,
+  startAll,
+  untilVoters,
+} from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
 
@@ -20,25 +27,25 @@ describe('a cluster that is to grow', () => {
     const writer = new Writer(...nodes);
     await writer.write();
     // The new ones first, the old one goes on.
-    for (const node of [n2, n3]) node.start(...list);
+    await startAll([n2, n3], ...list);
     for (const node of [n2, n3]) expect(await node.refusal()).toContain(`--join ${n1.peers}`);
     await writer.write();
     // All three of them anew.
     await n1.stop();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     const refusal = await n1.refusal();
     expect(refusal).toMatch(/contains n1 of a cluster with the members n1,.* cannot add n2, n3/);
     expect(refusal).toContain(`--join ${n1.peers}`);
     for (const node of [n2, n3]) await node.kill();
     // Follow the advice in the error message.
     n1.start();
-    for (const node of [n2, n3]) node.start('--join', n1.peers);
+    await startAll([n2, n3], '--join', n1.peers);
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.write();
     await writer.confirm(...nodes);
     // From now on the list is right.
     for (const node of nodes) await node.kill();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     await writer.write();
     await writer.confirm(...nodes);
   });

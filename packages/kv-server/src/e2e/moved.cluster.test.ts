@@ -7,8 +7,10 @@ import {
   cluster,
   membersOf,
   ProcessCluster,
-  untilWhileRunning,
+  startAll,
+  startReady,
   untilVoters,
+  untilWhileRunning,
 } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
@@ -24,7 +26,7 @@ describe('nodes whose addresses changed', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
-    for (const node of nodes) node.start(...old);
+    await startReady(nodes, ...old);
     const writer = new Writer(...nodes);
     await writer.write();
     await n2.stop();
@@ -42,7 +44,7 @@ describe('nodes whose addresses changed', () => {
     await writer.confirm(...nodes);
     for (const node of nodes) await node.stop();
     for (const node of nodes) await node.move();
-    for (const node of nodes) node.start(...cluster(...nodes));
+    await startAll(nodes, ...cluster(...nodes));
     await writer.write();
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
@@ -53,17 +55,17 @@ describe('nodes whose addresses changed', () => {
     const [n1, n2, n3] = nodes;
     const byName = ['--cluster', DNS_NAME, '--expect', '3'];
     await publishIn(processCluster.directory, nodes);
-    for (const node of nodes) node.start(...byName);
+    await startReady(nodes, ...byName);
     const writer = new Writer(...nodes);
     await writer.write();
     await untilVoters(n1, 'n1', 'n2', 'n3');
     for (const node of nodes) await node.stop();
     const strangers = await processCluster.machines('n1', 'n2');
     [strangers[0].peers, strangers[1].peers] = [n1.peers, n2.peers];
-    for (const node of strangers) node.start(...cluster(...strangers));
+    await startAll(strangers, ...cluster(...strangers));
     for (const node of nodes) await node.move();
     await publishIn(processCluster.directory, strangers);
-    for (const node of nodes) node.start(...byName);
+    await startAll(nodes, ...byName);
     await n1.says(/belongs to a different cluster/);
     await publishIn(processCluster.directory, [...nodes, ...strangers]);
     await untilVoters(n1, 'n1', 'n2', 'n3');
@@ -72,7 +74,7 @@ describe('nodes whose addresses changed', () => {
     // Each now comes back at the address of another one.
     for (const node of [...strangers, ...nodes]) await node.stop();
     [n1.peers, n2.peers, n3.peers] = [n2.peers, n3.peers, n1.peers];
-    for (const node of nodes) node.start(...byName);
+    await startAll(nodes, ...byName);
     await writer.write();
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
@@ -81,7 +83,7 @@ describe('nodes whose addresses changed', () => {
   it('are expected where an operator of etcd says, while they are away', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, , n3] = nodes;
-    for (const node of nodes) node.start(...cluster(...nodes));
+    await startReady(nodes, ...cluster(...nodes));
     const writer = new Writer(...nodes);
     await writer.write();
     await n3.kill();

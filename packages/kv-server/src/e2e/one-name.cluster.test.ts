@@ -1,9 +1,15 @@
-import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
 import { DNS_NAME, publishIn } from '../testing/dns-name.ts';
-import { ask, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import {
+  ask,
+  ProcessCluster,
+  startAll,
+  startReady,
+  untilVoters,
+  type Machine,
+} from '../testing/process-cluster.ts';
 
 const BY_NAME = ['--cluster', DNS_NAME, '--expect', '3'];
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;
@@ -25,7 +31,7 @@ describe('nodes under one DNS name, with --expect 3', () => {
   it('form one cluster when five start at once', async () => {
     const nodes = await processCluster.machines(...FIVE);
     await publish(...nodes);
-    for (const node of nodes) node.start(...BY_NAME);
+    await startReady(nodes, ...BY_NAME);
     await untilVoters(nodes[0], ...FIVE);
     const writer = new Writer(...nodes);
     await writer.write();
@@ -36,16 +42,16 @@ describe('nodes under one DNS name, with --expect 3', () => {
     const nodes = await processCluster.machines(...FIVE);
     const [first, later] = [nodes.slice(0, 3), nodes.slice(3)];
     await publish(...first);
-    for (const node of first) node.start(...BY_NAME);
+    await startAll(first, ...BY_NAME);
     await untilVoters(nodes[0], 'n1', 'n2', 'n3');
     await publish(...nodes);
-    for (const node of later) node.start(...BY_NAME);
+    await startAll(later, ...BY_NAME);
     await untilVoters(nodes[0], ...FIVE);
     await new Writer(...nodes).write();
 
     for (const node of nodes) await node.kill();
     for (const node of first) await node.empty();
-    for (const node of first) node.start(...BY_NAME);
+    await startAll(first, ...BY_NAME);
     // Each has found the other two, and names only the silent addresses.
     for (const node of first)
       await node.program.until('a log message that names only the silent addresses', ({ records }) =>
@@ -57,15 +63,8 @@ describe('nodes under one DNS name, with --expect 3', () => {
               nodes.every((other) => said.includes(other.peers) === later.includes(other)),
           ),
       );
-    for (const node of later) node.start(...BY_NAME);
+    await startAll(later, ...BY_NAME);
     for (const node of first) await node.says(/is trying to join the cluster/);
-    for (const node of nodes) {
-      // The two that kept their disks may not listen for clients yet.
-      const { status } = await until(
-        `an answer of ${node.url}`,
-        async () => (await ask(node.url, 'GET', '/readyz')) ?? undefined,
-      );
-      expect(status).toBe(503);
-    }
+    for (const node of nodes) expect((await ask(node.url, 'GET', '/readyz'))?.status).toBe(503);
   });
 });

@@ -7,6 +7,7 @@ import {
   findLeader,
   membersOf,
   ProcessCluster,
+  startReady,
   untilVoters,
   type Machine,
 } from '../testing/process-cluster.ts';
@@ -21,7 +22,7 @@ beforeAll(async () => {
   nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);
-  for (const node of nodes) node.start(...list);
+  await startReady(nodes, ...list);
   await writer.write();
 });
 afterAll(() => processCluster.close());

@@ -10,6 +10,8 @@ import {
   cluster,
   findLeader,
   ProcessCluster,
+  startAll,
+  startReady,
   untilVoters,
   untilWhileRunning,
   type Machine,
@@ -37,7 +39,7 @@ async function untilMarks(machine: Machine, accept: (marks: Marks) => boolean): 
 async function startThree(...flags: readonly string[]) {
   const nodes = await processCluster.machines('n1', 'n2', 'n3');
   const list = [...cluster(...nodes), ...flags];
-  for (const each of nodes) each.start(...list);
+  await startReady(nodes, ...list);
   const writer = new Writer(...nodes);
   await writer.write();
   await writer.confirm(...nodes);
@@ -67,7 +69,7 @@ describe('a disk that was rolled back to a snapshot of the running node', () => 
       expect(await victim.start(...list).refusal()).toMatch(/old copy of the directory was restored/);
 
       await victim.empty();
-      for (const each of [third, victim]) each.start(...list);
+      await startAll([third, victim], ...list);
       await untilVoters(witness, 'n1', 'n2', 'n3');
       await writer.confirm(...nodes);
     },
@@ -87,7 +89,7 @@ describe('a disk that was rolled back to a snapshot of the running node', () => 
       await untilMarks(leader, ({ committed }) => committed.index >= commit);
       await Promise.all([leader.kill(), victim.kill()]);
       await victim.restoreFrom(copy);
-      for (const each of [victim, witness]) each.start(...list);
+      await startAll([victim, witness], ...list);
       await new Writer(victim, witness).write(40);
 
       for (let start = 0; start < 2; start++)

@@ -7,8 +7,10 @@ import {
   cluster,
   findLeader,
   ProcessCluster,
-  untilWhileRunning,
+  startAll,
+  startReady,
   untilVoters,
+  untilWhileRunning,
 } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
@@ -24,7 +26,7 @@ describe('nodes that are started', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);
-    for (const node of nodes) node.start(...list);
+    await startReady(nodes, ...list);
     const writer = new Writer(...nodes);
     await writer.write();
     await n3.stop();
@@ -37,10 +39,10 @@ describe('nodes that are started', () => {
     n3.start();
     const voters = await untilWhileRunning('a status of n3', async () => (await n3.status())?.voters, n3);
     expect(voters).toEqual(['n1', 'n2', 'n3']);
-    for (const node of nodes.slice(0, 2)) node.start();
+    await startAll(nodes.slice(0, 2));
     await writer.write();
     for (const node of nodes) await node.stop();
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     await writer.write();
     await writer.confirm(...nodes);
   });
@@ -49,7 +51,7 @@ describe('nodes that are started', () => {
     const nodes = await processCluster.machines('n1', 'n2');
     const [n1, n2] = nodes;
     const writers = nodes.map((node) => new Writer(node)) as [Writer, Writer];
-    for (const node of nodes) node.start();
+    await startReady(nodes);
     for (const writer of writers) await writer.write();
     for (const node of nodes) {
       await node.stop();
@@ -98,7 +100,7 @@ describe('nodes that are started', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2] = nodes;
     const list = cluster(...nodes);
-    for (const node of nodes) node.start(...list);
+    await startReady(nodes, ...list);
     const writer = new Writer(...nodes);
     await writer.write();
     const [twin] = await processCluster.machines('n2');
@@ -122,7 +124,7 @@ describe('nodes that are started', () => {
     const [n3] = await processCluster.machines('n3');
     // The third was copied from the second, and its --node-id forgotten.
     const list = ['--cluster', `n1=${n1.peers},n2=${n2.peers},n3=${twin.peers}`];
-    for (const node of nodes) node.start(...list);
+    await startAll(nodes, ...list);
     expect(await n1.says(/another node answers/)).toContain(
       `waits for n3, but another node answers at ${twin.peers}`,
     );
@@ -138,19 +140,19 @@ describe('nodes that are started', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
-    for (const node of nodes) node.start(...old);
+    await startReady(nodes, ...old);
     const writer = new Writer(...nodes);
     await writer.write();
     const [n4, n5] = await processCluster.machines('n4', 'n5');
-    for (const node of [n4, n5]) node.start('--join', n1.peers);
+    await startAll([n4, n5], '--join', n1.peers);
     await untilVoters(n4, 'n1', 'n2', 'n3', 'n4', 'n5');
     const all = [...nodes, n4, n5];
     for (const node of all) await node.kill();
     // Only these two have the new list. The others are a majority of the old one.
-    for (const node of nodes) node.start(...old);
+    await startAll(nodes, ...old);
     const { leader } = await findLeader(...nodes);
     expect((await leader.status())?.voters.map(nameOf).sort()).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
-    for (const node of [n4, n5]) node.start(...cluster(...all));
+    await startAll([n4, n5], ...cluster(...all));
     await writer.write();
     await writer.confirm(...all);
     // One of the first three is removed, while every `--cluster` still names it.
@@ -158,7 +160,7 @@ describe('nodes that are started', () => {
     expect(await n2.program.exited()).toBe(0);
     const left = [n1, n3, n4, n5];
     for (const node of left) await node.kill();
-    for (const node of left) node.start(...cluster(...all));
+    await startAll(left, ...cluster(...all));
     await writer.write();
     await writer.confirm(...left);
   });

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { ask, cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
+import { ask, cluster, ProcessCluster, startAll, untilVoters } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
 
@@ -19,8 +19,8 @@ describe('two clusters that were born apart', () => {
       [cluster(...here), cluster(...there)],
       [new Writer(...here), new Writer(...there)],
     ] as const;
-    for (const node of here) node.start(...lists[0]);
-    for (const node of there) node.start(...lists[1]);
+    await startAll(here, ...lists[0]);
+    await startAll(there, ...lists[1]);
     for (const writer of writers) await writer.write();
     await here[1].stop();
     await there[1].stop();

@@ -22,7 +22,9 @@ afterEach(async () => {
 });
 
 it('resolves `ready` on each member of a new cluster once it offers every operation', async () => {
-  const servers = await cluster.startThree();
+  const names = ['n1', 'n2', 'n3'];
+  await cluster.setMembers(...names);
+  const servers = await Promise.all(names.map((name) => cluster.start(name)));
   const levels = await Promise.all(servers.map((server) => server.ready().then(() => server.featureLevel)));
   expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });

@@ -68,7 +68,7 @@ export class FakeStatefulSet {
     await Promise.all(this.pods.slice(replicas).map((pod) => pod.stop()));
     const wanted = this.pods.slice(0, replicas);
     await this.publish(...wanted);
-    for (const pod of wanted) if (!pod.runs) this.start(pod, ...flags);
+    await Promise.all(wanted.filter(({ runs }) => !runs).map((pod) => this.start(pod, ...flags).started()));
   }
 
   close(): void {

@@ -99,7 +99,7 @@ export class Machine {
     this.peers = `127.0.0.1:${peers}`;
   }
 
-  /** Starts the node with these additional flags. */
+  /** Starts the node with these additional flags, and does not wait for it. */
   start(...flags: readonly string[]): this {
     const own = ['--node-id', this.name, '--data-dir', this.directory];
     const listen = ['--listen-clients', this.clients, '--listen-peers', this.peers];
@@ -171,6 +171,14 @@ export class Machine {
     return response?.status === 200 ? (response.body as unknown as ServerStatus) : null;
   }
 
+  /** Waits until the node listens for clients, or has exited. */
+  async started(): Promise<void> {
+    await this.program.until(
+      'the log message "serving"',
+      ({ isRunning, stdout }) => !isRunning || stdout.includes('"msg":"serving"'),
+    );
+  }
+
   async ready(): Promise<this> {
     await untilWhileRunning(
       `${this.name} to be ready`,
@@ -179,6 +187,16 @@ export class Machine {
     );
     return this;
   }
+}
+
+/** Starts the nodes at once, and waits until each listens or has exited. For nodes that may never become ready. */
+export async function startAll(machines: readonly Machine[], ...flags: readonly string[]): Promise<void> {
+  await Promise.all(machines.map((machine) => machine.start(...flags).started()));
+}
+
+/** Starts the nodes at once, and waits until each is ready. */
+export async function startReady(machines: readonly Machine[], ...flags: readonly string[]): Promise<void> {
+  await Promise.all(machines.map((machine) => machine.start(...flags).ready()));
 }
 
 /** `--cluster` with these machines. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { NodeEvent } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
-import { freePort, until } from '@seaworthy/test-support';
+import { freePort, until, withDeadline } from '@seaworthy/test-support';
 
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
@@ -48,10 +48,12 @@ export class ServerCluster {
     return server;
   }
 
-  /** Starts a new cluster of the members n1, n2 and n3. */
+  /** Starts a new cluster of the members n1, n2 and n3, and waits until each is ready. */
   async startThree(options: Partial<KvServerOptions> = {}): Promise<KvServer[]> {
     await this.setMembers('n1', 'n2', 'n3');
-    return await Promise.all([...this.#members.keys()].map((name) => this.start(name, options)));
+    const servers = await Promise.all([...this.#members.keys()].map((name) => this.start(name, options)));
+    await withDeadline('all servers to be ready', Promise.all(servers.map((server) => server.ready())));
+    return servers;
   }
 
   /** Stops servers one after another; their data stays. */

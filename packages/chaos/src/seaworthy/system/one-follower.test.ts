@@ -50,6 +50,7 @@ beforeEach(async () => {
     ),
   );
   servers = new Map(IDS.map((id, position) => [id, started[position] as KvServer]));
+  await Promise.all(started.map((server) => server.ready()));
 });
 
 afterEach(async () => {

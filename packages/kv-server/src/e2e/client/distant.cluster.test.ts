@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from '@seaworthy/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { findLeader, ProcessCluster, type Machine } from '../../testing/process-cluster.ts';
+import { findLeader, ProcessCluster, startAll, type Machine } from '../../testing/process-cluster.ts';
 
 const ONE_WAY_MS = 150;
 
@@ -51,7 +51,7 @@ it('members 300 ms apart, with TLS, report on each other, refuse a running copy 
   await n1.run('certs', certificates, 'nodes');
   const flags = ['--peer-tls-dir', join(certificates, 'nodes'), '--election-timeout-ms', '2000'];
   const list = ['--cluster', `n1=${at1},n2=${at2},n3=${at3}`];
-  for (const node of [n1, n2, n3]) node.start(...flags, ...list);
+  await startAll([n1, n2, n3], ...flags, ...list);
   n4.start(...flags, '--wait-to-be-added', '--advertise-peers', at4);
   const { followers } = await findLeader(n1, n2, n3);
   const [asked, other] = followers as [Machine, Machine];

@@ -38,7 +38,6 @@ function put(session: ClientHttp2Session): Promise<string> {
 
 it('fails no write of clients that cannot retry while the leader stops', async () => {
   const servers = await cluster.startThree({ heartbeatMs: 100, electionTimeoutMs: 2000 });
-  await Promise.all(servers.map((server) => server.ready()));
   const leader = await cluster.leader();
   await using native = await connect({ endpoints: leader.clientUrl, session: false, timeoutMs: 60_000 });
   const sessions = servers.map(({ clientUrl }) => connectHttp2(clientUrl));

@@ -8,6 +8,7 @@ import {
   cluster,
   findLeader,
   ProcessCluster,
+  startAll,
   untilVoters,
   type Machine,
 } from '../../testing/process-cluster.ts';
@@ -47,7 +48,7 @@ it('a cluster restored with its list starts with that list', async () => {
   const restore = ['restore', backup, '--data-dir', first.directory, ...cluster(...nodes)];
   await expect(first.run(...restore, '--node-id', 'n4')).rejects.toThrow(/with 64.*n4 among the ids/);
   expect(await first.run(...restore, '--node-id', 'n1')).toContain('n2, n3 with empty ones');
-  for (const node of nodes) node.start(...flags);
+  await startAll(nodes, ...flags);
   await untilVoters(first, 'n1', 'n2', 'n3');
   expect((await client.get('greeting'))?.text).toBe('hello');
 

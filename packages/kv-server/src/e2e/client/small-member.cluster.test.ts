@@ -1,7 +1,13 @@
 import { connect } from '@seaworthy/client';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { change, cluster, ProcessCluster, untilWhileRunning } from '../../testing/process-cluster.ts';
+import {
+  change,
+  cluster,
+  ProcessCluster,
+  startReady,
+  untilWhileRunning,
+} from '../../testing/process-cluster.ts';
 
 const memory = (mebibytes: number): string[] => ['--memory-bytes', String(mebibytes * 2 ** 20)];
 
@@ -10,8 +16,7 @@ it('a small member sets the quota only while the data fit, and doctor names it',
   onTestFinished(() => processCluster.close());
   const [n1, n2, n3, learner, awaited] = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');
   const voters = [n1, n2, n3];
-  for (const each of voters) each.start(...cluster(...voters), ...memory(2048));
-  await Promise.all(voters.map((each) => each.ready()));
+  await startReady(voters, ...cluster(...voters), ...memory(2048));
   const kv = await connect({ endpoints: voters.map(({ url }) => url), timeoutMs: 60_000 });
   onTestFinished(() => kv.close());
   const untilFound = (text: RegExp): Promise<unknown> =>
