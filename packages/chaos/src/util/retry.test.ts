@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 
+import { useVirtualTime } from './virtual-time/use-virtual-time.test.support.ts';
 import { poll, retry } from './retry.ts';
+
+useVirtualTime();
 
 const PATIENT = { timeoutMs: 60_000, intervalMs: 1 };
 

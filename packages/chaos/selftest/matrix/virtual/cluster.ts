@@ -4,7 +4,7 @@ import type { ClusterSettings } from '../server/settings.ts';
 import { NODES } from '../trial.ts';
 import { Network, type Wire } from './network.ts';
 import { NodeProcess } from './node-process.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../../src/util/virtual-time/timeline.test.support.ts';
 
 /** How long the supervisor takes to restart a node that has crashed. */
 const RESTART_MS = 100;

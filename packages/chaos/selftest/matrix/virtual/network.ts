@@ -6,7 +6,7 @@ import type {
   TrafficControl,
 } from '../../../src/runner/environment/controls/network/traffic.ts';
 import type { Message } from '../server/ports.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../../src/util/virtual-time/timeline.test.support.ts';
 
 /** The size of a message without entries, and of each entry, about as in JSON. */
 const BYTES = 100;

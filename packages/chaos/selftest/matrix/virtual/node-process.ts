@@ -1,7 +1,7 @@
 import { startNode, type RunningNode } from '../server/node.ts';
 import type { Ports } from '../server/ports.ts';
 import type { NodeSettings } from '../server/settings.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../../src/util/virtual-time/timeline.test.support.ts';
 
 /** One life of a node, from its start to a kill or a crash. */
 export class NodeProcess {

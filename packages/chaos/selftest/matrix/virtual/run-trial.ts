@@ -8,7 +8,7 @@ import { plainTest } from '../plain-test.ts';
 import { clusterOf, isDefect, type Trial } from '../trial.ts';
 import { Cluster } from './cluster.ts';
 import { virtualEnvironment } from './environment.ts';
-import type { VirtualTime } from './virtual-time.ts';
+import type { VirtualTime } from '../../../src/util/virtual-time/virtual-time.test.support.ts';
 
 /** Runs the plain test with the real runner; only the environment, `fetch` and time are replaced. */
 export function runTrial(trial: Trial, time: VirtualTime, store: string): Promise<RunOutcome> {

@@ -2,7 +2,7 @@
 import { messageOf } from '../../../src/errors.ts';
 import { expectedOf, type Trial, type TrialResult } from '../trial.ts';
 import { runTrial } from './run-trial.ts';
-import { VirtualTime } from './virtual-time.ts';
+import { VirtualTime } from '../../../src/util/virtual-time/virtual-time.test.support.ts';
 
 const [store = ''] = process.argv.slice(2);
 const time = new VirtualTime();

@@ -1,10 +1,13 @@
 import { describe, expect, it, vi } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { defineFault, type FaultDefinition } from './define-fault.ts';
 import { schedule } from './planner.ts';
 import { play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
+
+useVirtualTime();
 
 const MINE: FaultDefinition = { name: 'mine', start: () => 1, evidence: () => 'it limped', stop: () => 1 };
 function hangs(): Promise<void> {

@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Leadership } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
 import { FailoverWatch } from './failover.ts';
 import type { FaultContext } from './fault.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { laterTurn } from './turns.ts';
+
+useVirtualTime();
 
 /** A cluster in virtual time, in which n2 takes over from n1 at `failoverMs`. */
 function cluster(leadership: Leadership, failoverMs: number, isLeaderKnown = true, firstWriteMs = 0) {

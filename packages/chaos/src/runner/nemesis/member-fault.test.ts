@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { canSpare } from './member-admin.ts';
 import { LEADER, one, play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { ScriptedMembers } from './scripted-members.test.support.ts';
+
+useVirtualTime();
 
 const namesOf = (admin: ScriptedMembers): string[] => admin.members.map(({ name }) => name).sort();
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;

@@ -1,11 +1,13 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { PARTITION } from './partition.ts';
 import { contextOf, LEADER, one, play } from './play.test.support.ts';
 import type { PlannedFault } from './schedule.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
+
+useVirtualTime();
 
 const ISOLATE_LEADER = one({ kind: 'partition-leader', target: LEADER });
 /** Of three nodes, it separates n1 from the leader n3 and from n2. */
@@ -150,7 +152,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     const environment = cluster({ bypasses: async () => found.shift() ?? [] });
     const state = { nodes: ['n1'], description: '', links: [{ from: 'n1', to: 'n3' }] };
     await PARTITION.start(state, contextOf(environment, 'n1'));
-    await until('a second search', async () => found.length === 0);
+    await untilInVirtualTime('a second search', async () => found.length === 0);
     expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(doubted(/directly/));
   });
 

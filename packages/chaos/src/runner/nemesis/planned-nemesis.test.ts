@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { ChaosError } from '../../errors.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from './planned-nemesis.ts';
@@ -7,6 +8,8 @@ import { LEADER, one, play, type Line } from './play.test.support.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { ScriptedMembers } from './scripted-members.test.support.ts';
+
+useVirtualTime();
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 

@@ -4,11 +4,14 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { defineSystem } from '../environment/define-system.ts';
 import { clientOf } from '../run/memory-store.test.support.ts';
 import { executeExperiment } from '../run/run-experiment.ts';
 import { nemesis } from './make-nemesis.ts';
+
+useVirtualTime();
 
 it('names the faults that cannot be injected before a node starts', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-preflight-'));

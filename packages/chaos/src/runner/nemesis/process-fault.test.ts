@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Environment, ProcessCount } from '../environment/environment.ts';
 import type { NodeStatus } from '../environment/system.ts';
 import type { FaultRecord } from '../history/event.ts';
@@ -9,6 +10,8 @@ import { pause } from './faults/pause.ts';
 import { contextOf, LEADER, one, play } from './play.test.support.ts';
 import { ProcessWatch } from './process-fault.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
+
+useVirtualTime();
 
 const count = (running: number, stopped = 0): ProcessCount => ({ running, stopped });
 

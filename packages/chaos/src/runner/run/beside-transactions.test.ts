@@ -5,6 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { Results } from '../verdict/results.ts';
 import type { TestClient } from '../clients/client.ts';
@@ -17,7 +18,9 @@ import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';
 import { executeExperiment, type RunOutcome } from './run-experiment.ts';
 
-/** Runs until there were 60 transactions, however slow the machine is. `isShared`: whether clients see one store. */
+useVirtualTime();
+
+/** Runs until there were 60 transactions. `isShared`: whether clients see one store. */
 async function run(isShared: boolean, changes: Partial<Experiment> = {}): Promise<RunOutcome> {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
   const cluster = await FakeCluster.create();

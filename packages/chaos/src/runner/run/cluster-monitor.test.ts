@@ -1,9 +1,11 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { NodeStatus, SystemUnderTest } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
+
+useVirtualTime();
 
 const never = new AbortController().signal;
 
@@ -47,11 +49,11 @@ describe('ClusterMonitor', () => {
     watcher.start();
     expect(await watcher.waitForLeader(5000, never)).toEqual({ node: 'n1', term: 1 });
     roles.set('n2', { role: 'leader', term: 2 });
-    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
+    await untilInVirtualTime('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     roles.delete('n2');
-    await until('n1 to be seen as the leader', () => watcher.leader?.node === 'n1');
+    await untilInVirtualTime('n1 to be seen as the leader', () => watcher.leader?.node === 'n1');
     roles.set('n2', { role: 'leader', term: 2 });
-    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
+    await untilInVirtualTime('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     await watcher.stop();
     expect(recorder.events.map(({ value }) => value)).toEqual([
       { kind: 'leader', node: 'n1', term: 1, description: 'n1 is the leader in term 1' },
@@ -70,7 +72,7 @@ describe('ClusterMonitor', () => {
     watcher.start();
     expect(await watcher.waitForLeader(5000, never)).toEqual({ node: 'n1', term: 0 });
     leaders.push('n2');
-    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
+    await untilInVirtualTime('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     await watcher.stop();
   });
 
@@ -79,11 +81,11 @@ describe('ClusterMonitor', () => {
       Promise.resolve({ node, role: node === 'n1' ? 'follower' : 'leader', term: Number(node.slice(1)) }),
     );
     watcher.start();
-    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
+    await untilInVirtualTime('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     nodes.push(addressOf('n3'));
-    await until('n3 to be seen as the leader', () => watcher.leader?.node === 'n3');
+    await untilInVirtualTime('n3 to be seen as the leader', () => watcher.leader?.node === 'n3');
     nodes.pop();
-    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
+    await untilInVirtualTime('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     await watcher.stop();
   });
 

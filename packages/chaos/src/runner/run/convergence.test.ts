@@ -1,10 +1,12 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Environment, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, StateDigest } from '../environment/system.ts';
 import { awaitConvergence } from './convergence.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
+
+useVirtualTime();
 
 const never = new AbortController().signal;
 
@@ -60,7 +62,7 @@ describe('the end of a run', () => {
     running.add('n4');
     states.set('n3', { member: 'n3', applied: 5, hash: 'g' });
     const waiting = awaitConvergence(environment, never);
-    await until('two polls of the nodes', () => looks() >= 2);
+    await untilInVirtualTime('two polls of the nodes', () => looks() >= 2);
     running.delete('n4');
     states.set('n3', { member: 'n3', applied: 7, hash: 'h' });
     expect((await waiting)?.missing).toEqual([]);

@@ -1,10 +1,12 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Environment, NodeExit, ProcessStatus } from '../environment/environment.ts';
 import { Recorder } from '../history/recorder.ts';
 import { ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
 import { monitored } from './crash-monitor.test.support.ts';
+
+useVirtualTime();
 
 const done = (): Promise<void> => Promise.resolve();
 const SIGNAL = new AbortController().signal;
@@ -123,7 +125,7 @@ describe('an environment that only has `fate`', () => {
     const { environment, codes, said } = await setUp();
     await environment.kill('n1');
     codes.set('n2', 134);
-    await until('the crash', async () => said().length > 0);
+    await untilInVirtualTime('the crash', async () => said().length > 0);
     await environment.stop();
     expect(said()).toEqual(['n2 exited with code 134']);
   });

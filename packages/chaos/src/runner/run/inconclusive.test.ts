@@ -2,9 +2,9 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { FaultRecord } from '../history/event.ts';
@@ -19,8 +19,10 @@ import type { RunOptions, RunOutcome } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 
+useVirtualTime();
+
 const never = (): Promise<never> => new Promise(() => undefined);
-/** Only calls that never return should hit this deadline, also on a busy machine. */
+/** Only calls that never return should hit this deadline. */
 const SHORT = { callTimeoutMs: 1000 };
 
 /** Runs the store in memory for a moment; `change` makes something wrong with it first. */
@@ -244,7 +246,7 @@ describe('a run', () => {
   it('goes on past the time limit for a nemesis that has overtime', async () => {
     let wasAborted: boolean | undefined;
     const late = nemesisOf(async ({ elapsedMs, signal }) => {
-      await until('300 ms of the run to pass', () => elapsedMs() > 300);
+      await untilInVirtualTime('300 ms of the run to pass', () => elapsedMs() > 300);
       wasAborted = signal.aborted;
     });
     await run({ nemesis: { ...late, overtimeMs: 600_000 } });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Checker } from '../checkers/checker.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
@@ -16,6 +17,8 @@ import { FakeCluster } from './fake-system.test.support.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
 import { executeExperiment } from './run-experiment.ts';
 import { summarize } from './summary.ts';
+
+useVirtualTime();
 
 let store: string;
 let cluster: FakeCluster;

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { register, startingAt } from '@seaworthy/porcupine';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { checkRun } from '../../seaworthy/system/check-run.ts';
 import { TRUNCATED } from '../verdict/conclude-run.ts';
 import type { Results } from '../verdict/results.ts';
@@ -17,6 +18,8 @@ import { judgeHistory } from './judge-history.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 import type { RunOutcome } from './run-experiment.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
+
+useVirtualTime();
 
 const QUICK = { convergenceMs: 0 };
 const WORKLOADS = [

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Checkers } from '../checkers/checkers-of.ts';
 import { gen } from '../generators/gen.ts';
 import { checkExperiment } from './check-experiment.ts';
@@ -11,6 +12,8 @@ import type { Experiment } from './experiment.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from './run-experiment.ts';
 import { judge, runWorkload } from './run-workload.test.support.ts';
+
+useVirtualTime();
 
 const BASE: Experiment = {
   name: 'own',

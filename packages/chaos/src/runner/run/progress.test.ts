@@ -1,8 +1,10 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { Recorder } from '../history/recorder.ts';
 import { Progress, type Output } from './progress.ts';
+
+useVirtualTime();
 
 function setUp(isTerminal = false) {
   let now = 0n;
@@ -50,7 +52,7 @@ describe('Progress', () => {
   it('draws one line again on a terminal, cut to its width, and keeps what was said', async () => {
     const { progress, written } = setUp(true);
     progress.start();
-    await until('a progress line', () => written.length > 0);
+    await untilInVirtualTime('a progress line', () => written.length > 0);
     expect(written[0]?.startsWith('\r\x1b[K')).toBe(true);
     expect(written[0]?.length).toBeLessThanOrEqual(40 + 4);
     progress.print('up');

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { gen } from '../generators/gen.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
@@ -9,6 +10,8 @@ import type { Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 import { summarize } from './summary.ts';
+
+useVirtualTime();
 
 const NODES = ['n1', 'n2', 'n3'];
 const READ_ONLY: Outcome = { type: 'fail', error: 'read-only' };

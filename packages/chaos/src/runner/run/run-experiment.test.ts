@@ -2,9 +2,9 @@ import { mkdtemp, readdir, readFile, readlink, rm, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { readHistoryFile } from '../history/reader.ts';
 import { runExperiment } from '../../seaworthy/system/run-experiment.ts';
 import { checkRaftLogs } from '../../seaworthy/system/raft-log/invariants.ts';
@@ -15,6 +15,8 @@ import type { Output } from './progress.ts';
 import { executeExperiment } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
+
+useVirtualTime();
 
 let store: string;
 let cluster: FakeCluster;
@@ -89,23 +91,7 @@ describe('runExperiment', () => {
 
   it('leaves a folder with everything in it, and a verdict', async () => {
     const { output, text } = collect();
-    // The run lasts until it has enough operations, however busy the machine is.
-    const nemesis: Experiment['nemesis'] = {
-      ...killTheLeader,
-      overtimeMs: 60_000,
-      run: async (context) => {
-        await killTheLeader.run(context);
-        await until(
-          '101 operations',
-          () => context.recorder.events.filter(({ type }) => type === 'ok').length > 100,
-        );
-      },
-    };
-    const {
-      folder,
-      experiment: record,
-      results,
-    } = await runExperiment(experiment({ nemesis }), { store, output });
+    const { folder, experiment: record, results } = await runExperiment(experiment(), { store, output });
     expect(results.reasons).toEqual([]);
     expect(results.verdict).toBe('valid');
     expect(results.operations.ok).toBeGreaterThan(100);

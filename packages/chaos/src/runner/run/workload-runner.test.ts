@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Client, Connection } from '../clients/connection.ts';
 import { ChaosError } from '../../errors.ts';
 import { isOfKeys } from '../history/event.ts';
 import { parseHistory } from '../history/reader.ts';
 import { defineWorkload, type Workload } from '../workloads/workload.ts';
 import { judge, runWorkload } from './run-workload.test.support.ts';
+
+useVirtualTime();
 
 const OWN: Workload = { name: 'own', generator: { f: 'write' }, checker: () => [] };
 const ok: Connection['invoke'] = () => ({ type: 'ok' });
@@ -21,7 +24,7 @@ function refuse(): never {
   throw new Error('refused');
 }
 
-describe.concurrent('the connections of a client', () => {
+describe('the connections of a client', () => {
   it('go from process i to node i mod n, and are all closed', async () => {
     const open = new Set<string>();
     const client: Client = ({ id }, { process }) => {
@@ -74,7 +77,7 @@ describe.concurrent('the connections of a client', () => {
   });
 });
 
-describe.concurrent('an own workload', () => {
+describe('an own workload', () => {
   it('has any function and any JSON, which the reader takes', async () => {
     const generator = [
       { f: 'txn', value: [['r', 1, null]] },

@@ -3,6 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Client } from '../clients/connection.ts';
 import { isOfKeys } from '../history/event.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
@@ -12,6 +13,8 @@ import { makeStoreGenerator } from './single-key/make-store-generator.ts';
 import { WORKLOAD_NAMES } from './workload-names.ts';
 import type { Workload } from './workload.ts';
 import { workloads } from './workloads.ts';
+
+useVirtualTime();
 
 const OPERATIONS = 80;
 
@@ -152,7 +155,7 @@ async function run(workload: Workload, bug?: Bug, doubt = 0) {
   return { events, results: await judge(workload, events) };
 }
 
-describe.concurrent('a built-in workload', () => {
+describe('a built-in workload', () => {
   it.each(Object.entries(ALL))('%s passes a correct system whose answers get lost', async (_, workload) => {
     const { events, results } = await run(workload, undefined, 0.15);
     expect(events.filter(({ type }) => type === 'info')).not.toEqual([]);

@@ -1,6 +1,9 @@
-import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import {
+  untilInVirtualTime,
+  useVirtualTime,
+} from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Leadership } from '../../environment/system.ts';
 import type { FaultRecord } from '../../history/event.ts';
 import type { ScheduledFault } from '../fault-plan.ts';
@@ -9,6 +12,8 @@ import type { RunnerOptions } from '../run-nemesis.ts';
 import { addressOf, ScriptedEnvironment } from '../scripted-environment.test.support.ts';
 import { partitionFlapping } from './partition-flapping.ts';
 import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
+
+useVirtualTime();
 
 type Action = ScheduledFault['action'] & Record<string, unknown>;
 
@@ -107,7 +112,7 @@ describe('a partition', () => {
       const context = contextOf(environment, 'n1');
       const state = await partitionFlapping.prepare({ target: LEADER, cutMs, healedMs: 1 }, context);
       await partitionFlapping.start(state, context);
-      await until('the cut to flap', () => state.heals >= heals);
+      await untilInVirtualTime('the cut to flap', () => state.heals >= heals);
       const evidence = await partitionFlapping.evidence(state, context);
       await partitionFlapping.stop(state, context);
       expect(environment.isWhole).toBe(true);

@@ -2,6 +2,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { Step } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
 
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import { isolation as isolationChecker } from '../../checkers/isolation.ts';
 import type { Client } from '../../clients/connection.ts';
 import { TransactionGenerator } from '../../generators/transaction-generator.ts';
@@ -9,6 +10,8 @@ import type { Json, Outcome } from '../../history/operation.ts';
 import { recordOfWorkload } from '../../run/recorded-workload.ts';
 import { judge, runWorkload } from '../../run/run-workload.test.support.ts';
 import { workloads } from '../workloads.ts';
+
+useVirtualTime();
 
 /** A database in memory. At snapshot isolation, a snapshot lacks the last two transactions. `answer` may spoil its answers. */
 function database(answer = (value: Json[][]): Outcome => ({ type: 'ok', value })): Client {

@@ -1,0 +1,54 @@
+import { createWriteStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { devNull, tmpdir } from 'node:os';
+import { finished } from 'node:stream/promises';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { describe, expect, it, vi } from 'vitest';
+
+import { useVirtualTime } from './use-virtual-time.test.support.ts';
+import { VirtualTime } from './virtual-time.test.support.ts';
+
+describe('virtual time', () => {
+  useVirtualTime();
+
+  it('passes without waiting', async () => {
+    await delay(3_600_000);
+    expect([performance.now(), process.hrtime.bigint()]).toEqual([3_600_000, 3_600_000_000_000n]);
+  });
+
+  it('stands still during a file call, and while a file stream is flushed', async () => {
+    const timer = delay(5);
+    await stat(tmpdir());
+    await finished(createWriteStream(devNull).end('a line'));
+    expect(performance.now()).toBe(0);
+    await timer;
+    expect(performance.now()).toBe(5);
+  });
+});
+
+it('restores the real timers, clocks and file functions', () => {
+  const functions = (): unknown[] => [
+    setTimeout,
+    delay,
+    stat,
+    createWriteStream,
+    Reflect.get(performance, 'now'),
+  ];
+  const real = functions();
+  const time = new VirtualTime();
+  const virtual = functions();
+  time.restore();
+  expect(virtual.filter((one) => real.includes(one))).toEqual([]);
+  expect(functions()).toEqual(real);
+});
+
+it('clears a real timer that was set before virtual time began', async () => {
+  const run = vi.fn();
+  const earlier = setImmediate(run);
+  const time = new VirtualTime();
+  clearImmediate(earlier);
+  time.restore();
+  await new Promise(setImmediate);
+  expect(run).not.toHaveBeenCalled();
+});
