@@ -7,6 +7,8 @@ import { programArgs, TestProcess, until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 const CLI = programArgs(new URL('../cli.ts', import.meta.url));
+/** Progress is printed only when a seed has ended, so the first seed is made as cheap as possible. */
+const SIMULATION = 'run --env sim --seeds 1..1000000 --duration 2s --nodes 1 --workers 1'.split(' ');
 
 /** The command as a process of its own. */
 function start(...args: string[]): TestProcess {
@@ -47,8 +49,7 @@ describe('seaworthy-chaos as a process', () => {
   it('ends a simulation whose output pipe is closed, once its parent has exited', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-orphan-'));
     onTestFinished(() => rm(store, { recursive: true, force: true }));
-    const args = ['run', '--env', 'sim', '--seeds', '1..1000000', '--duration', '2s', '--store', store];
-    const command = [process.execPath, ...CLI, ...args];
+    const command = [process.execPath, ...CLI, ...SIMULATION, '--store', store];
     const program = `
       const { spawn } = require('node:child_process');
       const [command, ...args] = ${JSON.stringify(command)};
@@ -68,8 +69,7 @@ describe('seaworthy-chaos as a process', () => {
 
   it('ends a simulation by Ctrl-C with what was found so far', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-interrupt-'));
-    const args = ['run', '--env', 'sim', '--seeds', '1..1000000', '--duration', '2s', '--store', store];
-    const command = start(...args);
+    const command = start(...SIMULATION, '--store', store);
     await command.until('a progress line', ({ stdout }) => stdout.includes('seeds |'));
     const code = await command.stop('SIGINT');
     const out = command.stdout;
