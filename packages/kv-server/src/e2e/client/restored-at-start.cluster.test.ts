@@ -7,7 +7,7 @@ import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { GatewayClient } from '../../commands/restore/etcd/gateway-client.test.support.ts';
-import { cluster, ProcessCluster, startAll, untilVoters } from '../../testing/process-cluster.ts';
+import { cluster, ProcessCluster, untilVoters } from '../../testing/process-cluster.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
 let processCluster: ProcessCluster;
@@ -37,7 +37,7 @@ it('--restore-from starts a new cluster, and never replaces a living one', async
 
   // No empty cluster starts in the place of a damaged backup.
   await writeFile(file, 'no backup');
-  await startAll(nodes, ...flags);
+  for (const node of nodes) node.start(...flags);
   expect(await n1.program.exited()).toBe(65);
   expect(await n2.status()).toBeNull();
 
