@@ -25,9 +25,11 @@ RUN set -e; \
 FROM ${BASE_IMAGE} AS server
 ARG VERSION=0.2.0
 ARG REVISION=unknown
+# The address of the repository; see docs/internals/publishing.md.
+ARG SOURCE=""
 LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.description="A linearizable, durable key-value server on Raft" \
-      org.opencontainers.image.source="https://github.com/seaworthy-kv/seaworthy" \
+      org.opencontainers.image.source="${SOURCE}" \
       org.opencontainers.image.licenses="MIT" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"

@@ -22,6 +22,7 @@ services:
   setup:
     # A tag of its own, since it is built at the same time as that of n1.
     image: seaworthy-server:setup
+    pull_policy: never
     build:
       context: ..
       dockerfile: docker/Dockerfile

@@ -14,6 +14,8 @@ x-build: &build
 
 x-image: &image
   image: seaworthy-server
+  # The image is built here. Compose would otherwise ask Docker Hub for this name first.
+  pull_policy: never
   init: true
   read_only: true
   tmpfs: [/tmp]
@@ -34,8 +36,8 @@ x-node: &node
 # A node's id is its host name. n1 builds the image for all three: the containerd image store refuses concurrent builds of one tag.
 services:
   n1: { <<: *node, hostname: n1, volumes: ['n1:/data'], ports: ['127.0.0.1:7400:7400'], build: *build }
-  n2: { <<: *node, hostname: n2, volumes: ['n2:/data'], ports: ['127.0.0.1:7401:7400'], pull_policy: never }
-  n3: { <<: *node, hostname: n3, volumes: ['n3:/data'], ports: ['127.0.0.1:7402:7400'], pull_policy: never }
+  n2: { <<: *node, hostname: n2, volumes: ['n2:/data'], ports: ['127.0.0.1:7401:7400'] }
+  n3: { <<: *node, hostname: n3, volumes: ['n3:/data'], ports: ['127.0.0.1:7402:7400'] }
 
   # The command seaworthy: `docker-compose run --rm client status`.
   client:

@@ -1,4 +1,5 @@
-# A cluster of three nodes, with a volume each. It needs a secret that the nodes share:
+# A cluster of three nodes, with a volume each. First set `image` to where you have pushed the image.
+# The cluster needs a secret that the nodes share:
 #
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
@@ -6,7 +7,7 @@
 # To scale, change `replicas`; to upgrade, `image`. See docs/operating/kubernetes.md.
 # For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
 #
-# Rendered from docker/chart by `npx nx run tools:render-manifest`.
+# Rendered from docker/chart by `npm run generate`.
 # A drain of machines waits until the last node that was moved is back.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

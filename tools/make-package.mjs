@@ -26,9 +26,8 @@ const { npm_command: command, _PACOTE_NO_PREPARE_: cloned } = process.env;
 if (cloned !== undefined || command === 'pack') makePackage();
 
 function makePackage() {
-  // On Windows npm is a batch file, which needs a shell.
-  execSync('npm run build', { cwd: ROOT, stdio: 'inherit' });
-  execSync('npm run bundle -w @seaworthy/kv-server', { cwd: ROOT, stdio: 'inherit' });
+  // On Windows npx is a batch file, which needs a shell.
+  execSync('npx nx run-many -t build bundle', { cwd: ROOT, stdio: 'inherit' });
   rmSync(TARGET, { recursive: true, force: true });
   for (const name of PACKAGES) {
     const [from, to] = [join(ROOT, 'packages', name), join(TARGET, name)];

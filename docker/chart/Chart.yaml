@@ -6,5 +6,4 @@ version: 0.2.0
 appVersion: 0.2.0
 # The sleep action of preStop.
 kubeVersion: '>=1.30.0-0'
-home: https://github.com/seaworthy-kv/seaworthy
 keywords: [raft, key-value, etcd]

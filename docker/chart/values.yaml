@@ -20,7 +20,8 @@ image:
   tag: ''
   # Pins the image, as sha256:….
   digest: ''
-  pullPolicy: IfNotPresent
+  # Default: IfNotPresent, but Never for the bare name seaworthy-server, which is not ours on Docker Hub.
+  pullPolicy: ''
   # Names of Secrets.
   pullSecrets: []
 

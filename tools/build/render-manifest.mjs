@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url';
 
 const path = (name) => fileURLToPath(new URL(`../../docker/${name}`, import.meta.url));
 
-const HEAD = `# A cluster of three nodes, with a volume each. It needs a secret that the nodes share:
+const HEAD = `# A cluster of three nodes, with a volume each. First set \`image\` to where you have pushed the image.
+# The cluster needs a secret that the nodes share:
 #
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
@@ -13,12 +14,14 @@ const HEAD = `# A cluster of three nodes, with a volume each. It needs a secret 
 # To scale, change \`replicas\`; to upgrade, \`image\`. See docs/operating/kubernetes.md.
 # For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
 #
-# Rendered from docker/chart by \`npx nx run tools:render-manifest\`.
+# Rendered from docker/chart by \`npm run generate\`.
 `;
 
 /** The text of the plain manifest. */
 export function renderManifest() {
-  const args = ['template', 'seaworthy', path('chart'), '--set', 'peerSecret.existingSecret=seaworthy-peers'];
+  // Users replace only the manifest's image, and Kubernetes must be allowed to pull theirs.
+  const values = 'peerSecret.existingSecret=seaworthy-peers,image.pullPolicy=IfNotPresent';
+  const args = ['template', 'seaworthy', path('chart'), '--set', values];
   const rendered = execFileSync('helm', args, { encoding: 'utf8' });
   // Versions of Helm differ in the empty lines between documents. The namespace is left to `kubectl -n`.
   const lines = rendered.split('\n').filter((line) => !/^($|# Source: | {2}namespace: )/.test(line));

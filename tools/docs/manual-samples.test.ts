@@ -43,7 +43,7 @@ describe('the samples of the manual', () => {
     const page = ManualPage.read('guides/check-a-history.md');
     await writeFile(join(project, 'history.jsonl'), page.blocks('jsonl').join(''));
     const [command = ''] = page.section('Check').blocks('sh');
-    const args = command.trim().replace('npx @seaworthy/porcupine ', '').split(' ');
+    const args = command.trim().replace('npx porcupine ', '').split(' ');
     const [sentence = 'no output is shown'] = page.section('Check').blocks('text');
     await expect(node(join(root, 'packages/porcupine/bin/porcupine.js'), ...args)).rejects.toMatchObject({
       code: 1,

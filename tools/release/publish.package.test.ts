@@ -31,14 +31,21 @@ let project: string;
 let jestTools: string;
 const tarballs = new Map<string, string>();
 
-/** Packs every package and installs the tarballs, and nothing else, into an empty project. */
+/**
+ * Packs every package and installs the tarballs, and nothing else, into an empty project. The packages are built before the
+ * tests start, so their `prepack` scripts are skipped.
+ */
 beforeAll(async () => {
   project = await mkdtemp(join(tmpdir(), 'seaworthy-publish-'));
   for (const name of PACKAGES) {
     const directory = join(root, 'packages', name);
-    const { stdout } = await run('npm', ['pack', '--json', '--pack-destination', project], {
-      cwd: directory,
-    });
+    const { stdout } = await run(
+      'npm',
+      ['pack', '--ignore-scripts', '--json', '--pack-destination', project],
+      {
+        cwd: directory,
+      },
+    );
     const [packed] = Object.values(JSON.parse(stdout) as Record<string, { filename: string }>);
     tarballs.set(name, join(project, packed?.filename ?? ''));
   }

@@ -83,7 +83,7 @@ app.kubernetes.io/instance: {{ $root.Release.Name | quote }}
 {{/* What the containers of the nodes and of the backup job share. */}}
 {{- define "seaworthy.container" -}}
 image: {{ include "seaworthy.image" . | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+imagePullPolicy: {{ .Values.image.pullPolicy | default (eq .Values.image.repository "seaworthy-server" | ternary "Never" "IfNotPresent") }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true

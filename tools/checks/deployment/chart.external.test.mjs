@@ -1,5 +1,4 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 import { StatefulSet } from 'kubernetes-models/apps/v1';
@@ -8,8 +7,6 @@ import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1';
 import { ConfigMap, PersistentVolumeClaim, Secret } from 'kubernetes-models/v1';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-
-import { renderManifest } from '../../build/render-manifest.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
 const hasHelm = spawnSync('helm', ['version']).status === 0;
@@ -55,8 +52,13 @@ const EVERYTHING = {
 };
 
 describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
-  it('is what docker/kubernetes.yaml was rendered from (else: npx nx run tools:render-manifest)', () => {
-    expect(readFileSync(path('docker/kubernetes.yaml'), 'utf8')).toBe(renderManifest());
+  it.each([
+    [{}, 'Never'],
+    [{ repository: 'registry.example/seaworthy-server' }, 'IfNotPresent'],
+    [{ pullPolicy: 'Always' }, 'Always'],
+  ])('gives the image %j the pull policy %s', async (image, policy) => {
+    const { StatefulSet: set } = await render({ image });
+    expect(set.spec.template.spec.containers[0].imagePullPolicy).toBe(policy);
   });
 
   it('renders valid objects with everything on', async () => {

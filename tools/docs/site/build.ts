@@ -1,4 +1,4 @@
-// Builds the manual's site into store/site/html, with the API reference and the report of a real run. Fails on a dead link.
+// Builds the manual's site into store/site/html, with the API reference and the report of a stored run. Fails on a dead link.
 // npx nx run tools:site [--port 4173] builds and serves it; npx nx run tools:site-build [--base /PATH/] only builds.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
@@ -42,23 +42,22 @@ if (flags.serve)
 else console.log(`The site is in ${outDir}`);
 
 function writeApiReference(out: string): void {
-  const typedoc = join(ROOT, 'node_modules', 'typedoc', 'bin', 'typedoc');
-  const options = join(ROOT, '.config', 'typedoc.json');
-  execFileSync(process.execPath, [typedoc, '--options', options, '--out', out, '--logLevel', 'Error'], {
+  const program = ['--import', 'tsx', join(HERE, 'api-reference.ts')];
+  execFileSync(process.execPath, [...program, '--out', out, '--logLevel', 'Error'], {
     stdio: 'inherit',
   });
 }
 
-/** Runs the deliberately naive replication scheme, so that the report has a violation to look at. */
+/** Analyzes a stored run of the deliberately naive store, so that the report has a violation to look at. */
 function writeReport(file: string): void {
-  const runs = join(STORE, 'runs');
+  // The analysis writes into the run's folder.
+  const run = join(STORE, 'run');
+  cpSync(join(HERE, 'testdata', 'naive-run'), run, { recursive: true });
   const command = join(ROOT, 'packages', 'chaos', 'bin', 'seaworthy-chaos.js');
-  // A run may miss the violation by chance, so up to three are made.
-  const options =
-    '--system naive --env proxies --nodes 3 --nemesis partition-leader,kill --rate 50 --time-limit 12s --seed 1 --test-count 3';
-  const args = [command, 'run', ...options.split(' '), '--store', runs];
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [command, 'analyze', run], {
+    encoding: 'utf8',
+  });
   if (status !== INVALID)
-    throw new Error(`the run for the report ended with ${status}, not INVALID:\n${stdout}${stderr}`);
-  cpSync(join(runs, 'latest', 'index.html'), file);
+    throw new Error(`the analysis for the report ended with ${status}, not INVALID:\n${stdout}${stderr}`);
+  cpSync(join(run, 'index.html'), file);
 }

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 
-export const REPOSITORY = 'https://github.com/seaworthy-kv/seaworthy';
+import { fileAddress } from '../../release/address/repository-address.ts';
 
 /** The anchor that GitHub gives a heading, so that one link serves the repository and the site. */
 export function slugOf(heading: string): string {
@@ -10,10 +10,13 @@ export function slugOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
-/** Where `link` leads on the site. `page` is relative to `docs/`; a link out of that folder goes to the repository. */
-export function linkOnSite(page: string, link: string): string {
+/**
+ * Where `link` leads on the site. `page` is relative to `docs/`. A link out of that folder goes to the repository, and is
+ * `null` if the repository has no address.
+ */
+export function linkOnSite(page: string, link: string, repository: string | null): string | null {
   if (/^(?:[a-z]+:|#)/.test(link)) return link;
   const target = posix.join('docs', posix.dirname(page), link);
-  if (!target.startsWith('docs/')) return `${REPOSITORY}/blob/main/${target}`;
+  if (!target.startsWith('docs/')) return repository === null ? null : fileAddress(repository, target);
   return target.slice('docs'.length).replace(/^\/README\.md/, '/index.md');
 }

@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { deadLinks } from './dead-links.ts';
-import { linkOnSite, REPOSITORY } from './links.ts';
+import { linkOnSite } from './links.ts';
 import { sidebarOf } from './sidebar.ts';
+
+const REPOSITORY = 'https://git.example/a/b';
 
 it.each([
   ['watches.md#resume', '/guides/watches.md#resume'],
@@ -15,7 +17,11 @@ it.each([
   ['#here', '#here'],
   ['https://example.com/a.md', 'https://example.com/a.md'],
 ])('a guide that links to %s leads to %s', (link, expected) => {
-  expect(linkOnSite('guides/transactions.md', link)).toBe(expected);
+  expect(linkOnSite('guides/transactions.md', link, REPOSITORY)).toBe(expected);
+});
+
+it('has no link out of the manual if the repository has no address', () => {
+  expect(linkOnSite('start.md', '../docker/chart', null)).toBeNull();
 });
 
 it('makes the sidebar from the index', () => {

@@ -4,19 +4,27 @@ import { fileURLToPath } from 'node:url';
 
 import { defineConfig, type MarkdownRenderer } from 'vitepress';
 
-import { linkOnSite, REPOSITORY, slugOf } from '../links.ts';
+import { fileAddress, repositoryAddress } from '../../../release/address/repository-address.ts';
+import { linkOnSite, slugOf } from '../links.ts';
 import { sidebarOf } from '../sidebar.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const STORE = join(ROOT, 'store', 'site');
+const REPOSITORY = repositoryAddress(ROOT);
 
 /** Renders pages that were written for GitHub. */
 function asOnGitHub(markdown: MarkdownRenderer): void {
   markdown.core.ruler.push('links-on-site', ({ tokens, env }) => {
     const { relativePath = '' } = (env ?? {}) as { relativePath?: string };
+    let target: string | null = null;
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
-      if (token.type === 'link_open')
-        token.attrSet('href', linkOnSite(relativePath, token.attrGet('href') ?? ''));
+      if (token.type === 'link_open') {
+        target = linkOnSite(relativePath, token.attrGet('href') ?? '', REPOSITORY);
+        if (target === null) token.attrs = null;
+        else token.attrSet('href', target);
+      }
+      // A link without a target is shown as plain text.
+      if (token.type.startsWith('link_') && target === null) token.tag = 'span';
       // Vue would evaluate double braces in code.
       if (token.type === 'code_inline') token.attrSet('v-pre', '');
     }
@@ -44,11 +52,11 @@ export default defineConfig({
     nav: [
       { text: 'API reference', link: '/api/index.html', target: '_blank' },
       { text: 'A chaos report', link: '/report/index.html', target: '_blank' },
-      { text: 'Changes', link: `${REPOSITORY}/blob/main/CHANGELOG.md` },
+      ...(REPOSITORY === null ? [] : [{ text: 'Changes', link: fileAddress(REPOSITORY, 'CHANGELOG.md') }]),
     ],
     sidebar: sidebarOf(readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8')),
     outline: [2, 3],
     search: { provider: 'local', options: { detailedView: true } },
-    socialLinks: [{ icon: 'github', link: REPOSITORY }],
+    socialLinks: REPOSITORY === null ? [] : [{ icon: 'github', link: REPOSITORY }],
   },
 });

@@ -1,28 +1,14 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { posix } from 'node:path';
 
 import { codeSpans } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+import { files, findings, pages, read } from '../checks/repository-files.test.support.ts';
 
-/** The files of the repository, also those not yet committed, but nothing that is built. */
-const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-  cwd: root,
-  encoding: 'utf8',
-})
-  .split('\0')
-  .filter((file) => file !== '' && existsSync(join(root, file)));
-const pages = files.filter((file) => file.endsWith('.md'));
 const paths = new Set(
   files.flatMap((file) => file.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/'))),
 ).add('.');
 
-const OWN_URL =
-  /https:\/\/(?:github\.com\/seaworthy-kv\/seaworthy\/(?:blob|tree|raw)|raw\.githubusercontent\.com\/seaworthy-kv\/seaworthy)\/main\/?/;
 const HAS_SCHEME = /^[a-z]+:/;
 
 function withoutFences(markdown: string): string {
@@ -52,7 +38,6 @@ function anchorsOf(page: string): Set<string> {
 
 /** Where a link of a page leads, from the root of the repository; `null` if it leads out of the repository. */
 function resolve(page: string, link: string): string | null {
-  if (OWN_URL.test(link)) return link.replace(OWN_URL, '');
   if (HAS_SCHEME.test(link)) return null;
   return link.startsWith('#') ? `${page}${link}` : posix.join(posix.dirname(page), link);
 }
@@ -67,23 +52,11 @@ function exists(target: string): boolean {
   return paths.has(page) && anchorsOf(page).has(anchor);
 }
 
-/** `FILE: FINDING` for everything that `find` returns, so that a failure lists all places at once. */
-function findings(among: readonly string[], find: (file: string) => readonly string[]): string[] {
-  return among.flatMap((file) => find(file).map((found) => `${file}: ${found}`));
-}
-
 describe('the manual', () => {
   it('has no broken links or anchors', () => {
     const broken = (page: string): string[] =>
       linksOf(page).filter((link) => !exists(resolve(page, link) ?? '.'));
     expect(findings(pages, broken)).toEqual([]);
-  });
-
-  it('has only absolute links in the READMEs of packages, which npm shows too', () => {
-    const readmes = pages.filter((page) => /^packages\/[^/]+\/README\.md$/.test(page));
-    const relative = (page: string): string[] => linksOf(page).filter((link) => !HAS_SCHEME.test(link));
-    expect(readmes).not.toEqual([]);
-    expect(findings(readmes, relative)).toEqual([]);
   });
 
   it('never lets npx download a package that only has the name of one of our commands', () => {
@@ -96,7 +69,7 @@ describe('the manual', () => {
     const uninstalled = (page: string): string[] =>
       [...read(page).matchAll(/npx (porcupine|seaworthy[\w-]*)/g)].flatMap(
         ({ 1: command = '', index, input }) => {
-          const install = new RegExp(`npm ci|npm install .*@seaworthy/${packages[command]}`);
+          const install = new RegExp(`npm ci|npm install .*/packages/${packages[command]}`);
           return install.test(input.slice(0, index)) ? [] : [command];
         },
       );
@@ -129,12 +102,9 @@ describe('the manual', () => {
 
   it('has the pages that source and configuration refer to', () => {
     const sources = files.filter((file) => !/\.(?:md|png|xz|gz)$|\/testdata\//.test(file));
-    const mention = new RegExp(
-      `${OWN_URL.source}[\\w/.#-]*\\w|(?<![\\w-])docs/[\\w/-]+\\.md(?:#[\\w-]+)?`,
-      'g',
-    );
+    const mention = /(?<![\w-])docs\/[\w/-]+\.md(?:#[\w-]+)?/g;
     const broken = (file: string): string[] =>
-      (read(file).match(mention) ?? []).filter((found) => !exists(found.replace(OWN_URL, '')));
+      (read(file).match(mention) ?? []).filter((found) => !exists(found));
     expect(findings(sources, broken)).toEqual([]);
   });
 });

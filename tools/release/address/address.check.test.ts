@@ -1,0 +1,49 @@
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+
+import { files, findings, pages, read, root } from '../../checks/repository-files.test.support.ts';
+import { filesWithAddress } from './files-with-address.ts';
+
+describe('the repository', () => {
+  it('names no address of its own', () => {
+    const address =
+      /(?:github(?:usercontent)?\.com|github\.io|ghcr\.io|docker\.io)[/:](?:[\w.-]+\/)?seaworthy|seaworthy[\w-]*\.github\.io/gi;
+    expect(findings(files, (file) => read(file).match(address) ?? [])).toEqual([]);
+  });
+
+  it('has no command that takes our packages from the registry', () => {
+    const command = /\b(?:npm (?:install|i|add)(?: [^\s`#&]+)*? @?seaworthy|npx(?: -\S+)* @seaworthy)\S*/g;
+    expect(findings(pages, (page) => read(page).match(command) ?? [])).toEqual([]);
+  });
+
+  it.each(['docker-compose.yml', 'docker-compose.secure.yml'])('lets %s pull no image', (name) => {
+    const { services } = parse(read(`docker/${name}`), { merge: true }) as {
+      services: Record<string, { image?: string; pull_policy?: string }>;
+    };
+    const policies = Object.values(services).flatMap((each) =>
+      each.image === undefined ? [] : [each.pull_policy],
+    );
+    expect(new Set(policies)).toEqual(new Set(['never']));
+  });
+});
+
+describe('what is published', () => {
+  const repository = 'https://git.example/a/b';
+  const published = filesWithAddress(root, repository);
+  const directories = pages.flatMap((page) => /^packages\/[^/]+(?=\/README\.md$)/.exec(page)?.[0] ?? []);
+
+  it('names the repository in the image and the chart', () => {
+    expect(published.get('docker/Dockerfile')).toContain(`\nARG SOURCE="${repository}"\n`);
+    expect(parse(published.get('docker/chart/Chart.yaml') ?? '')).toMatchObject({ home: repository });
+  });
+
+  it.each(directories)('names the repository in %s, whose README needs no clone', (directory) => {
+    expect(JSON.parse(published.get(`${directory}/package.json`) ?? '')).toMatchObject({
+      repository: { url: `git+${repository}.git`, directory },
+    });
+    const readme = published.get(`${directory}/README.md`);
+    expect(readme).toContain(`npm install ${directory.replace('packages', '@seaworthy')}`);
+    expect(readme).toContain(`](${repository}/blob/main/docs/`);
+    expect(readme).not.toMatch(/\]\((?!https:)|\.\.\/seaworthy/);
+  });
+});
