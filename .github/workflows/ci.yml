@@ -11,36 +11,19 @@ permissions:
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: ${{ matrix.node }}
-          cache: npm
-      # .ci/run takes the control plane of Kubernetes, Bun and Deno from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      # Some tests make user namespaces as another user, who must also reach the checkout.
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 && chmod o+x "$HOME"
-      # The tests of disks, cgroups and SSH need root. A test that is skipped fails the job.
-      - run: sudo --preserve-env=CI,CI_REQUIRE_PROGRAMS,CI_LOGS env "PATH=$PATH" bash .ci/run
-        env:
-          CI_REQUIRE_PROGRAMS: 1
-          CI_LOGS: ${{ github.workspace }}/store/ci-logs
-      - run: sudo chown -R "$USER" store
-        if: always()
-      - uses: actions/upload-artifact@v4
-        if: always()
-        with:
-          name: reports-node-${{ matrix.node }}
-          path: store
+        stage: [check, unit, integration, system]
+        node: [24]
+        include:
+          - { stage: unit, node: 20 }
+          - { stage: unit, node: 22 }
+          - { stage: unit, node: 26 }
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: ${{ matrix.stage }}
+      node: ${{ matrix.node }}
 
   readme:
     runs-on: ${{ matrix.os }}
@@ -50,8 +33,8 @@ jobs:
       matrix:
         os: [macos-latest, windows-latest]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm

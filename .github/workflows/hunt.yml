@@ -1,5 +1,6 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
 # finds Jepsen's results again, compares speed with the last release, and runs the chart in a real Kubernetes.
+# It also runs the nightly stage of .ci/run, and the installs with each supported Node.js and npm.
 # Each hunt prints the command that replays it.
 name: hunt
 on:
@@ -11,6 +12,29 @@ permissions:
   contents: read
 
 jobs:
+  nightly:
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: nightly
+
+  toolchains:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      # The other versions of Node.js come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: npm ci
+      - run: npx nx run tools:toolchains
+
   hunt:
     runs-on: ubuntu-24.04
     # The hunt stops itself after 300 minutes, so that its logs are uploaded before GitHub's limit of 360.
@@ -20,14 +44,14 @@ jobs:
       matrix:
         part: [seeds, properties, chaos-bugs, checker-bugs]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
       - run: npm ci
       - run: npx nx run tools:hunt ${{ matrix.part }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: failures-${{ matrix.part }}
@@ -37,12 +61,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: micromamba create -y -q -p /opt/mongodb -c conda-forge mongodb
@@ -56,7 +80,7 @@ jobs:
       - run: sudo --preserve-env=CI env "PATH=$PATH:/opt/mongodb/bin" npx nx run chaos:jepsen
       - run: sudo chown -R "$USER" store
         if: failure()
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: failures-jepsen
@@ -66,11 +90,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The check builds the last release.
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
@@ -81,18 +105,18 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           cache: npm
       # Kubernetes, Helm and CoreDNS come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: npm ci
       - run: npx nx run tools:kubernetes
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: failures-kubernetes

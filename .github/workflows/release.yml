@@ -4,13 +4,20 @@ on:
   push:
     tags: ['v*']
 
+permissions:
+  contents: read
+
 jobs:
-  # Both test tiers, lint and the chaos runs.
   test:
     uses: ./.github/workflows/ci.yml
 
+  nightly:
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: nightly
+
   image:
-    needs: test
+    needs: [test, nightly]
     runs-on: ubuntu-24.04
     timeout-minutes: 40
     permissions:
@@ -19,13 +26,17 @@ jobs:
     env:
       REGISTRY: ghcr.io
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: azure/setup-helm@v4
+          # A job that publishes must not trust a cache that other jobs wrote.
+          package-manager-cache: false
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: azure/setup-helm@v5
       - name: Name the image, and check that the tag is the version of the packages
         run: |
           version=$(node -p "require('./package.json').version")
@@ -36,6 +47,7 @@ jobs:
             echo "CHARTS=oci://$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/charts"
           } >> "$GITHUB_ENV"
       - run: npm ci
+      - run: npx nx run tools:write-address
       - run: npx nx run kv-server:bundle
       - name: Package the chart, which refers to the published image
         run: |
@@ -65,19 +77,31 @@ jobs:
       contents: write
       id-token: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
+          # A job that publishes must not trust a cache that other jobs wrote.
+          package-manager-cache: false
           registry-url: https://registry.npmjs.org
       - run: npm ci
+      - run: npx nx run tools:write-address
       - run: npm run build
-      - run: npx nx release publish
+      # npm tries trusted publishing first, and uses the token, if there is one, only when that fails.
+      - name: Publish the packages, and a prerelease as next
+        run: |
+          tag=latest
+          [[ $GITHUB_REF_NAME != *-* ]] || tag=next
+          npx nx release publish --tag "$tag"
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           NPM_CONFIG_PROVENANCE: true
       - run: |
           awk -v title="## ${GITHUB_REF_NAME#v}" '/^## / { inside = ($0 == title); next } inside' CHANGELOG.md > notes.md
-          gh release create "$GITHUB_REF_NAME" --verify-tag --title "$GITHUB_REF_NAME" --notes-file notes.md
+          flags=(--verify-tag)
+          [[ $GITHUB_REF_NAME != *-* ]] || flags+=(--prerelease)
+          gh release create "$GITHUB_REF_NAME" "${flags[@]}" --title "$GITHUB_REF_NAME" --notes-file notes.md
         env:
           GH_TOKEN: ${{ github.token }}

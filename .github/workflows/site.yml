@@ -21,19 +21,20 @@ jobs:
       name: github-pages
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-          cache: npm
-      - uses: actions/configure-pages@v5
+          # A job that publishes must not trust a cache that other jobs wrote.
+          package-manager-cache: false
+      - uses: actions/configure-pages@v6
         id: pages
       - run: npm ci
       - run: npx nx run tools:site-build --base "$BASE/"
         env:
           BASE: ${{ steps.pages.outputs.base_path }}
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: store/site/html
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
         id: deploy
