@@ -1,4 +1,4 @@
-// ESLint enforces these tables, and tools/docs/manual-internals.test.mjs compares docs/internals with them.
+// ESLint enforces these tables, and `npm run generate` writes them into docs/internals.
 
 /** What a package may import from the workspace: a package with all its entry points, or single entry points. */
 export const MAY_IMPORT = {

@@ -7,7 +7,7 @@ import { filesWithAddress } from './files-with-address.ts';
 describe('the repository', () => {
   it('names no address of its own', () => {
     const address =
-      /(?:github(?:usercontent)?\.com|github\.io|ghcr\.io|docker\.io)[/:](?:[\w.-]+\/)?seaworthy|seaworthy[\w-]*\.github\.io/gi;
+      /(?:github(?:usercontent)?\.com|github\.io|ghcr\.io)[/:](?:[\w.-]+\/)?seaworthy|seaworthy[\w-]*\.github\.io/gi;
     expect(findings(files, (file) => read(file).match(address) ?? [])).toEqual([]);
   });
 

@@ -5,6 +5,7 @@ import { ChaosError } from '../../src/errors.ts';
 import { EXIT } from '../../src/runner/run/exit-codes.ts';
 import type { Reach } from '../marks/reach.ts';
 import { readReach } from '../marks/read-reach.ts';
+import { checkExplanations } from './check-explanations.ts';
 import { Copy } from './copy.ts';
 import { drawMutants, type Drawn } from './draw.ts';
 import { EXPLAINED, HARMLESS, type Explained } from './explained.ts';
@@ -27,9 +28,14 @@ export async function runMutants(
 ): Promise<number> {
   try {
     const options = readOptions(args);
-    if (!options.help) return await runInCopy(options, packages, signal, print);
-    print(USAGE);
-    return EXIT.valid;
+    if (options.help) {
+      print(USAGE);
+      return EXIT.valid;
+    }
+    const mistakes = checkExplanations(packages);
+    for (const mistake of mistakes) print(mistake);
+    const exitCode = await runInCopy(options, packages, signal, print);
+    return mistakes.length > 0 ? EXIT.invalid : exitCode;
   } catch (error) {
     if (!(error instanceof ChaosError) || error.code !== 'bad_arguments') throw error;
     print(error.message);

@@ -1,7 +1,5 @@
-import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { referenceTable } from '../testing/option-reference.ts';
 import { configurationHelp, readConfiguration, type Configuration } from './configuration.ts';
 import { configurationSchema } from './schema.ts';
 
@@ -446,17 +444,5 @@ describe('the memory of a server', () => {
       configuration: { settings: { quotaBytes: 400_000_000 } },
       warnings: [expect.stringContaining('--max-store-bytes allows 400000000 bytes')],
     });
-  });
-});
-
-describe('the manual', () => {
-  it('lists every option as it is', () => {
-    const page = ManualPage.read('reference/configuration.md').text;
-    const rows = (text: string): string[] =>
-      text
-        .split('\n')
-        .filter((line) => line.startsWith('| `--'))
-        .map((line) => line.replaceAll(/ +/g, ' '));
-    expect(rows(page)).toEqual(rows(referenceTable()));
   });
 });

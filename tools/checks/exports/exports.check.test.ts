@@ -27,7 +27,7 @@ const documented = documentedNames();
 describe.each(names)('the package %s', (name) => {
   const entryPoints = [...entryPointsOf(name)];
 
-  it('exports what its exports.txt lists; `npx nx run tools:exports` renews the list', async () => {
+  it('exports what its exports.txt lists; `npm run generate` renews the list', async () => {
     const sections = entryPoints.map(
       ([specifier, file]) =>
         `${specifier}${isInternal(file) ? ' (internal)' : ''}\n${readExports(file).map(lineOf).join('')}`,

@@ -1,7 +1,6 @@
 import { codeSpans, ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { USAGE } from './cli/command.ts';
 import { HISTORY_FORMATS } from './history/format.ts';
 import * as library from './index.ts';
 import type { BuiltInModel } from './models/built-in.ts';
@@ -22,11 +21,6 @@ describe('the manual', () => {
   it('lists the input formats', () => {
     const formats = ManualPage.read('reference/checker-formats.md').section('Formats');
     expect(formats.names()).toEqual([...HISTORY_FORMATS].sort());
-  });
-
-  it('lists the flags of the command', () => {
-    const flags = USAGE.match(/(?<=^ {2})--(?!help|version)[a-z-]+(?: [A-Z]+)?/gm) ?? [];
-    expect(ManualPage.read('reference/checker.md').section('Command').names()).toEqual(flags.sort());
   });
 
   it('lists the models', () => {

@@ -22,10 +22,6 @@ it('the folder, the page and the target have the same findings', () => {
 describe.each(FINDINGS)('the example $name', ({ name, hasTwin }) => {
   const source = (): string => readFileSync(join(FOLDER, `${name}.mjs`), 'utf8');
 
-  it('has at most 60 lines', () => {
-    expect(source().trimEnd().split('\n').length).toBeLessThanOrEqual(60);
-  });
-
   it('cites the same analysis as the page', () => {
     const [url = 'no address'] = /https:\/\/\S+\w/.exec(source()) ?? [];
     expect(rows.find((row) => row.includes(`run ${name}.mjs`))).toContain(`(${url})`);

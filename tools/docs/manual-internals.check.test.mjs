@@ -4,6 +4,7 @@ import { codeSpans, ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT } from '../../.config/imports.js';
+import { code, inOrderOf, listNames, PageTables, UNWRITTEN } from './tables/page-tables.test.support.ts';
 
 const root = new URL('../../', import.meta.url);
 const entriesOf = (folder) => readdirSync(new URL(`${folder}/`, root), { withFileTypes: true });
@@ -24,17 +25,14 @@ function partsOf(folder, listed) {
 }
 
 describe('the page on the architecture', () => {
-  const page = ManualPage.read('internals/architecture.md');
-
-  it.each([
-    ['package', MAY_IMPORT],
-    ['page', PAGE_MAY_IMPORT],
-  ])('lets each %s import what ESLint allows', (column, allowed) => {
-    const listed = page
-      .rows(column)
-      .map(([name, , imports]) => [codeSpans(name)[0], codeSpans(imports).sort()]);
-    const enforced = Object.entries(allowed).map(([name, imports]) => [name, [...imports].sort()]);
-    expect(Object.fromEntries(listed)).toEqual(Object.fromEntries(enforced));
+  it('lets each package and page import what ESLint allows', async () => {
+    const page = new PageTables('docs/internals/architecture.md');
+    for (const [column, allowed] of Object.entries({ package: MAY_IMPORT, page: PAGE_MAY_IMPORT })) {
+      listNames(page.all(column), Object.keys(allowed));
+      for (const row of page.first(column).rows)
+        row[2] = inOrderOf(row[2], allowed[codeSpans(row[0])[0]]).join(', ') || 'nothing';
+    }
+    await page.expectUpToDate();
   });
 
   it('lists every package', () => {
@@ -43,18 +41,36 @@ describe('the page on the architecture', () => {
   });
 });
 
-describe.each(Object.entries(LAYERS))('the layout of %s', (name, layers) => {
-  const rows = ManualPage.read('internals/layout.md').section(name).rows();
+/** The rows of one layer, with the descriptions of the `existing` rows. Paths that shared a row still share it. */
+function rowsOfLayer(number, paths, existing) {
+  const rowOf = (path) => existing.find(([, listed]) => codeSpans(listed).includes(path));
+  return [...new Set(paths.map(rowOf))].map((row) => [
+    String(number),
+    paths
+      .filter((path) => rowOf(path) === row)
+      .map(code)
+      .join(', '),
+    row?.[2] ?? UNWRITTEN,
+  ]);
+}
 
-  it('has the layers that ESLint enforces', () => {
-    const listed = rows
-      .filter(([layer]) => layer !== 'tests')
-      .flatMap(([layer, paths]) => codeSpans(paths).map((path) => `${layer} ${path}`));
-    expect(listed).toEqual(layers.flatMap((paths, at) => [paths].flat().map((path) => `${at + 1} ${path}`)));
-  });
+describe('the page on the layout', () => {
+  const page = new PageTables('docs/internals/layout.md');
+  for (const [name, layers] of Object.entries(LAYERS)) {
+    const table = page.first('layer', name);
+    table.rows = [
+      ...layers.flatMap((paths, at) => rowsOfLayer(at + 1, [paths].flat(), table.rows)),
+      ...table.rows.filter(([layer]) => layer === 'tests'),
+    ];
+  }
 
-  it('has the folders that exist', () => {
-    const listed = rows.flatMap(([, paths]) => codeSpans(paths)).sort();
+  it('has the layers that ESLint enforces', () => page.expectUpToDate());
+
+  it.each(Object.keys(LAYERS))('has the folders that exist in %s', (name) => {
+    const listed = page
+      .first('layer', name)
+      .rows.flatMap(([, paths]) => codeSpans(paths))
+      .sort();
     expect(listed).toEqual(partsOf(`packages/${name}/src`, listed));
   });
 });

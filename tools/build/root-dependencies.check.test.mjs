@@ -2,10 +2,11 @@ import { expect, it } from 'vitest';
 
 import { dependenciesOf, readManifest, readPackages } from './root-dependencies.mjs';
 
-it('the root depends on what the packages depend on', () => {
-  const remedy = 'run `node tools/build/root-dependencies.mjs && npm install`';
+it('the root depends on what the packages depend on', async () => {
+  const remedy = 'run `npm run generate`, then `npm install`';
   const derived = dependenciesOf(readPackages());
-  expect(readManifest('package.json').dependencies, remedy).toEqual(derived);
+  const manifest = { ...readManifest('package.json'), dependencies: derived };
+  await expect(`${JSON.stringify(manifest, null, 2)}\n`, remedy).toMatchFileSnapshot('../../package.json');
   expect(readManifest('package-lock.json').packages[''].dependencies, remedy).toEqual(derived);
 });
 

@@ -1,0 +1,53 @@
+import { readdirSync, readFileSync } from 'node:fs';
+
+import { codeSpans } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+import { DEFECTS, WORKLOADS, type DefectName } from '../../../packages/chaos/selftest/matrix/defects.ts';
+import { isInMatrix } from '../../../packages/chaos/selftest/matrix/plan-trials.ts';
+import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
+import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
+
+/** The titles of a file's tests as they stand in its source. */
+function titlesIn(source: string): string[] {
+  return [...source.matchAll(/\bit(?:\.each\([^)]*\))?\(\s*(['`])((?:\\.|(?!\1).)*)\1/g)].map(
+    ([, , title = '']) => title,
+  );
+}
+
+it.each(['lab', 'runtime'])('the index of Raft’s scenarios has every %s test', async (part) => {
+  const page = new PageTables(`packages/core/scenarios/${part}.md`);
+  const folder = new URL('../../../packages/core/src/scenarios/', import.meta.url);
+  const named = page.all('scenario').flatMap(({ rows }) => rows.flatMap(([, , proofs]) => codeSpans(proofs)));
+  const files = readdirSync(folder).filter(
+    (file) => file.startsWith(`${part}-`) && file.endsWith('.test.ts'),
+  );
+  for (const file of files) {
+    const titles = titlesIn(readFileSync(new URL(file, folder), 'utf8'));
+    expect(titles, file).not.toEqual([]);
+    for (const proof of titles.map((title) => `scenarios/${file} › ${title}`))
+      if (!named.includes(proof)) page.first('scenario').rows.push([UNWRITTEN, 'own', code(proof), '']);
+  }
+  await page.expectUpToDate();
+});
+
+it('the manual says what every kind of misbehaving client does', async () => {
+  const page = new PageTables('docs/internals/hostile-clients.md');
+  page.first('kind').rows = Object.entries(KINDS).map(([name, { does }]) => [code(name), does]);
+  await page.expectUpToDate();
+});
+
+it('the manual describes every defect, and says which workload detects it', async () => {
+  const page = new PageTables('docs/reference/chaos-detection.md');
+  page.first('defect', 'The defects').rows = Object.entries(DEFECTS).map(
+    ([name, { on, does, failover, analysis }]) => [code(name), `the ${on} ${does}`, failover, analysis],
+  );
+  const matrix = page.first('defect', 'Which workload detects what');
+  matrix.header = ['defect', ...WORKLOADS.map(code)];
+  matrix.rows = (Object.keys(DEFECTS) as DefectName[]).map((name) => [
+    code(name),
+    ...WORKLOADS.map((workload) => (isInMatrix(name, workload) ? 'yes' : 'no')),
+  ]);
+  listNames(page.all('workload', 'What a workload cannot detect'), WORKLOADS);
+  await page.expectUpToDate();
+});
