@@ -2,7 +2,14 @@
 import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { Application, ArgumentsReader, TypeDocReader, type DeclarationReflection } from 'typedoc';
+import {
+  Application,
+  ArgumentsReader,
+  PackageJsonReader,
+  TSConfigReader,
+  TypeDocReader,
+  type DeclarationReflection,
+} from 'typedoc';
 
 import { fileAddress, repositoryAddress } from '../../release/address/repository-address.ts';
 
@@ -13,6 +20,8 @@ const AFTER_FILES = 300;
 const repository = repositoryAddress(ROOT);
 const typedoc = await Application.bootstrapWithPlugins({ options: join(ROOT, '.config', 'typedoc.json') }, [
   new TypeDocReader(),
+  new PackageJsonReader(),
+  new TSConfigReader(),
   new ArgumentsReader(AFTER_FILES),
 ]);
 if (repository !== null)
