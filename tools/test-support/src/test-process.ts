@@ -59,7 +59,8 @@ export class TestProcess {
       }
       return found;
     };
-    return until(awaited, probeWhileOpen, { details: () => this.#tail() });
+    // Output stays, so polling faster would find nothing more.
+    return until(awaited, probeWhileOpen, { intervalMs: 10, details: () => this.#tail() });
   }
 
   /** Waits until either stream has printed a match. */

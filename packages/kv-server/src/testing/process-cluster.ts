@@ -1,9 +1,10 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import type { MemberList, MemberStatus } from '@seaworthy/replica/internal';
-import { freePorts, until } from '@seaworthy/test-support';
+import { freePorts, IS_BUILT, until } from '@seaworthy/test-support';
 
 import type { ServerStatus } from '../health/status.ts';
 import { writeServerBundle } from './server-bundle.ts';
@@ -11,6 +12,8 @@ import { ServerProcess } from './server-process.ts';
 
 /** Short timeouts that a busy machine can still meet. */
 const TIMING_FLAGS = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
+/** The command that users run. Unlike the single file, it has a compile cache, which the machines of a cluster share. */
+const COMMAND = fileURLToPath(new URL('../../bin/seaworthy-server.js', import.meta.url));
 const LOG_CHARACTERS = 5000;
 
 /** Servers as child processes, started and stopped as an operator would. */
@@ -22,12 +25,12 @@ export class ProcessCluster {
 
   private constructor(directory: string) {
     this.directory = directory;
-    this.program = join(directory, 'seaworthy-server.mjs');
+    this.program = IS_BUILT ? COMMAND : join(directory, 'seaworthy-server.mjs');
   }
 
   static async open(): Promise<ProcessCluster> {
     const opened = new ProcessCluster(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
-    await writeServerBundle(opened.program);
+    if (!IS_BUILT) await writeServerBundle(opened.program);
     return opened;
   }
 
@@ -103,7 +106,10 @@ export class Machine {
   start(...flags: readonly string[]): this {
     const own = ['--node-id', this.name, '--data-dir', this.directory];
     const listen = ['--listen-clients', this.clients, '--listen-peers', this.peers];
-    this.#program = new ServerProcess(this.#file, [...own, ...listen, ...TIMING_FLAGS, ...flags], this.env);
+    this.#program = new ServerProcess(this.#file, [...own, ...listen, ...TIMING_FLAGS, ...flags], {
+      XDG_CACHE_HOME: dirname(this.directory),
+      ...this.env,
+    });
     return this;
   }
 
