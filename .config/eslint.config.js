@@ -208,30 +208,13 @@ export default tseslint.config(
   js.configs.recommended,
   {
     files: ['**/*.ts'],
-    extends: [tseslint.configs.recommendedTypeChecked],
-    languageOptions: {
-      parserOptions: {
-        projectService: true,
-        tsconfigRootDir: fileURLToPath(new URL('..', import.meta.url)),
-      },
-    },
+    // The rules that need types are in `.oxlintrc.json`, because Oxlint uses the much faster compiler of TypeScript 7.
+    extends: [tseslint.configs.recommended],
     rules: {
       '@typescript-eslint/consistent-type-imports': ['error', { fixStyle: 'separate-type-imports' }],
       '@typescript-eslint/no-import-type-side-effects': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': [
-        'error',
-        { considerDefaultExhaustiveForUnions: true },
-      ],
-      '@typescript-eslint/no-floating-promises': 'error',
-      '@typescript-eslint/no-misused-promises': 'error',
-      '@typescript-eslint/prefer-promise-reject-errors': 'error',
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
-      '@typescript-eslint/restrict-template-expressions': [
-        'error',
-        { allowNumber: true, allowBoolean: true },
-      ],
-      '@typescript-eslint/require-await': 'off',
       eqeqeq: 'error',
       'max-lines': ['error', { max: 400, skipComments: true, skipBlankLines: true }],
       'no-console': 'error',
@@ -311,13 +294,7 @@ export default tseslint.config(
       ],
     },
   },
-  { files: TESTS, rules: { 'max-lines': 'off', '@typescript-eslint/unbound-method': 'off' } },
-  {
-    // Settings of the test runner belong to no project.
-    files: ['**/vitest*.ts', '.config/*.ts'],
-    extends: [tseslint.configs.disableTypeChecked],
-    languageOptions: { parserOptions: { projectService: false, project: false } },
-  },
+  { files: TESTS, rules: { 'max-lines': 'off' } },
   {
     files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**', 'packages/chaos/src/runner/run/progress*.ts'],
     rules: { 'no-console': 'off' },

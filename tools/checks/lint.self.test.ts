@@ -2,6 +2,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { TestProcess } from '@seaworthy/test-support';
 import { ESLint } from 'eslint';
 import { afterEach, describe, expect, it } from 'vitest';
 
@@ -12,12 +13,17 @@ afterEach(async () => {
   for (const file of written.splice(0)) await rm(file, { force: true });
 });
 
-/** The rules that `code` breaks when it stands in `path`. The file must be there: the rules know its types. */
-async function broken(path: string, code: string): Promise<string[]> {
+async function write(path: string, code: string): Promise<string> {
   const file = join(root, path);
   await mkdir(join(file, '..'), { recursive: true });
   await writeFile(file, code);
   written.push(file);
+  return file;
+}
+
+/** The rules of ESLint that `code` breaks when it stands in `path`. */
+async function broken(path: string, code: string): Promise<string[]> {
+  const file = await write(path, code);
   const [result] = await new ESLint({
     cwd: root,
     overrideConfigFile: join(root, '.config/eslint.config.js'),
@@ -126,9 +132,12 @@ describe('lint guards the shape', () => {
         }
         return 2;
       }`;
-    expect(await broken('packages/client/src/util/lint-probe.ts', code)).toEqual([
-      '@typescript-eslint/no-floating-promises',
-      '@typescript-eslint/switch-exhaustiveness-check',
+    const file = await write('packages/client/src/util/lint-probe.ts', code);
+    const oxlint = new TestProcess('npx', ['oxlint', '--format=unix', file], { cwd: root });
+    expect(await oxlint.exited()).toBe(1);
+    expect(oxlint.stdout.match(/typescript\([\w-]+\)/g)?.sort()).toEqual([
+      'typescript(no-floating-promises)',
+      'typescript(switch-exhaustiveness-check)',
     ]);
   });
 });

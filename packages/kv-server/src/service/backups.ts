@@ -131,7 +131,7 @@ export class Backups {
   #readAnyKey(serializable: boolean): Promise<void> {
     const read = encodeCommand({ op: 'get', key: Uint8Array.of(0), serializable });
     return new Promise((resolve, reject) =>
-      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- each API maps refusals to its own errors
       this.#service.execute(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal)), TRUSTED),
     );
   }

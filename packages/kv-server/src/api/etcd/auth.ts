@@ -152,7 +152,7 @@ class EtcdAuth {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
     // A client that hears "not enabled" goes on without a token, and would be refused a moment later.
-    // eslint-disable-next-line @typescript-eslint/only-throw-error -- `asEtcd` retries this refusal
+    // oxlint-disable-next-line typescript/only-throw-error -- `asEtcd` retries this refusal
     if (privileges.guard.awaitsUsers) throw refusal('busy', AWAITS_ROOT);
     if (!this.#store.machine.access.isOn)
       throw etcdError('failedPrecondition', 'authentication is not enabled');

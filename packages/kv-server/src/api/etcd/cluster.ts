@@ -127,7 +127,7 @@ export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly
       if (linearizable)
         await asEtcd(store, call, async () => {
           const why = await probeRead(store.service, false);
-          // eslint-disable-next-line @typescript-eslint/only-throw-error -- asEtcd retries or maps refusals
+          // oxlint-disable-next-line typescript/only-throw-error -- asEtcd retries or maps refusals
           if (why !== null) throw why;
         });
       return await listed();

@@ -79,10 +79,10 @@ export class Accounts {
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
       await this.#privileges.requireRoot(caller, 'set-user');
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);
     if (isHashed && this.#machine.level < BCRYPT_LEVEL)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('upgrade_incomplete', 'hashed passwords wait until all members can verify them');
     const hashed =
       typeof password === 'string' && !isHashed ? await this.#hash(caller, name, password) : password;
@@ -104,7 +104,7 @@ export class Accounts {
     change: Extract<AccessChange, { do: 'set-user-role' | 'set-permission' }>,
   ): Promise<void> {
     if (this.#machine.level < 4)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('upgrade_incomplete', 'single grants wait until all members know them');
     await this.#change(caller, change);
   }
@@ -127,7 +127,7 @@ export class Accounts {
     change: Omit<Extract<AccessChange, { do: 'set-role' }>, 'do'>,
   ): Promise<void> {
     if (change.name === ROOT)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('already_exists', `the role ${ROOT} allows everything, always`);
     await this.#change(caller, { do: 'set-role', ...change });
   }
@@ -142,7 +142,7 @@ export class Accounts {
 
   async deleteRole(caller: Caller, name: string): Promise<void> {
     if (name === ROOT)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('role_not_found', `the role ${ROOT} cannot be deleted`);
     await this.#change(caller, { do: 'delete-role', name });
   }

@@ -63,7 +63,7 @@ export class Privileges {
     const { credentials, authorization, certificate } = caller;
     if ((credentials ?? authorization ?? certificate) !== undefined)
       audit?.note(caller, 'login', [], { ok: false, refusal: why });
-    // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
+    // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
     if (why.code === 'busy') throw why;
     return null;
   }
@@ -159,7 +159,7 @@ const DONE: Reply = { ok: true, answer: NO_ANSWER };
 
 function settled(begin: (respond: ReplyCallback) => void): Promise<void> {
   return new Promise((resolve, reject) =>
-    // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- each API maps refusals to its own errors
+    // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- each API maps refusals to its own errors
     begin((reply) => (reply.ok ? resolve() : reject(reply.refusal))),
   );
 }

@@ -118,7 +118,7 @@ export class Connections {
 
   /** Patches Node's network functions until the returned function is called. */
   install(): () => Promise<void> {
-    // eslint-disable-next-line @typescript-eslint/unbound-method -- It is put back where it was.
+    // oxlint-disable-next-line typescript/unbound-method -- It is put back where it was.
     const before = { connect: net.connect, listen: Server.prototype.listen, setTimeout };
     net.connect = ((options: { host: string; port: number }) => this.connect(options)) as typeof net.connect;
     const listen = (server: Server, at: unknown[]): Server => this.#listen(server, at);
