@@ -80,11 +80,11 @@ export default defineConfig({
         name: 'integration',
         ...longTimeouts,
         env,
-        include: named('*.{browser,cluster,docker,external}'),
+        include: named('*.{browser,cluster,docker}'),
         maxWorkers: 2 * cores,
         sequence: { groupOrder: 3 },
       }),
-      // Packing builds the packages anew.
+      // Packing may replace the build that other tests use.
       project({
         name: 'package',
         ...longTimeouts,
@@ -93,10 +93,9 @@ export default defineConfig({
         sequence: { groupOrder: 4 },
       }),
       project({
-        name: 'search',
+        name: 'long',
         ...longTimeouts,
-        env,
-        include: named('*.{self,sweep}'),
+        include: named('*.{external,self,sweep}'),
         maxWorkers: cores,
         sequence: { groupOrder: 5 },
       }),

@@ -1,5 +1,5 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
-# finds Jepsen's results again, compares speed with the last release, and runs the chart in a real Kubernetes.
+# finds Jepsen's results again, upgrades from the last release and compares speed with it, and runs the chart in a real Kubernetes.
 # It also runs the nightly stage of .ci/run, and the installs with each supported Node.js and npm.
 # Each hunt prints the command that replays it.
 name: hunt
@@ -34,6 +34,11 @@ jobs:
           init-shell: none
       - run: npm ci
       - run: npx nx run tools:toolchains
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: failures-toolchains
+          path: store/toolchains
 
   hunt:
     runs-on: ubuntu-24.04
@@ -99,6 +104,7 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
+      - run: npx nx run tools:upgrade
       - run: npx nx run tools:bench-check
 
   kubernetes:

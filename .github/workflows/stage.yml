@@ -19,9 +19,6 @@ jobs:
     timeout-minutes: ${{ inputs.stage == 'nightly' && 150 || 45 }}
     steps:
       - uses: actions/checkout@v7
-        with:
-          # The nightly stage needs the whole history, to build the last release.
-          fetch-depth: ${{ inputs.stage != 'nightly' && 1 || 0 }}
       - uses: actions/setup-node@v7
         with:
           node-version: ${{ inputs.node }}

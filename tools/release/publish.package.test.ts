@@ -5,7 +5,7 @@ import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify, stripVTControlCharacters } from 'node:util';
 
-import { freePort, TestProcess, until } from '@seaworthy/test-support';
+import { freeBasePort, freePort, TestProcess, until } from '@seaworthy/test-support';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -358,7 +358,7 @@ describe('all packages as one, as npm makes it when the repository is installed 
     await server.run('recover data/n1 --yes');
     await server.run('restore backup --node-id n4');
     await (
-      await server.start(`up --nodes 1 --ephemeral --base-port ${await freePort()}`, /leader/)
+      await server.start(`up --nodes 1 --ephemeral --base-port ${await freeBasePort(1, 100)}`, /leader/)
     )();
     expect(await server.notRun(/seaworthy-server \[?([a-z]+)/g)).toEqual([]);
     for (const parent of ['', 'lease', 'member', 'access', 'user', 'role', 'token', 'backup'])
