@@ -7,11 +7,11 @@ import { UserAccount, type Toolchain } from './user-account.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TOOLCHAINS: readonly Toolchain[] = [
-  { name: 'node-20.19', node: '20.19' },
-  { name: 'node-22', node: '22' },
-  { name: 'node-24', node: '24' },
   { name: 'node-26', node: '26' },
   { name: 'npm-12', node: '24', npm: '12' },
+  { name: 'node-24', node: '24' },
+  { name: 'node-22', node: '22' },
+  { name: 'node-20.19', node: '20.19' },
 ];
 
 const names = process.argv.slice(2);
@@ -22,41 +22,37 @@ if (!names.every((name) => known.includes(name))) {
 }
 
 const table: Record<string, Record<string, string>> = {};
+// The installs and the chaos run mostly wait, so they overlap with the tests of the toolchain before.
+let testing: Promise<unknown> = Promise.resolve();
 for (const toolchain of TOOLCHAINS) {
   if (names.length > 0 && !names.includes(toolchain.name)) continue;
   const account = new UserAccount(toolchain, join(ROOT, 'store', 'toolchains', toolchain.name));
-  try {
-    table[toolchain.name] = await runSteps(account);
-  } finally {
-    account.remove();
-  }
+  process.once('exit', () => account.remove());
+  console.log(`${toolchain.name}: ${account.setUp(ROOT)}`);
+  await Promise.all([stepsInClone(account), stepsFromCommit(account), testing]);
+  testing = step(account, 'npm test', 'cd seaworthy && npm test').then(() => account.remove());
 }
+await testing;
 console.table(table);
 
-/** The result of each step. */
-async function runSteps(account: UserAccount): Promise<Record<string, string>> {
-  const results: Record<string, string> = {};
-  const step = async (name: string, script: string): Promise<boolean> => {
-    const start = performance.now();
-    const { isOk, log } = await account.run(name, script);
-    results[name] = isOk ? `ok, ${Math.round((performance.now() - start) / 1000)} s` : 'FAILED';
-    console.log(`${account.toolchain.name}, ${name}: ${results[name]}${isOk ? '' : `, see ${log}`}`);
-    if (!isOk) process.exitCode = 1;
-    return isOk;
-  };
+async function stepsInClone(account: UserAccount): Promise<void> {
+  if (!(await step(account, 'npm ci', 'cd seaworthy && npm ci'))) return;
+  await step(account, 'chaos:test', 'cd seaworthy && npx nx run chaos:test');
+  await step(account, 'tarballs', installFromTarballs());
+}
 
-  console.log(`${account.toolchain.name}: ${account.setUp(ROOT)}`);
-  const inClone = async (): Promise<void> => {
-    if (!(await step('npm ci', 'cd seaworthy && npm ci'))) return;
-    await step('chaos:test', 'cd seaworthy && npx nx run chaos:test');
-    await step('tarballs', installFromTarballs());
-    await step('npm test', 'cd seaworthy && npm test');
-  };
-  // These read only the clone's commit, so they can run meanwhile.
-  const fromCommit = async (): Promise<void> => {
-    await step('git', installFromGit());
-    await step('image', buildImage());
-  };
-  await Promise.all([inClone(), fromCommit()]);
-  return results;
+/** These read only the clone's commit, so nothing that happens in the clone disturbs them. */
+async function stepsFromCommit(account: UserAccount): Promise<void> {
+  await step(account, 'git', installFromGit());
+  await step(account, 'image', buildImage());
+}
+
+async function step(account: UserAccount, name: string, script: string): Promise<boolean> {
+  const start = performance.now();
+  const { isOk, log } = await account.run(name, script);
+  const result = isOk ? `ok, ${Math.round((performance.now() - start) / 1000)} s` : 'FAILED';
+  (table[account.toolchain.name] ??= {})[name] = result;
+  console.log(`${account.toolchain.name}, ${name}: ${result}${isOk ? '' : `, see ${log}`}`);
+  if (!isOk) process.exitCode = 1;
+  return isOk;
 }
