@@ -1,4 +1,4 @@
-import { afterAll } from 'vitest';
+import { afterAll, vi } from 'vitest';
 
 import { activeResources, untilReleased } from '../tools/test-support/src/active-resources.ts';
 
@@ -9,6 +9,7 @@ const worker = globalThis as { [REPORTED]?: string[] };
 // A worker runs many files, so what one file leaves running could make a later one fail. This hook is registered first, and
 // therefore runs after the file's own hooks.
 afterAll(async () => {
+  vi.restoreAllMocks().unstubAllGlobals().unstubAllEnvs().useRealTimers();
   try {
     await untilReleased(worker[REPORTED] ?? []);
   } finally {

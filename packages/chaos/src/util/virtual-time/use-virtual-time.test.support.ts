@@ -1,4 +1,4 @@
-import { beforeEach } from 'vitest';
+import { beforeEach, vi } from 'vitest';
 
 import { poll } from '../retry.ts';
 import { VirtualTime } from './virtual-time.test.support.ts';
@@ -14,7 +14,11 @@ export function useVirtualTime(): void {
     const time = new VirtualTime();
     time.start();
     // These hooks run in reverse order, so the test's own cleanup can still wait for virtual timers.
-    onTestFinished(() => time.restore());
+    onTestFinished(() => {
+      // Vitest remembers what each spy replaced, and would put the virtual clock back when a later file restores its mocks.
+      vi.restoreAllMocks();
+      time.restore();
+    });
   });
 }
 

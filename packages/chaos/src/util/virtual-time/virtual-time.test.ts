@@ -4,7 +4,7 @@ import { devNull, tmpdir } from 'node:os';
 import { finished } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 
 import { useVirtualTime } from './use-virtual-time.test.support.ts';
 import { VirtualTime } from './virtual-time.test.support.ts';
@@ -24,6 +24,21 @@ describe('virtual time', () => {
     expect(performance.now()).toBe(0);
     await timer;
     expect(performance.now()).toBe(5);
+  });
+});
+
+describe('a spy on the virtual clock', () => {
+  const real: unknown = Reflect.get(performance, 'now');
+  useVirtualTime();
+
+  afterAll(() => {
+    vi.restoreAllMocks();
+    expect(Reflect.get(performance, 'now')).toBe(real);
+  });
+
+  it('does not bring that clock back when a later test restores its mocks', () => {
+    vi.spyOn(performance, 'now').mockRestore();
+    expect(Reflect.get(performance, 'now')).not.toBe(real);
   });
 });
 
