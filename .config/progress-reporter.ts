@@ -1,4 +1,10 @@
-import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node';
+import {
+  DefaultReporter,
+  type TestCase,
+  type TestModule,
+  type TestModuleState,
+  type TestSpecification,
+} from 'vitest/node';
 
 const PROGRESS_EVERY_MS = 20_000;
 
@@ -25,6 +31,10 @@ export class ProgressReporter extends DefaultReporter {
   override onTestRunEnd(...results: Parameters<DefaultReporter['onTestRunEnd']>): void {
     clearInterval(this.#progress);
     super.onTestRunEnd(...results);
+  }
+
+  protected override printTestCase(state: TestModuleState, test: TestCase): void {
+    if (!test.ok() || this.#files === 1) super.printTestCase(state, test);
   }
 
   protected override printTestModule(file: TestModule): void {

@@ -47,6 +47,8 @@ const env = { NODE_EXTRA_CA_CERTS: '' };
 const firstTier = {
   ...timeouts,
   env,
+  // Tests provoke these warnings on purpose. Listeners still get them.
+  execArgv: ['--disable-warning=SeaworthyWarning', '--disable-warning=ChaosWarning'],
   // A worker runs many files, and so loads and optimizes the packages once.
   isolate: false,
   // Many files mostly wait for timers and other processes.

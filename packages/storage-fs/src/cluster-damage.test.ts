@@ -1,5 +1,3 @@
-import { writeSync } from 'node:fs';
-
 import {
   logIndex,
   nodeId,
@@ -231,9 +229,9 @@ it(
       );
     const recovered = outcomes.filter(({ recoverable }) => recoverable);
     const fromNothingWhole = recovered.filter(({ nobodyWhole }) => nobodyWhole);
-    writeSync(
-      1,
-      `${CLUSTERS} clusters with every disk damaged: ${recovered.length} recoverable and recovered, ${fromNothingWhole.length} of them with no node whole\n`,
+    // eslint-disable-next-line no-console -- the tally is the result of the longer search
+    console.log(
+      `${CLUSTERS} clusters with every disk damaged: ${recovered.length} recoverable and recovered, ${fromNothingWhole.length} of them with no node whole`,
     );
     expect(recovered.length).toBeGreaterThan(CLUSTERS / 4);
     expect(fromNothingWhole.length).toBeGreaterThan(CLUSTERS / 20);

@@ -1,5 +1,3 @@
-import { writeSync } from 'node:fs';
-
 import { share } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
@@ -23,7 +21,8 @@ it(
       states += tried.states;
       points += tried.points;
     }
-    writeSync(1, `${states} crash states after ${points} calls of ${seed - 1} nodes\n`);
+    // eslint-disable-next-line no-console -- the tally is the result of the longer search
+    console.log(`${states} crash states after ${points} calls of ${seed - 1} nodes`);
     expect(points).toBeGreaterThan(STATES / 20);
   },
   TIMEOUT_MS,

@@ -1,5 +1,3 @@
-import { writeSync } from 'node:fs';
-
 import { SeededRandom } from '@seaworthy/core/testing';
 import { share, sweepStep } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
@@ -13,7 +11,8 @@ const ALL = process.env['SEAWORTHY_EVERY_BIT'] === '1';
 const TIMEOUT_MS = ALL ? 3_600_000 : 180_000;
 
 function report(what: string, tally: Tally): void {
-  writeSync(1, `${what}: ${String(tally)}\n`);
+  // eslint-disable-next-line no-console -- the tally is the result of the longer search
+  console.log(`${what}: ${String(tally)}`);
 }
 
 function* placesOf(fileSystem: SimulatedFileSystem): Generator<readonly [path: string, at: number]> {
