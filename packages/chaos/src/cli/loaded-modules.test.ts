@@ -51,6 +51,7 @@ describe('nothing of the store or the simulator is loaded', () => {
       folder,
     );
     expect(output).toMatch(/^Report:/m);
+    expect(output).not.toContain('DeprecationWarning');
     expect(foreign).toEqual([]);
   });
 

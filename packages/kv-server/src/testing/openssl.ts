@@ -11,6 +11,20 @@ export const AUTHORITY = 'basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSig
 export const NODE = 'subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth';
 export const CLIENT = 'extendedKeyUsage=clientAuth';
 
+/** The settings of `openssl ca`. */
+const config = `[ca]
+default_ca=it
+[it]
+database=index
+default_md=sha256
+default_crl_days=30
+crlnumber=number
+policy=subject
+[subject]
+organizationName=supplied
+commonName=supplied
+`;
+
 /** Runs `openssl` in a folder that holds `files` for that time, and returns what it prints. */
 function openssl(files: Readonly<Record<string, string>>, ...commands: readonly string[]): string {
   const cwd = mkdtempSync(join(tmpdir(), 'seaworthy-'));
@@ -26,18 +40,22 @@ function openssl(files: Readonly<Record<string, string>>, ...commands: readonly 
 /** A certificate that `signer` signs, or that signs itself. With negative `days` it has expired. */
 export function issue(name: string, extensions: string, signer: Issued | null, days = 365): Issued {
   const key = openssl({}, 'genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out out');
+  const signedBy = signer === null ? '-signkey key' : '-CA ca -CAkey ca-key -CAcreateserial';
+  // `x509` of OpenSSL 3.5 refuses negative days, and that of 3.0 takes no dates.
+  const sign =
+    days < 0
+      ? 'ca -batch -notext -config config -cert ca -keyfile ca-key -outdir . -rand_serial -startdate 200101000000Z -enddate 200102000000Z'
+      : `x509 -req -days ${days} ${signedBy}`;
   const certificate = openssl(
-    { key, extensions, ca: signer?.certificate ?? '', 'ca-key': signer?.key ?? '' },
+    { key, extensions, config, index: '', ca: signer?.certificate ?? '', 'ca-key': signer?.key ?? '' },
     `req -new -key key -subj /O=Test/CN=${name} -out request`,
-    `x509 -req -in request -days ${days} -extfile extensions -out out ${signer === null ? '-signkey key' : '-CA ca -CAkey ca-key -CAcreateserial'}`,
+    `${sign} -in request -extfile extensions -out out`,
   );
   return { certificate, key };
 }
 
 /** An authority's list of revoked certificates, valid for 30 days. */
 export function revoke({ certificate, key }: Issued, ...revoked: readonly Issued[]): string {
-  const config =
-    '[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=30\ncrlnumber=number\n';
   const as = 'ca -config config -cert certificate -keyfile key';
   const files = Object.fromEntries(revoked.map((it, at) => [`revoked-${at}`, it.certificate]));
   const commands = Object.keys(files).map((name) => `${as} -revoke ${name}`);

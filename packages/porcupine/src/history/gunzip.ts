@@ -6,7 +6,7 @@ import { HistoryTextError } from './place.ts';
  * @throws {HistoryTextError} where the file is damaged, or not whole.
  */
 export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { readable, writable } = new DecompressionStream('gzip');
+  const { readable, writable } = createDecompressor();
   const source = new Source(chunks);
   // Never rejects: the reading side reports what goes wrong.
   const fed = feed(source, writable.getWriter());
@@ -20,6 +20,13 @@ export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
       cause,
     });
   }
+}
+
+/** A standard `DecompressionStream` refuses a file of several members, as `cat a.gz b.gz` makes it. Node's zlib reads them all. */
+function createDecompressor(): Pick<DecompressionStream, 'readable' | 'writable'> {
+  const node = (globalThis as { readonly process?: Partial<NodeJS.Process> }).process;
+  if (node?.getBuiltinModule === undefined) return new DecompressionStream('gzip');
+  return node.getBuiltinModule('node:stream').Duplex.toWeb(node.getBuiltinModule('node:zlib').createGunzip());
 }
 
 /** Tells whether it was the chunks that failed, and not what they hold. */

@@ -338,7 +338,8 @@ describe('a history that is wrong', () => {
     const deep = `{"process":1,"type":"invoke","f":"get","key":${'['.repeat(100_000)}${']'.repeat(100_000)}}`;
     const error = catchError(() => parseHistory(deep, kv));
     expect(error).toMatchObject({ code: 'INVALID_KEY', column: 46 });
-    expect(error.message).toContain('found a value nested too deeply to show');
+    // The JSON.stringify of Node.js 26 needs no stack, so the message has the beginning of the value there.
+    expect(error.message).toMatch(/found (a value nested too deeply to show|\[{77}\.{3})/);
   });
 
   it('a register does not append or delete', () => {

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import type { EntryPoints } from './resolve-hook.ts';
+import * as hook from './resolve-hook.ts';
 import type { TestDefinition } from './test-definition.ts';
 
 const EXTENSION = extname(import.meta.url);
@@ -59,12 +59,20 @@ function providePackage(file: string): void {
   try {
     modules.createRequire(file).resolve('@seaworthy/chaos/package.json');
   } catch {
-    const data: EntryPoints = new Map([
+    const data: hook.EntryPoints = new Map([
       ['@seaworthy/chaos', new URL(`../../index${EXTENSION}`, import.meta.url).href],
       ['@seaworthy/chaos/runner', new URL(`../index${EXTENSION}`, import.meta.url).href],
     ]);
-    modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });
+    registerHook(data);
   }
+}
+
+/** Node.js 26 warns of `register`. Its successor is missing in Node.js 20, and so in the types. */
+function registerHook(data: hook.EntryPoints): void {
+  if (parseInt(process.versions.node) < 26)
+    return modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });
+  void hook.initialize(data);
+  (modules as unknown as { registerHooks(hooks: object): void }).registerHooks({ resolve: hook.resolve });
 }
 
 function dashed(name: string): string {

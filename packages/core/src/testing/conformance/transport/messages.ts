@@ -19,10 +19,10 @@ export const messageCases: readonly TransportCase[] = [
       const messages = Array.from({ length: 40 }, () => everyMessage(random)).flat();
       for (const message of messages) a.transport.send(B, message);
       await harness.eventually(() => b.recorder.messages.length >= messages.length, 'all messages');
-      assert.deepEqual(
-        b.recorder.messages.map(({ from, message }) => ({ from, message: plain(message) })),
-        messages.map((message) => ({ from: A, message: plain(message) })),
-      );
+      const expected = messages.map((message) => ({ from: A, message: plain(message) }));
+      // One by one, because newer versions of Node.js take minutes to describe the difference of two such lists.
+      for (const [at, { from, message }] of b.recorder.messages.entries())
+        assert.deepEqual({ from, message: plain(message) }, expected[at]);
     },
   },
   {
