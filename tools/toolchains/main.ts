@@ -22,23 +22,23 @@ if (!names.every((name) => known.includes(name))) {
 }
 
 const table: Record<string, Record<string, string>> = {};
-// The installs and the chaos run mostly wait, so they overlap with the tests of the toolchain before.
-let testing: Promise<unknown> = Promise.resolve();
 for (const toolchain of TOOLCHAINS) {
   if (names.length > 0 && !names.includes(toolchain.name)) continue;
   const account = new UserAccount(toolchain, join(ROOT, 'store', 'toolchains', toolchain.name));
-  process.once('exit', () => account.remove());
-  console.log(`${toolchain.name}: ${account.setUp(ROOT)}`);
-  await Promise.all([stepsInClone(account), stepsFromCommit(account), testing]);
-  testing = step(account, 'npm test', 'cd seaworthy && npm test').then(() => account.remove());
+  try {
+    console.log(`${toolchain.name}: ${account.setUp(ROOT)}`);
+    await Promise.all([stepsInClone(account), stepsFromCommit(account)]);
+  } finally {
+    account.remove();
+  }
 }
-await testing;
 console.table(table);
 
 async function stepsInClone(account: UserAccount): Promise<void> {
   if (!(await step(account, 'npm ci', 'cd seaworthy && npm ci'))) return;
   await step(account, 'chaos:test', 'cd seaworthy && npx nx run chaos:test');
   await step(account, 'tarballs', installFromTarballs());
+  await step(account, 'npm test', 'cd seaworthy && npm test');
 }
 
 /** These read only the clone's commit, so nothing that happens in the clone disturbs them. */
