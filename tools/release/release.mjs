@@ -42,9 +42,18 @@ function options() {
   });
   if (!/^(major|minor|patch|\d+\.\d+\.\d+(-[\w.]+)?)$/.test(values.bump ?? ''))
     throw new Error(`which one?\n${USAGE}`);
+  if (/^\d/.test(values.bump)) checkIsNewer(values.bump);
   if (values.since !== undefined)
     console.warn('release: --since has no effect: the notes are the section "Unreleased" of CHANGELOG.md');
   return values;
+}
+
+function checkIsNewer(version) {
+  const current = JSON.parse(readFileSync('package.json', 'utf8')).version;
+  // A release comes after its prereleases.
+  const sortKey = (text) => (text.includes('-') ? text.replace('-', ' a ') : `${text} b`);
+  if (sortKey(version).localeCompare(sortKey(current), 'en', { numeric: true }) <= 0)
+    throw new Error(`--bump: expected a version after ${current}, found ${version}`);
 }
 
 async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {

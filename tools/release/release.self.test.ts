@@ -58,6 +58,10 @@ it('refuses to release without notes, before it builds, and warns that --since h
   });
 });
 
+it.each(['0.0.1', CURRENT])('refuses the version %s, which is not newer', async (version) => {
+  await expect(release(['--bump', version])).rejects.toThrow(`expected a version after ${CURRENT}`);
+});
+
 it('stops before it writes anything if the rolling upgrade fails', async () => {
   await writeNotes();
   await expect(release([], { UPGRADE_EXIT_CODE: '1' })).rejects.toThrow('upgrade.mjs');
