@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -7,10 +8,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 export const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
 /** The files of the repository, also those not yet committed, but nothing that is built. */
-export const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-  cwd: root,
-  encoding: 'utf8',
-})
+export const files = listFiles()
   .split('\0')
   .filter((file) => file !== '' && existsSync(join(root, file)));
 export const pages = files.filter((file) => file.endsWith('.md'));
@@ -18,4 +16,18 @@ export const pages = files.filter((file) => file.endsWith('.md'));
 /** `FILE: FINDING` for everything that `find` returns, so that a failure lists all places at once. */
 export function findings(among: readonly string[], find: (file: string) => readonly string[]): string[] {
   return among.flatMap((file) => find(file).map((found) => `${file}: ${found}`));
+}
+
+function listFiles(): string {
+  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' });
+  const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  if (existsSync(join(root, '.git'))) return git(...list);
+  // A downloaded archive has no repository, and git needs one to apply `.gitignore`.
+  const empty = mkdtempSync(join(tmpdir(), 'seaworthy-git-'));
+  try {
+    git('init', '--quiet', '--bare', empty);
+    return git('--git-dir', empty, '--work-tree', root, ...list);
+  } finally {
+    rmSync(empty, { recursive: true });
+  }
 }

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { freePorts, withDeadline } from '@seaworthy/test-support';
 
@@ -9,7 +10,7 @@ import { Loader, serverMicros } from '../load/loader.mjs';
 import { cpuSeconds, forkProgram, stop } from '../processes.mjs';
 import { Rounds } from './rounds.mjs';
 
-const MEMBER = new URL('../replica/member.mjs', import.meta.url).pathname;
+const MEMBER = fileURLToPath(new URL('../replica/member.mjs', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
 /**
