@@ -19,6 +19,7 @@ database=index
 default_md=sha256
 default_crl_days=30
 crlnumber=number
+rand_serial=yes
 policy=subject
 [subject]
 organizationName=supplied
@@ -44,7 +45,7 @@ export function issue(name: string, extensions: string, signer: Issued | null, d
   // `x509` of OpenSSL 3.5 refuses negative days, and that of 3.0 takes no dates.
   const sign =
     days < 0
-      ? 'ca -batch -notext -config config -cert ca -keyfile ca-key -outdir . -rand_serial -startdate 200101000000Z -enddate 200102000000Z'
+      ? 'ca -batch -notext -config config -cert ca -keyfile ca-key -outdir . -startdate 200101000000Z -enddate 200102000000Z'
       : `x509 -req -days ${days} ${signedBy}`;
   const certificate = openssl(
     { key, extensions, config, index: '', ca: signer?.certificate ?? '', 'ca-key': signer?.key ?? '' },
