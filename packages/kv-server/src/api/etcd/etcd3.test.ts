@@ -2,12 +2,13 @@ import { once } from 'node:events';
 
 import { until } from '@seaworthy/test-support';
 import { Etcd3, type Watcher } from 'etcd3';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { startAlone } from '../../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 let etcd: Etcd3;
+const timers = vi.spyOn(globalThis, 'setTimeout');
 
 beforeAll(async () => {
   server = await startAlone();
@@ -21,6 +22,8 @@ afterEach(async () => {
 afterAll(async () => {
   etcd.close();
   await server.end();
+  // If the answer to a renewal crosses the revocation, etcd3 starts a timer for the lease's TTL, and never clears it.
+  for (const { value } of timers.mock.results) (value as NodeJS.Timeout).unref();
 });
 
 /** The same store through its native API. */
