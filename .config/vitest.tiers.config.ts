@@ -82,9 +82,18 @@ export default defineConfig({
         name: 'integration',
         ...longTimeouts,
         env,
-        include: named('*.{browser,cluster,docker}'),
+        include: named('*.{cluster,docker}'),
         maxWorkers: 2 * cores,
         sequence: { groupOrder: 3 },
+      }),
+      // Chromium aborts its requests when an interface of the machine changes, as it does whenever a container starts.
+      project({
+        name: 'browser',
+        ...longTimeouts,
+        env,
+        include: named('*.browser'),
+        maxWorkers: cores,
+        sequence: { groupOrder: 4 },
       }),
       // Packing may replace the build that other tests use.
       project({
@@ -92,14 +101,14 @@ export default defineConfig({
         ...longTimeouts,
         include: named('*.package'),
         maxWorkers: 1,
-        sequence: { groupOrder: 4 },
+        sequence: { groupOrder: 5 },
       }),
       project({
         name: 'long',
         ...longTimeouts,
         include: named('*.{external,self,sweep}'),
         maxWorkers: cores,
-        sequence: { groupOrder: 5 },
+        sequence: { groupOrder: 6 },
       }),
       // These chaos runs would disturb each other's timing.
       project({
@@ -107,7 +116,7 @@ export default defineConfig({
         ...longTimeouts,
         include: named('*.{teeth,examples}'),
         maxWorkers: 1,
-        sequence: { groupOrder: 6 },
+        sequence: { groupOrder: 7 },
       }),
     ],
   },
