@@ -24,6 +24,19 @@ const ORDER = [
   /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples)\.test\./,
 ];
 
+/** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
+const SLOW = [
+  'packages/chaos/src/runner/clients/network/client-network.docker.test.ts',
+  'packages/chaos/src/runner/environment/containers/compose/example.docker.test.ts',
+  'packages/chaos/src/runner/nemesis/disk/power-loss.docker.test.ts',
+  'packages/chaos/src/seaworthy/live/live.browser.test.ts',
+  'packages/kv-server/src/e2e/growing.cluster.test.ts',
+  'packages/kv-server/src/e2e/stateful-set.cluster.test.ts',
+  'tools/docs/manual-replicas.cluster.test.ts',
+  'tools/platforms/platforms.browser.test.ts',
+  'tools/release/all-in-one.package.test.ts',
+];
+
 class OrderedSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
@@ -43,6 +56,8 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
 
 /** Tests that talk only to loopback need no further authorities, and every Node.js that they start would parse them. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
+
+const secondTier = { ...longTimeouts, exclude: ['**/node_modules/**', ...SLOW] };
 
 const firstTier = {
   ...timeouts,
@@ -80,7 +95,7 @@ export default defineConfig({
       }),
       project({
         name: 'integration',
-        ...longTimeouts,
+        ...secondTier,
         env,
         include: named('*.{cluster,docker}'),
         maxWorkers: 2 * cores,
@@ -89,23 +104,22 @@ export default defineConfig({
       // Chromium aborts its requests when an interface of the machine changes, as it does whenever a container starts.
       project({
         name: 'browser',
-        ...longTimeouts,
+        ...secondTier,
         env,
         include: named('*.browser'),
         maxWorkers: cores,
         sequence: { groupOrder: 4 },
       }),
-      // Packing may replace the build that other tests use.
       project({
         name: 'package',
-        ...longTimeouts,
+        ...secondTier,
         include: named('*.package'),
         maxWorkers: 1,
         sequence: { groupOrder: 5 },
       }),
       project({
         name: 'long',
-        ...longTimeouts,
+        ...secondTier,
         include: named('*.{external,self,sweep}'),
         maxWorkers: cores,
         sequence: { groupOrder: 6 },
@@ -113,11 +127,13 @@ export default defineConfig({
       // These chaos runs would disturb each other's timing.
       project({
         name: 'detection',
-        ...longTimeouts,
+        ...secondTier,
         include: named('*.{teeth,examples}'),
         maxWorkers: 1,
         sequence: { groupOrder: 7 },
       }),
+      // One at a time: these mix containers and Chromium, and packing the repository may replace the build.
+      project({ name: 'slow', ...longTimeouts, include: SLOW, maxWorkers: 1, sequence: { groupOrder: 8 } }),
     ],
   },
 });

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 import { startTestCluster } from '@seaworthy/kv-server/testing';
-import { freePort, ManualPage, NODE_FLAGS, programArgs, TestProcess } from '@seaworthy/test-support';
+import { commandArgs, freePort, ManualPage, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ManualPrograms } from './manual-programs.test.support.ts';
@@ -30,7 +30,7 @@ const PAGES = [
   'reference/client.md',
 ];
 
-const CLIENT = programArgs(new URL('../../packages/client/src/cli.ts', import.meta.url));
+const CLIENT = commandArgs('seaworthy');
 
 /** Stand-ins for two commands: not every machine has `nc`, and `npx` would look for `seaworthy` in a registry. */
 const PRELUDE = `exec 2>&1

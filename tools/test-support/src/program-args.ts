@@ -17,3 +17,13 @@ export function moduleOf(source: URL): URL {
 export function programArgs(source: URL): string[] {
   return [...NODE_FLAGS, fileURLToPath(moduleOf(source))];
 }
+
+const PACKAGE_OF = { seaworthy: 'client', 'seaworthy-server': 'kv-server' };
+
+/** The arguments of `node` that run a command of the store. Once built, it is the bundle that users run, which starts faster still. */
+export function commandArgs(name: keyof typeof PACKAGE_OF): string[] {
+  const folder = new URL(`../../../packages/${PACKAGE_OF[name]}/`, import.meta.url);
+  return IS_BUILT
+    ? [fileURLToPath(new URL(`bin/${name}.js`, folder))]
+    : programArgs(new URL('src/cli.ts', folder));
+}

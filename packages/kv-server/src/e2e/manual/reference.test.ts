@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 import { ERROR_CODES, MEMBER_ERROR_CODES } from '@seaworthy/client/wire';
-import { codeSpans, ManualPage, programArgs } from '@seaworthy/test-support';
+import { codeSpans, commandArgs, ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { safeParse } from 'zod';
 
@@ -74,7 +74,7 @@ it('the page of the line protocol lists every operation with its fields', () => 
 
 describe('the page of seaworthy-server', () => {
   const page = ManualPage.read('reference/server-cli.md');
-  const program = programArgs(new URL('../../cli.ts', import.meta.url));
+  const program = commandArgs('seaworthy-server');
   const outputOf = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;
 
