@@ -116,5 +116,10 @@ it('compares a large state that keeps changing by its values, and still finds on
 
   Object.assign(c.stateMachine.jobs[9_999] ?? {}, { id: -1 });
   await until('the alarm', async () => (await takeSome(), alarms.length > 0));
-  expect(alarms[0]).toMatchObject({ members: [expect.stringMatching(/^c/)] });
+  // A busy member skips a checkpoint. The other two then have no majority, and both are named until the next one.
+  for (const alarm of alarms) expect(alarm).toHaveProperty('members', expect.arrayContaining(['c']));
+  await until(
+    'one member to be outvoted',
+    async () => (await takeSome(), /_diverged_members 1$/m.test(a.metrics())),
+  );
 });

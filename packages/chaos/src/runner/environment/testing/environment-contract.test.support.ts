@@ -192,6 +192,12 @@ export function environmentContract(make: () => Promise<Environment>): void {
 
     it('drifts', async () => {
       await environment.setClock('n3', { offsetMs: 0, rate: 2, clocks: 'wall-and-monotonic' });
+      // At first, the new setting shows the time of the old one, so `setClock` cannot tell whether the node has read it.
+      const hasDrifted = async (): Promise<boolean> => {
+        const { wallOffsetMs, uncertaintyMs } = await environment.readClock('n3');
+        return wallOffsetMs > 30 + uncertaintyMs;
+      };
+      await until('the node to take the setting', hasDrifted, RETRY);
       const beforeEarly = performance.now();
       const early = await environment.readClock('n3');
       const afterEarly = performance.now();
