@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { TcpNetConnectOpts } from 'node:net';
 
 import type { Clock, NodeId, Random } from '@seaworthy/core';
-import { WebSocket, type ClientOptions } from 'ws';
+import type { ClientOptions, WebSocket } from 'ws';
 
 import { CHECKSUM_BYTES } from '../codec/checksum.ts';
 import { TransportError } from '../errors.ts';
@@ -11,7 +11,8 @@ import { admit, type Admission } from './admission.ts';
 import { Connection, refuseFrame } from './connection.ts';
 import { DiallerHandshake, type Channel, type Identity, type Introduction } from './handshake.ts';
 import { CHANNEL_PATH } from './paths.ts';
-import type { TransportTls } from './tls.ts';
+import { VerifiedSockets, type TransportTls } from './tls.ts';
+import { openWebSocket } from './web-sockets.ts';
 
 export interface DiallerOptions {
   readonly me: Identity;
@@ -26,6 +27,7 @@ export interface DiallerOptions {
 export class Dialler {
   readonly #options: DiallerOptions;
   #tls: TransportTls | null;
+  readonly #verified = new VerifiedSockets();
   /** Where TLS is optional: addresses that did not answer in it. */
   readonly #plain = new Set<string>();
 
@@ -37,6 +39,7 @@ export class Dialler {
   /** Uses other certificates from now on. */
   renewTls(tls: TransportTls): void {
     this.#tls = tls;
+    this.#verified.closeUntrusted(tls);
   }
 
   /** Begins to connect to a peer; host names are resolved now. `address` has been checked. */
@@ -100,7 +103,8 @@ export class Dialler {
       // skips the work when the mask is zero.
       generateMask: (mask) => void mask.fill(0),
     };
-    const socket = new WebSocket(`${scheme}://${address}${CHANNEL_PATH[channel]}`, options);
+    const socket = openWebSocket(`${scheme}://${address}${CHANNEL_PATH[channel]}`, options);
+    socket.once('upgrade', (response) => this.#verified.add(response.socket));
     if (this.#tls?.isOptional === true) this.#tryOtherWayNext(socket, address, tls !== null);
     return socket;
   }

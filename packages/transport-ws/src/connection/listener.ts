@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
 import type { Clock, NodeId, Random } from '@seaworthy/core';
-import { WebSocketServer, type WebSocket } from 'ws';
+import type { WebSocket, WebSocketServer } from 'ws';
 
 import { reasonOf, TransportError } from '../errors.ts';
 import { formatAddress, type HostAndPort } from '../address.ts';
@@ -17,7 +17,8 @@ import { answerOn } from './answering.ts';
 import { Connection, refuseFrame } from './connection.ts';
 import { AcceptorHandshake, type Channel, type Identity, type Introduction } from './handshake.ts';
 import { CHANNEL_PATH } from './paths.ts';
-import { acceptPlainToo, type TransportTls } from './tls.ts';
+import { acceptPlainToo, VerifiedSockets, type TransportTls } from './tls.ts';
+import { createWebSocketServer } from './web-sockets.ts';
 
 export interface ListenerOptions {
   readonly me: Identity;
@@ -55,6 +56,7 @@ export class Listener {
   readonly #options: ListenerOptions;
   readonly #http: Server | TlsServer;
   #tls: TransportTls | null;
+  readonly #verified = new VerifiedSockets();
   readonly #doors: ReadonlyMap<string, Door>;
   readonly #connections = new Set<Connection>();
   /** Everything accepted, also what has not come as far as HTTP. */
@@ -89,6 +91,7 @@ export class Listener {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
     });
+    this.#http.on('secureConnection', (socket: Socket) => this.#verified.add(socket));
     this.#http.on('request', (_request, response) => {
       const [status, head, body] = httpAnswer(426);
       response.writeHead(status, { ...head, Upgrade: 'websocket' }).end(body);
@@ -127,9 +130,10 @@ export class Listener {
     return this.#http.listening;
   }
 
-  /** Uses other certificates from now on; what is connected stays so. */
+  /** Uses other certificates from now on. */
   renewTls(tls: TransportTls): void {
     this.#tls = tls;
+    this.#verified.closeUntrusted(tls);
     if ('setSecureContext' in this.#http) this.#http.setSecureContext(tls.server);
   }
 
@@ -248,7 +252,7 @@ function once(run: () => void): () => void {
 }
 
 function door(channel: Channel, maxPayload: number, queue: Queue): Door {
-  const server = new WebSocketServer({
+  const server = createWebSocketServer({
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,

@@ -1,6 +1,6 @@
 import type { ServerOptions } from 'node:https';
 import type { Server, Socket } from 'node:net';
-import type { ConnectionOptions, PeerCertificate } from 'node:tls';
+import type { ConnectionOptions, DetailedPeerCertificate, PeerCertificate, TLSSocket } from 'node:tls';
 
 /**
  * Encryption, handed through to Node's `https` server and `tls` client. For mutual TLS give both sides `cert`, `key` and
@@ -16,6 +16,23 @@ export interface TransportTls {
   readonly isOptional?: boolean;
   /** Whether the owner of a valid certificate may be a peer. Default: all may. */
   readonly admits?: (certificate: PeerCertificate) => boolean;
+  /** @internal Whether a connection stays open when these options replace others. Default: all do. */
+  readonly keeps?: (chain: DetailedPeerCertificate) => boolean;
+}
+
+/** The open connections whose other end has shown a valid certificate. */
+export class VerifiedSockets {
+  readonly #sockets = new Set<TLSSocket>();
+
+  add(socket: Socket | TLSSocket): void {
+    if ('authorized' in socket && socket.authorized)
+      this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)));
+  }
+
+  closeUntrusted({ keeps }: TransportTls): void {
+    for (const socket of this.#sockets)
+      if (!socket.destroyed && keeps?.(socket.getPeerCertificate(true)) === false) socket.destroy();
+  }
 }
 
 /** The first byte of a TLS connection (RFC 8446, 5.1). */
