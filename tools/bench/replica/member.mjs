@@ -26,6 +26,7 @@ const KINDS = {
   },
   binary: {
     machine: {
+      takesBatches: true,
       values: new Map(),
       apply(entries) {
         return entries.map(({ data, index }) => this.put(data) ?? index);

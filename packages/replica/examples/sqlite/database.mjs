@@ -22,6 +22,9 @@ export class Tickets {
   #db;
   #copies = 0;
 
+  /** Results are copies of rows, so `apply` can take many entries at a time. */
+  takesBatches = true;
+
   /** `folder` is emptied: the replica's log and snapshots are the durable copy, and bring the rows back. */
   constructor(folder) {
     this.#folder = folder;

@@ -65,7 +65,7 @@ export function binaryAdapter(machine: BinaryStateMachine): Adapter {
       );
     },
     decode: (payload) => Buffer.from(payload),
-    takesBatches: true,
+    takesBatches: machine.takesBatches === true,
     apply(commands) {
       // The payload is a view of the log's own bytes, which followers may still have to get.
       const entries = commands.map(({ entry: { index, term, kind }, payload, time, level }) => ({

@@ -8,6 +8,7 @@ import type { ApplyContext } from './types.ts';
 
 /** Answers each command with as many kilobytes as its first byte says, and then overwrites that byte. */
 class Padder {
+  readonly takesBatches = true;
   readonly batches: ApplyContext[][] = [];
   count = 0;
 
@@ -71,6 +72,18 @@ describe('a binary state machine', () => {
       ],
     ]);
     expect(outcomes.slice(3)).toMatchObject(['"1"', '"2"', '"3"', '"2"'].map((text) => ({ text })));
+  });
+
+  it('may return its own state, unless it has asked for batches', () => {
+    const invoice = { number: 0 };
+    const machine = new ReplicatedMachine({
+      apply: (entries: readonly Entry[]) =>
+        entries.map(() => Object.assign(invoice, { number: invoice.number + 1 })),
+      snapshot: () => Buffer.from(JSON.stringify(invoice)),
+      restore: () => Promise.resolve(),
+    });
+    const outcomes = machine.apply(logOf([...START, command(2, 1, 5, 0), command(2, 2, 5, 0)]));
+    expect(outcomes.slice(3)).toMatchObject([{ text: '{"number":1}' }, { text: '{"number":2}' }]);
   });
 
   it('gets no more than 32 commands between two checks of the time, however quick the last ones were', () => {

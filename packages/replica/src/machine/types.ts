@@ -38,9 +38,11 @@ export interface JsonStateMachine<
 export interface BinaryStateMachine<Result = unknown>
   extends StateMachine<Result>, MachineExtras<Uint8Array> {
   /**
-   * Returns one result for each entry. Members cut their batches at different places, so a result must not depend on the
-   * later entries of its batch: it is encoded only after the call. Each `data` is a copy, which the state may keep.
+   * Whether `apply` gets several entries at a time. Members cut their batches at different places and encode the results
+   * after the call, so a result must then be a copy of whatever a later entry may change. Default false.
    */
+  readonly takesBatches?: boolean;
+  /** Returns one result for each entry. Each `data` is a copy, which the state may keep. */
   apply(entries: readonly (Entry & ApplyContext)[]): readonly Result[];
 }
 

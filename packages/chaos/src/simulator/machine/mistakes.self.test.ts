@@ -177,6 +177,8 @@ describe('a state machine', () => {
     ['are changed by later entries', ({ sums }) => sums],
   ])('whose results %s is reported', async (_, resultOf) => {
     class Batching extends Hidden {
+      readonly takesBatches = true;
+
       override apply(entries: readonly (Entry & ApplyContext)[]): unknown[] {
         return super.apply(entries).map(() => resultOf(this, entries));
       }
