@@ -2,7 +2,8 @@ import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors
 import type { CallOptions } from '../options.ts';
 import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
-import { linkSignals } from '../util/abort.ts';
+import { linkSignals, onAbort } from '../util/abort.ts';
+import { interruptible } from '../util/interruptible.ts';
 import {
   encodeWatch,
   toRange,
@@ -180,8 +181,17 @@ export class Watch implements AsyncIterable<KeyEvent> {
     return waitWithin(this.#backend, promise, { timeoutMs, signal }, tooLate);
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<KeyEvent, void, undefined> {
-    for await (const { events } of this.revisions()) {
+  [Symbol.asyncIterator](): AsyncGenerator<KeyEvent, void, undefined> {
+    return interruptible((left) => this.#events(left));
+  }
+
+  /** Iterates over the changes grouped by revision. */
+  revisions(): AsyncGenerator<RevisionEvents, void, undefined> {
+    return interruptible((left) => this.#revisions(left));
+  }
+
+  async *#events(left: AbortSignal): AsyncGenerator<KeyEvent, void, undefined> {
+    for await (const { events } of this.#revisions(left)) {
       this.#rest = [...events].reverse();
       while (this.#rest.length > 0) {
         if (this.#isAborted) return;
@@ -190,9 +200,14 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
   }
 
-  /** Iterates over the changes grouped by revision. */
-  async *revisions(): AsyncGenerator<RevisionEvents, void, undefined> {
-    this.#next = Math.max(this.#next, await this.#begun);
+  /** `left` ends only this iteration; another one goes on where it has stopped. */
+  async *#revisions(left: AbortSignal): AsyncGenerator<RevisionEvents, void, undefined> {
+    const first = await Promise.race([
+      this.#begun,
+      new Promise<null>((end) => onAbort(left, () => end(null))),
+    ]);
+    if (first === null) return;
+    this.#next = Math.max(this.#next, first);
     const events = this.#initial ?? this.#rest.splice(0).reverse();
     const isInitial = this.#initial !== undefined || events[0]?.initial === true;
     this.#initial = undefined;
@@ -206,10 +221,11 @@ export class Watch implements AsyncIterable<KeyEvent> {
         this.#onSynced();
       }
     }
-    while (!this.#isOver) {
+    while (!this.#isOver && !left.aborted) {
       if (this.#replaced.aborted) throw historyReplaced(this.#replaced.reason as SeaworthyError);
       const pages = new PageQueue();
       const handle = this.#open(pages);
+      const ignoreLeaving = onAbort(left, () => pages.end());
       try {
         for (let page = await pages.next(); page !== null && !this.#isAborted; page = await pages.next())
           yield* this.#read(page);
@@ -217,6 +233,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
         if (!this.#isOver && !this.#replaced.aborted) throw forCaller(error);
         if (this.#backend.end.aborted) throw forCaller(error);
       } finally {
+        ignoreLeaving();
         handle.stop();
       }
     }

@@ -12,6 +12,7 @@ import type { CallOptions } from '../options.ts';
 import { abortAfter } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
+import { interruptible } from '../util/interruptible.ts';
 import { Leadership } from './leadership.ts';
 import { checkName, leaseOptionsOf } from './options.ts';
 import { backOff, isTransient } from '../keys/retry.ts';
@@ -100,15 +101,22 @@ export class Election {
    * never goes back, but skips states that are over before it reads them. It outlasts outages and
    * restores, and ends with `signal` or the client.
    */
-  async *observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
+  observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
+    return interruptible((left) => this.#observe(options, left));
+  }
+
+  async *#observe(
+    options: ObserveOptions,
+    left: AbortSignal,
+  ): AsyncGenerator<Leader | null, void, undefined> {
     const { backend, encoding, name } = this.#queue;
     warnOfUnknownOptions(backend, 'observe', options, OBSERVE_OPTIONS);
-    const isOver = (): boolean => backend.end.aborted || options.signal?.aborted === true;
+    const isOver = (): boolean => backend.end.aborted || left.aborted || options.signal?.aborted === true;
     let last: Leader | null | undefined;
     for (let retry = 0; !isOver();) {
       // Revisions count in one cluster only, so a round ends with its cluster.
       const cluster = backend.cluster();
-      const { signal, unlink } = linkSignals(options.signal, cluster);
+      const { signal, unlink } = linkSignals(options.signal, left, cluster);
       try {
         // An empty queue has no key that would give the revision of the read.
         const revision = await readRevision(backend, { signal });
@@ -121,7 +129,7 @@ export class Election {
         retry = 0;
       } catch (error) {
         if (!isOver() && !cluster.aborted && !isTransient(error)) throw error;
-        await backOff(backend, retry++, options.signal);
+        if (!left.aborted) await backOff(backend, retry++, options.signal);
       } finally {
         unlink();
       }

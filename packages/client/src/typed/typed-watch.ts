@@ -2,6 +2,7 @@ import type { KeyValue } from '../keys/key-value.ts';
 import { asItem } from '../keys/plain-item.ts';
 import type { KeyEvent, RevisionEvents, Watch } from '../keys/watch.ts';
 import type { CallOptions } from '../options.ts';
+import { derived } from '../util/interruptible.ts';
 import type { JsonDecoder, TypedItem } from './json-codec.ts';
 
 /** A change in a typed scope. The `value` of a deletion is null. */
@@ -48,20 +49,28 @@ export class TypedWatch<Value> implements AsyncIterable<TypedEvent<Value>> {
     return this;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<TypedEvent<Value>, void, undefined> {
-    for await (const event of this.#watch) {
+  [Symbol.asyncIterator](): AsyncGenerator<TypedEvent<Value>, void, undefined> {
+    return derived(this.#watch[Symbol.asyncIterator](), (events) => this.#events(events));
+  }
+
+  /** Iterates over the changes grouped by revision. */
+  revisions(): AsyncGenerator<
+    Omit<RevisionEvents, 'events'> & { readonly events: readonly TypedEvent<Value>[] },
+    void,
+    undefined
+  > {
+    return derived(this.#watch.revisions(), (groups) => this.#revisions(groups));
+  }
+
+  async *#events(events: AsyncIterable<KeyEvent>): AsyncGenerator<TypedEvent<Value>, void, undefined> {
+    for await (const event of events) {
       const typed = await this.#decode(event);
       if (typed !== null) yield typed;
     }
   }
 
-  /** Iterates over the changes grouped by revision. */
-  async *revisions(): AsyncGenerator<
-    Omit<RevisionEvents, 'events'> & { readonly events: readonly TypedEvent<Value>[] },
-    void,
-    undefined
-  > {
-    for await (const group of this.#watch.revisions()) {
+  async *#revisions(groups: AsyncIterable<RevisionEvents>): ReturnType<TypedWatch<Value>['revisions']> {
+    for await (const group of groups) {
       const events: TypedEvent<Value>[] = [];
       for (const event of group.events) {
         const typed = await this.#decode(event);
