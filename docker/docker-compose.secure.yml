@@ -12,6 +12,7 @@ x-node: &node
     SEAWORTHY_INSECURE: 'false'
     SEAWORTHY_SECRET_FILE: /secrets/secret
     SEAWORTHY_ROOT_PASSWORD_FILE: /secrets/root-password
+    SEAWORTHY_STRICT_ACCESS: 'true'
     SEAWORTHY_TLS_DIR: /tls
   depends_on:
     setup: { condition: service_completed_successfully }

@@ -37,6 +37,16 @@ describe('seaworthy, as a process', () => {
     expect(command.stderr).toContain('argument 4 has the byte 0xE9');
   });
 
+  it.runIf(process.platform === 'linux')('says in one line that its output has no room', async () => {
+    const command = new TestProcess(
+      'sh',
+      ['-c', 'exec "$@" completion bash >/dev/full', 'sh', process.execPath, ...CLI],
+      { stdio: 'pipe' },
+    );
+    expect(await command.exited()).toBe(1);
+    expect(command.stderr).toMatch(/^error: .*ENOSPC.*\n$/);
+  });
+
   it('fails with code 1 when there is no server', async () => {
     const { code, stdout, stderr } = await start('127.0.0.1:1', ['--timeout', '100ms', 'get', 'k']).ended;
     expect([code, stdout]).toEqual([1, '']);

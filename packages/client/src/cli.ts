@@ -1,11 +1,14 @@
 #!/usr/bin/env node
-import type { CliIo } from './cli/io.ts';
+import { EXIT, type CliIo } from './cli/io.ts';
 import { runCli } from './cli/program.ts';
 
-// The reading process may close the pipe early, as `head` does.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-  process.exit(0);
+  // The reading process may close the pipe early, as `head` does.
+  if (error.code === 'EPIPE') process.exit(EXIT.ok);
+  process.stderr.write(
+    `error: the output is incomplete, because it could not be written: ${error.message}\n`,
+  );
+  process.exit(EXIT.failed);
 });
 const io: CliIo = {
   get stdin() {

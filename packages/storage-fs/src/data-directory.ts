@@ -64,6 +64,20 @@ export class DataDirectory {
     this.initialState = `${options.path}/initial-state`;
   }
 
+  /** What has been deleted, of that which an open directory always has; null if nothing has. */
+  async findMissing(): Promise<string | null> {
+    const { fileSystem } = this.#options;
+    for (const path of [
+      this.path,
+      `${this.path}/${IDENTITY}`,
+      this.snapshots,
+      `${this.log}/${WATERMARK_NAME}`,
+    ])
+      if ((await fileSystem.kind(path)) === null) return path;
+    const files = await fileSystem.list(this.log);
+    return files.some(({ name }) => name.endsWith('.wal')) ? null : `${this.log}/*.wal`;
+  }
+
   /** Takes the lock and sees to it that the directory is complete and ours. */
   async open(): Promise<FileLock> {
     const isNew = await this.#ensure(this.path);

@@ -88,6 +88,8 @@ export interface Storage extends AsyncDisposable {
   syncMs(): number;
   /** The room on the disk of the directory; null where the system does not tell. */
   space(): Promise<DiskSpace | null>;
+  /** @internal A file or folder that was deleted while the storage is open; writes to its open files would still succeed. */
+  findMissing?(): Promise<string | null>;
   /**
    * Reads everything again that is stored, while the store goes on, and yields what is not what was written: for a look
    * in the background now and then. A snapshot that is found damaged is set aside with `repair`; a new snapshot of the state,
@@ -159,7 +161,11 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     const note = new NoteFile(fileSystem, data.note);
     const initialState = new NoteFile(fileSystem, data.initialState, Infinity);
     const space = async (): Promise<DiskSpace | null> => (await given.space?.(data.log)) ?? null;
-    return { ...storageOf(logStore, snapshotStore, { note, initialState }, fileSystem, lock), space };
+    return {
+      ...storageOf(logStore, snapshotStore, { note, initialState }, fileSystem, lock),
+      space,
+      findMissing: () => data.findMissing(),
+    };
   } catch (error) {
     await lock.release().catch(() => undefined);
     throw error;

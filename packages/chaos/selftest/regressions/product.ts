@@ -201,9 +201,9 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     what: 'a node that joins a recovered cluster gives a watch the changes of the old one while it replays them',
     edits: [
       {
-        file: 'kv-server/src/service/watch/watches.ts',
-        find: 'this.isReplaying() ? REPLAYING : null',
-        replace: 'null',
+        file: 'kv-server/src/service/kv-service.ts',
+        find: "admitted === 'watch' || this.#request.isSerializable",
+        replace: 'this.#request.isSerializable',
       },
     ],
     testFile: SCRIPTS,
@@ -235,5 +235,15 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     testFile: SCRIPTS,
     test: 'is added by a leader that its options do not name',
     failure: 'n3 catches up',
+  },
+  {
+    id: 'restart-answers-from-the-past',
+    what: 'a restarted node answers reads before it has applied what it had applied before',
+    edits: [
+      { file: `${MEMBERSHIP}/restart-guard.ts`, find: '#isCurrent = false;', replace: '#isCurrent = true;' },
+    ],
+    testFile: 'chaos/src/seaworthy/simulation/restarts.test.ts',
+    test: 'crashed right after a write',
+    failure: 'never-goes-back',
   },
 ];

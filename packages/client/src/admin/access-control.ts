@@ -7,6 +7,8 @@ import type { JsonFields } from './http/json-fields.ts';
 export interface AccessStatus {
   /** Whether requests need an authenticated user with the matching permission. */
   readonly enabled: boolean;
+  /** True while the strict rules apply; see {@link AccessControl.enable}. */
+  readonly strict?: boolean;
   /**
    * The user that the cluster authenticated this client as; null if it is unauthenticated or access
    * control is off.
@@ -93,12 +95,16 @@ export class AccessControl {
 
   /**
    * Turns access control on. Fails with `root_required` if no user would be able to turn it off
-   * again.
+   * again. With `strict`, compacting needs the role `root`, and renewing or listing leases needs the
+   * right to write or read their keys. By default that setting stays as it is, and at first it is off.
    */
-  async enable(options: CallOptions = {}): Promise<AccessStatus> {
-    this.#warn('enable', options);
+  async enable(options: CallOptions & { readonly strict?: boolean | undefined } = {}): Promise<AccessStatus> {
+    this.#warn('enable', options, 'strict');
     return statusIn(
-      await this.#request({ method: 'POST', path: 'access', body: { enabled: true } }, options),
+      await this.#request(
+        { method: 'POST', path: 'access', body: { enabled: true, strict: options.strict } },
+        options,
+      ),
     );
   }
 
@@ -194,7 +200,11 @@ export class AccessControl {
 }
 
 function statusIn(answer: JsonFields): AccessStatus {
-  return { enabled: answer.flag('enabled'), user: answer.textOrNull('user') };
+  return {
+    enabled: answer.flag('enabled'),
+    ...(answer.has('strict') && { strict: answer.flag('strict') }),
+    user: answer.textOrNull('user'),
+  };
 }
 
 function permissionIn(permission: JsonFields): Permission {

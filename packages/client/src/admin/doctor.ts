@@ -36,6 +36,7 @@ interface Status {
   readonly applied: number;
   readonly last: number;
   readonly syncMs?: number | null;
+  readonly access?: string;
   readonly clock?: { readonly wallMs: number };
   readonly quota?: { readonly bytes: number; readonly usedBytes: number; readonly setBy: readonly string[] };
 }
@@ -83,6 +84,7 @@ export async function examine(
     findDisks(reports),
     ...findQuota(reports),
     ...findConditions(reports),
+    ...findAccessRules(reports),
     ...findUnencrypted(reports),
   ];
 }
@@ -337,6 +339,13 @@ function findConditions(reports: readonly MemberReport[]): Finding[] {
     for (const { name, detail } of conditions.filter(({ ok }) => !ok))
       found.set(detail, { name, members: [...(found.get(detail)?.members ?? []), member.id] });
   return [...found].map(([detail, { name, members }]) => bad(name, `${members.join(', ')}: ${detail}`));
+}
+
+function findAccessRules(reports: readonly MemberReport[]): Finding[] {
+  if (!reports.some(({ status }) => status?.access === 'on' && status.leader === status.node)) return [];
+  const text =
+    'every user may compact the history, and list and renew the leases of others. To forbid that, run: seaworthy access on --strict';
+  return [note('access', text)];
 }
 
 /** Loopback addresses are exempt: a trial on one computer needs no warning about TLS. */

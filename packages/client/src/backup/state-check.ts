@@ -13,7 +13,7 @@ import type { BackupHeader } from './backup-types.ts';
  * only keys and counters. A test of the server damages states field by field and requires that both accept the same ones.
  */
 
-const NEWEST_LEVEL = 5;
+const NEWEST_LEVEL = 6;
 const RECORD = {
   header: 1,
   key: 2,

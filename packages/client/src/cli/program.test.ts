@@ -222,7 +222,7 @@ describe('wrong usage', () => {
     [['backup', 'verfy', 'file'], /Did you mean verify\?/],
     [['backup', 'file', 'other'], /too many arguments/],
     [['--timeout', 'soon', 'get', 'k'], /such as 500ms/],
-    [['--timeout', '0', 'get', 'k'], /a time above 0/],
+    [['--timeout', '0', 'get', 'k'], /--timeout above 0/],
     [['--endpoints', 'nowhere', 'get', 'k'], /host:port/],
     [['get', ''], /at least one byte/],
   ])('%j is told', async (args, message) => {

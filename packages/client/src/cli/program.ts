@@ -7,7 +7,7 @@ import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addCommands } from './commands/index.ts';
 import { checkArguments } from './input/check-arguments.ts';
-import { EXIT, readAll, type CliIo } from './io.ts';
+import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
 import { codeOf, newProgram, unknownWord } from './parser.ts';
 import { newPassword } from './password.ts';
@@ -39,10 +39,16 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   program.hook('preAction', async (_, command) => {
     const [unknown] = command === program ? program.args : [];
     if (unknown !== undefined) throw unknownWord(program, unknown);
+    if (options().timeout === 0 && !['lock', 'elect'].includes(command.name()))
+      throw new UsageError('expected a --timeout above 0; only lock and elect can try without waiting');
     if (command.name() !== 'completion') access = await accessOf(options(), io);
   });
   const newClient = (): Client =>
-    createClient({ endpoints: options().endpoints, timeoutMs: givenTimeout(), ...access });
+    createClient({
+      endpoints: options().endpoints,
+      timeoutMs: options().timeout === 0 ? undefined : givenTimeout(),
+      ...access,
+    });
   const givenTimeout = (): number | undefined =>
     program.getOptionValueSource('timeout') === 'default' ? undefined : options().timeout;
   addCommands(program, {
@@ -112,7 +118,7 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     .option(
       '--timeout <time>',
       'timeout of a command, such as 500ms, 5s or 1m',
-      timeParser('--timeout', io.stderr),
+      timeParser('--timeout', io.stderr, { minMs: 0 }),
       DEFAULT_TIMEOUT_MS,
     )
     .option(

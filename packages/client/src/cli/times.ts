@@ -15,12 +15,13 @@ export interface TimeLimits {
   readonly maxMs?: number;
 }
 
-/** A time above 0, in milliseconds. */
-function parseTime(text: string, { minMs = 0, maxMs = MAX_TIMER_MS }: TimeLimits): number {
+/** A time in milliseconds. */
+function parseTime(text: string, { minMs, maxMs = MAX_TIMER_MS }: TimeLimits): number {
   const ms = millisecondsOf(text);
   if (Number.isNaN(ms)) throw new InvalidArgumentError(EXPECTED);
-  if (ms < minMs) throw new InvalidArgumentError(`Expected a time of at least ${formatDuration(minMs)}.`);
-  if (ms === 0) throw new InvalidArgumentError('Expected a time above 0.');
+  if (minMs !== undefined && ms < minMs)
+    throw new InvalidArgumentError(`Expected a time of at least ${formatDuration(minMs)}.`);
+  if (minMs === undefined && ms === 0) throw new InvalidArgumentError('Expected a time above 0.');
   if (ms > maxMs) throw new InvalidArgumentError(`Expected a time of at most ${formatDuration(maxMs)}.`);
   return ms;
 }

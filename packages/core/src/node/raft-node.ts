@@ -21,7 +21,7 @@ import type { Recovered } from './recovery.ts';
 import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { withCheckedRestore } from './restore.ts';
-import { applierPaceOf, raftConfigOf, tickMsOf } from './settings.ts';
+import { applierPaceOf, maxUnappliedBytesOf, raftConfigOf, tickMsOf } from './settings.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { Snapshots, type SnapshotHost } from './snapshots.ts';
@@ -29,8 +29,6 @@ import { Ticker } from './ticker.ts';
 import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
 import { asError } from './values.ts';
-
-const DEFAULT_MAX_UNAPPLIED_BYTES = 64 * 1024 * 1024;
 
 /** A member of a Raft cluster: drives the protocol over the ports it was given. Made by {@link startNode}. */
 export class RaftNode<Result> {
@@ -67,7 +65,7 @@ export class RaftNode<Result> {
     this.#listeners = new Listeners(options.callbackErrors === 'fail' ? (error) => this.#fail(error) : null);
     if (typeof options.onEvent === 'function') this.#listeners.add(options.onEvent);
     this.#schedule = new SnapshotSchedule(options, restored.snapshotBytes);
-    this.#maxUnappliedBytes = options.maxUnappliedBytes ?? DEFAULT_MAX_UNAPPLIED_BYTES;
+    this.#maxUnappliedBytes = maxUnappliedBytesOf(options);
     this.#ticker = new Ticker(options.clock, tickMsOf(options), {
       role: () => this.#raft.view().role,
       idleTicks: () => this.#raft.idleTicks,
@@ -131,6 +129,8 @@ export class RaftNode<Result> {
       onUnreachable: (peer) => this.#options.clock.defer(() => this.#step({ type: 'unreachable', peer })),
     });
     this.#ticker.start();
+    // Deferred, so that the caller of `startNode` has the node before it applies anything.
+    if (this.#options.committed) this.#options.clock.defer(() => this.#step({ type: 'replay' }));
   }
 
   /** Replicates a copy of `command`. Resolves with the state machine's answer once it was applied here; rejects with a `RaftError`. */

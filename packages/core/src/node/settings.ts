@@ -95,3 +95,9 @@ export function checkMembership(
 function invalid(message: string): RaftError {
   return new RaftError('invalid_argument', message);
 }
+
+const DEFAULT_MAX_UNAPPLIED_BYTES = 64 * 1024 * 1024;
+
+export function maxUnappliedBytesOf(options: Pick<NodeOptions<unknown>, 'maxUnappliedBytes'>): number {
+  return options.maxUnappliedBytes ?? DEFAULT_MAX_UNAPPLIED_BYTES;
+}

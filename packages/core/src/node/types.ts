@@ -226,7 +226,7 @@ export interface NodeOptions<Result> {
   /**
    * An entry that this node knew to be committed before this start. Raft stores no commit index, so without it a restarted node
    * lets a leader replace any entry after its snapshot, even one that was elected with the vote of a lost disk. With it, the node
-   * keeps its log up to there, and warns with `history_conflict`.
+   * keeps its log up to there, and warns with `history_conflict`. It also applies these entries without waiting for a leader.
    */
   readonly committed?: LogPosition | undefined;
   /** What follows when a callback or a listener throws: a warning (the default), or the node fails. */

@@ -58,4 +58,6 @@ export type Input =
   /** Campaign now, without asking first whether it could succeed. */
   | { readonly type: 'campaign' }
   /** The leader is known to be gone: do not wait out the election timeout to hear a candidate. Ignored where leases rest on it. */
-  | { readonly type: 'forget-leader' };
+  | { readonly type: 'forget-leader' }
+  /** The node has started, and is to apply what it knew to be committed before. */
+  | { readonly type: 'replay' };

@@ -114,6 +114,10 @@ export class Raft {
       case 'forget-leader':
         this.#forgetLeader();
         return;
+      case 'replay':
+        // A leader commits these entries with the first of its own term.
+        if (state.current.role !== 'leader') state.commitTo(state.knownCommit);
+        return;
       case 'propose':
       case 'read':
       case 'change-membership':

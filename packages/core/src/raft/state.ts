@@ -147,7 +147,7 @@ export class RaftState {
 
   /**
    * The last entry that this node knows to be committed, and therefore never removes. After a start it can be beyond
-   * `commit`, which only a leader advances.
+   * `commit`, until the input `replay`.
    */
   get knownCommit(): LogIndex {
     return this.commit > this.#committedBeforeStart ? this.commit : this.#committedBeforeStart;

@@ -34,7 +34,7 @@ import {
 } from './option-reader.ts';
 import { path, type Members } from './option-types.ts';
 import { Reading } from './reading.ts';
-import { readRootPassword } from './root-password.ts';
+import { readFirstAccess } from './root-password.ts';
 import { defaultSizes, frameBytesFor } from './request-sizes.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 import { urlWarnings } from './url-warnings.ts';
@@ -73,6 +73,7 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   readonly dataDirectory: string;
   readonly secret: string | null;
   readonly rootPassword?: string | undefined;
+  readonly strictAccess?: boolean | undefined;
   readonly tls?: ClientTls | undefined;
   readonly peerTls?: PeerTls | undefined;
   /** Null if `--repair` is not set and no flag names other nodes; the stored membership then decides. */
@@ -140,9 +141,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const noStatefulSet = whyNoStatefulSet(reading.values, input.env);
   if (noStatefulSet !== null) reading.complain('stateful-set', noStatefulSet);
   const secret = readSecret(reading, input);
-  const rootPassword = readRootPassword(reading.values['root-password-file'], input.readFile, (what) =>
-    reading.complain('root-password-file', what),
-  );
+  const firstAccess = readFirstAccess(reading, input.readFile);
   checkTls(reading);
   requireSecurity(reading);
   if (mistakes.length > 0) return { ok: false, mistakes: [...mistakes, ...warnings] };
@@ -150,7 +149,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const configuration = {
     ...toConfiguration(reading.values as Options, secret, reading.isGiven('repair')),
     ...orchestrationOptions(reading.values as Options, input.env),
-    rootPassword,
+    ...firstAccess,
   };
   warnings.push(...urlWarnings(reading), ...memoryWarnings(configuration));
   return { ok: true, configuration, effective: reading.effective, warnings };

@@ -1,7 +1,22 @@
 import { MIN_PASSWORD } from '../service/auth/accounts.ts';
+import type { Reading } from './reading.ts';
 
 /** Control characters, a byte order mark, and bytes that are not UTF-8: nobody could type such a password. */
 const NOT_TEXT = /[\p{Cc}\ufeff\ufffd]/u;
+
+/** How a cluster without users turns access control on. */
+export function readFirstAccess(
+  reading: Reading,
+  readFile: Parameters<typeof readRootPassword>[1],
+): { readonly rootPassword: string | undefined; readonly strictAccess: boolean | undefined } {
+  const { 'root-password-file': path, 'strict-access': strictAccess } = reading.values;
+  if (strictAccess === true && !reading.isGiven('root-password-file'))
+    reading.complain('strict-access', 'requires --root-password-file; or run: seaworthy access on --strict');
+  const rootPassword = readRootPassword(path, readFile, (what) =>
+    reading.complain('root-password-file', what),
+  );
+  return { rootPassword, strictAccess };
+}
 
 /** The password in the file of `--root-password-file`: its one line. Calls `complain` if there is none. */
 export function readRootPassword(

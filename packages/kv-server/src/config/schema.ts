@@ -156,6 +156,11 @@ export const configurationSchema = z.strictObject({
     placeholder: 'path',
     defaultText: 'none',
   }),
+  'strict-access': described(truth(), {
+    description:
+      'When --root-password-file turns access control on, use the strict rules. A cluster that has users keeps its rules',
+    default: false,
+  }),
   'tls-dir': described(path(), {
     description:
       'Directory with tls.crt, tls.key and ca.crt, as `seaworthy-server certs` makes them: encrypts clients and, unless --peer-tls-dir is set, peers. Read again when the files change',

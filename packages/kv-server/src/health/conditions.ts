@@ -38,6 +38,12 @@ export interface ConditionsOptions {
   readonly disk: () => Disk | null;
   /** Free and total disk space, in bytes; null if unknown. */
   readonly space: () => Promise<DiskSpace | null>;
+  /** A part of the data directory that was deleted; null if none was. */
+  readonly findMissing?: () => Promise<string | null>;
+  /** Why lines of the audit log are being lost; null if they are not. */
+  readonly auditFailure?: (() => string | null) | undefined;
+  /** What is wrong if a listed node belongs to another cluster; otherwise null. */
+  readonly rival?: () => string | null;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly digests: Pick<DigestMonitor, 'diverged'>;
   /** What is wrong with each member that is too small for the data. */
@@ -81,6 +87,7 @@ export class Conditions {
   /** By how much the clock's time of day is ahead of its monotonic time. */
   #lead: number;
   #space: DiskSpace | null = null;
+  #missing: string | null = null;
   #jump: { readonly ms: number; readonly at: number } | null = null;
 
   constructor(options: ConditionsOptions) {
@@ -99,8 +106,11 @@ export class Conditions {
       ['diverged', () => this.#checkDigests()],
       ['lost-writes', () => this.#checkConflicts()],
       ['alarm', () => this.#checkAlarms()],
+      ['data-directory', () => this.#checkDirectory()],
+      ['audit-log', () => this.#checkAuditLog()],
+      ['rival-cluster', () => options.rival?.() ?? null],
     ]);
-    this.#measureSpace();
+    this.#examineDisk();
     this.#cancel = every(clock, CHECK_MS, () => this.check());
   }
 
@@ -116,10 +126,14 @@ export class Conditions {
   }
 
   /** The result is used by the next check. */
-  #measureSpace(): void {
+  #examineDisk(): void {
     this.#options.space().then(
       (space) => (this.#space = space),
       () => (this.#space = null),
+    );
+    this.#options.findMissing?.().then(
+      (missing) => (this.#missing = missing),
+      () => undefined,
     );
   }
 
@@ -134,7 +148,18 @@ export class Conditions {
       if ((wrong === null) === (before === undefined)) continue;
       onWarning({ component: 'server', code: name, message: wrong ?? `${name}: all is well again` });
     }
-    this.#measureSpace();
+    this.#examineDisk();
+  }
+
+  #checkDirectory(): string | null {
+    if (this.#missing === null) return null;
+    return `${this.#missing} was deleted or moved, so this node will lose its data when it stops. Take a backup now. Then start it with an empty --data-dir to rejoin its cluster, or restore the backup if it is the only member`;
+  }
+
+  #checkAuditLog(): string | null {
+    const why = this.#options.auditFailure?.() ?? null;
+    if (why === null) return null;
+    return `the audit log cannot be written (${why}), so requests go unrecorded. Free space on the disk of --audit-log, or send SIGHUP to open the file again`;
   }
 
   #checkDiskFull(): string | null {

@@ -1,9 +1,11 @@
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { sameSettings, settingsAt, type Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 
+/** The newest feature level that has added settings. */
+const SETTINGS_LEVEL = 5;
+
 /**
- * Whether the leader is about to raise the feature level, or to put the settings of the newest level in force, which
+ * Whether the leader is about to raise the feature level, or to put the newest settings in force, which
  * takes one more entry. `possibleLevel`: the highest level that no member has ruled out. `own`: this node's settings.
  */
 export function isLevelDue(
@@ -11,10 +13,10 @@ export function isLevelDue(
   possibleLevel: number,
   own: Settings,
 ): boolean {
-  if (level < NEWEST_LEVEL) return level < possibleLevel;
-  return usesNewestLevel(own) && !usesNewestLevel(settings);
+  if (level < possibleLevel) return true;
+  return level >= SETTINGS_LEVEL && usesNewestSettings(own) && !usesNewestSettings(settings);
 }
 
-function usesNewestLevel(settings: Settings): boolean {
-  return !sameSettings(settings, settingsAt(NEWEST_LEVEL - 1, settings));
+function usesNewestSettings(settings: Settings): boolean {
+  return !sameSettings(settings, settingsAt(SETTINGS_LEVEL - 1, settings));
 }

@@ -131,6 +131,7 @@ export class NodeMonitor {
         usedBytes: stateMachine.store.quotaUsedBytes,
         setBy: this.quotaSetBy(),
       },
+      access: !stateMachine.access.isOn ? 'off' : stateMachine.access.isStrict ? 'strict' : 'on',
       ...(withHash ? { stateHash: stateMachine.hash() } : {}),
       clock: { wallMs: clock.wallNow(), monotonicMs: clock.monotonicNow() },
     };

@@ -34,8 +34,12 @@ export class ReadMonitor {
     this.#read(false);
   }
 
+  get hasRead(): boolean {
+    return this.#firstAt !== null;
+  }
+
   get isServing(): boolean {
-    return this.#firstAt !== null && !this.#isStalled;
+    return this.hasRead && !this.#isStalled;
   }
 
   /** About how long ago the first read succeeded, in milliseconds; 0 if none has. */

@@ -47,6 +47,10 @@ export const statusAnswer = z
         }),
       })
       .optional(),
+    access: z
+      .enum(['off', 'on', 'strict'])
+      .optional()
+      .openapi({ description: 'The mode of access control.' }),
     stateHash: z
       .string()
       .optional()

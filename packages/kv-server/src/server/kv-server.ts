@@ -113,7 +113,7 @@ export class KvServer {
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       isReplaying: () =>
-        (this.node?.status().applied ?? 0) < (this.#member.membership?.memberIdentity?.since ?? 0),
+        this.#reads?.hasRead !== true && this.#member.membership?.restartGuard.isCurrent !== true,
       findUrl,
       forwardWrites: options.forwardProposals,
       memberLevel: () => this.#member.commonLevel,
@@ -268,6 +268,7 @@ export class KvServer {
         remedies: SERVER_REMEDIES,
         listAddsMembers: false,
         adoptsLegacyData: true,
+        servesLocalReads: true,
         stateMemory: this.#options.stateMemory ?? undefined,
         whyTooSmall: (stateMemory) => this.#memory?.whyTooSmall(stateMemory) ?? null,
       },
@@ -324,6 +325,9 @@ export class KvServer {
       stateMachine: this.#stateMachine,
       disk: () => this.#monitor.disk(),
       space: async () => (await storage.space?.()) ?? null,
+      findMissing: async () => (await storage.findMissing?.()) ?? null,
+      auditFailure: this.#options.audit?.failure,
+      rival: () => this.#member.rival,
       certificates: this.#certificates,
       digests: this.#digests,
       smallMembers: () => this.#memory?.problems ?? [],

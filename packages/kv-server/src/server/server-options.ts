@@ -100,6 +100,8 @@ export interface KvServerOptions extends EngineOptions {
    * Until it has users, this server refuses clients with `busy`. Default: none.
    */
   readonly rootPassword?: string | undefined;
+  /** Whether the access control that `rootPassword` turns on has the strict rules. Default false. */
+  readonly strictAccess?: boolean | undefined;
   /** @internal Called in place of forming a new cluster. The server should then be stopped. */
   readonly onNewCluster?: () => void;
   /** Default: clients are not encrypted. */
@@ -209,6 +211,7 @@ type OptionalParts =
   | 'onRemoved'
   | 'onNewCluster'
   | 'rootPassword'
+  | 'strictAccess'
   | 'advertiseClients'
   | 'allowedHosts'
   | 'allowedOrigins'

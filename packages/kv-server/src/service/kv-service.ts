@@ -14,10 +14,10 @@ import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import { admitCommand } from './admit-command.ts';
 import { isAdvertised } from './advertised-address.ts';
-import { AccessGuard } from './auth/access-guard.ts';
-import { Audit } from './auth/audit.ts';
-import { Passwords } from './auth/passwords.ts';
-import { Privileges } from './auth/privileges.ts';
+import type { AccessGuard } from './auth/access-guard.ts';
+import type { Audit } from './auth/audit.ts';
+import { createAuth } from './auth/create-auth.ts';
+import type { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
 import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
@@ -26,6 +26,7 @@ import { LeaderTasks } from './leader/leader-tasks.ts';
 import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
 import { answerRead, type Read } from './read.ts';
 import {
+  NOT_CURRENT,
   notLeading,
   RECOVERING,
   refusal,
@@ -97,7 +98,6 @@ export class KvService extends DeprecatedMethods {
       this.#write('close-session', tick, done, TRUSTED),
     );
     this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
-    if (options.isReplaying !== undefined) this.#watches.isReplaying = options.isReplaying;
     this.#stalls = new StallDetector({
       clock: options.clock,
       applied: () => options.stateMachine.lastIndex,
@@ -107,23 +107,18 @@ export class KvService extends DeprecatedMethods {
       onChange: (isStalled) => this.#watches.stall(isStalled),
     });
     this.#scans = new ScanScheduler(options.clock, this.bulkThrottle);
-    const passwords = new Passwords();
-    this.#guard = new AccessGuard(options.stateMachine, passwords);
     this.#tracer = options.tracer ?? null;
-    this.#audit = options.audit === undefined ? null : new Audit(options.audit, options.clock, this.#guard);
-    this.privileges = new Privileges({
-      guard: this.#guard,
-      passwords,
-      audit: this.#audit,
+    const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
+      hasLeader: () => this.#leader !== null,
       follows: () => !this.#leads && this.#leader !== null,
-      takesCertificates: options.takesCertificates ?? (() => true),
       write: (entry, respond, sender) => {
         const why = this.#whyClosed();
         if (why === null) this.#write('open-session', entry, respond, TRUSTED, 0, sender);
         else this.#refuse(respond, why);
       },
     });
+    [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
     this.#batcher = new WriteBatcher({
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
@@ -182,6 +177,11 @@ export class KvService extends DeprecatedMethods {
   /** Whether this server has recovered its data and can answer requests. */
   get hasRecovered(): boolean {
     return this.#node !== null;
+  }
+
+  /** @internal Whether this server may answer from its own state, without asking a leader. */
+  get isCurrent(): boolean {
+    return this.#options.isReplaying?.() !== true;
   }
 
   get stopping(): boolean {
@@ -447,8 +447,10 @@ export class KvService extends DeprecatedMethods {
 
   #admit(encoded: Uint8Array, respond: ReplyCallback): Operation | null {
     const admitted = admitCommand(this.#request, encoded, this.#options, this.#counters);
-    if (typeof admitted === 'string') return admitted;
-    this.#refuse(respond, admitted);
+    const isLocal = admitted === 'watch' || this.#request.isSerializable;
+    if (typeof admitted !== 'string') this.#refuse(respond, admitted);
+    else if (isLocal && !this.isCurrent) this.#refuse(respond, NOT_CURRENT);
+    else return admitted;
     return null;
   }
 

@@ -20,6 +20,12 @@ export const CLIENT_GONE: ErrorReply = refusal('busy', 'the client is gone');
 /** The refusal of a server that has no Raft node yet. */
 export const RECOVERING: ErrorReply = refusal('busy', 'this server is still recovering its data');
 
+/** The refusal of a server whose data and access rules may be older than before its start. */
+export const NOT_CURRENT: ErrorReply = refusal(
+  'not_leader',
+  'this server has not caught up since its start; ask another one. If a majority is lost for good, see: seaworthy-server recover --help',
+);
+
 /** Whether something that was thrown is a refusal of the service. */
 export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;

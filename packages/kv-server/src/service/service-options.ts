@@ -43,7 +43,7 @@ export interface KvServiceOptions {
   readonly maxRequestMemoryBytes?: number;
   /** @internal The memory that is left for long answers. Default: there is always enough. */
   readonly headroom?: Headroom;
-  /** @internal Whether this node has yet to apply the entry that made it a member. Default: it has. */
+  /** @internal Whether the state may be older than one that this node has served, or than its joining. Default: it is not. */
   readonly isReplaying?: () => boolean;
   /**
    * Bulk work is throttled while it delays light clients by more than this many milliseconds; 0: never.

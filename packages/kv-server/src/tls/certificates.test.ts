@@ -14,6 +14,7 @@ import {
   tryForClients,
   tryForPeers,
 } from '@seaworthy/replica/internal';
+import { withDeadline } from '@seaworthy/test-support';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
@@ -226,6 +227,19 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     certificates.stop();
     clock.advance(31 * DAY_MS);
     expect((await ask(good, middle))[0]).toBe('anonymous');
+  });
+
+  it('end the connections of a removed authority, and no others', async () => {
+    const { certificates, change } = await open('clients', { ...files, ca: pem(root, stranger) });
+    const ask = await serve(certificates);
+    const [[, kept], [greeting, ended]] = [
+      await ask(good, middle),
+      await ask(issue('other', CLIENT, stranger)),
+    ];
+    const closed = new Promise((resolve) => ended.once('close', resolve));
+    await change({ ca: pem(root) });
+    await withDeadline('the connection to be closed', closed);
+    expect([greeting, (await ask(good, middle))[0], kept.destroyed]).toEqual(['known', 'known', false]);
   });
 
   it('keep a revoked node out in both directions', async () => {

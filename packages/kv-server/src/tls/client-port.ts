@@ -22,7 +22,7 @@ export function serverTls({ certificates, requireCertificate = false }: Listener
 
 /**
  * Keeps a server's certificates current, and applies the lists of revoked certificates: to new connections, before the listeners that
- * the server has now see them, and to open ones whenever the files change.
+ * the server has now see them, and to open ones whenever the files change. That also closes those whose authority was removed.
  */
 export function followCertificates(server: Server, { certificates, requireCertificate }: ListenerTls): void {
   const identified = new Set<TLSSocket>();
@@ -39,8 +39,9 @@ export function followCertificates(server: Server, { certificates, requireCertif
     }
     for (const listener of listeners) listener.call(server, socket);
   });
-  certificates.onRenewal(({ context }) => {
-    server.setSecureContext(context);
-    for (const socket of identified) if (!socket.destroyed && isRevoked(socket)) socket.destroy();
+  certificates.onRenewal((credentials) => {
+    server.setSecureContext(credentials.context);
+    for (const socket of identified)
+      if (!socket.destroyed && !credentials.stillTrusts(socket.getPeerCertificate(true))) socket.destroy();
   });
 }

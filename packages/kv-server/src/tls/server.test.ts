@@ -5,7 +5,7 @@ import { Agent, request, type RequestOptions } from 'node:https';
 import { request as requestPlain, type IncomingMessage } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { connect } from 'node:tls';
+import { connect, type TLSSocket } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 
 import type { Address, CertificateFiles } from '@seaworthy/replica/internal';
@@ -109,6 +109,39 @@ describe('a server with TLS', () => {
     expect(await post('/v1/access', { enabled: true }, trust)).toBe(200);
     const client = { agent: new Agent(), cert: certificate + intermediate.certificate, key };
     expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
+  });
+
+  it('verifies the certificate of every connection, also of a client that wants to resume its session', async () => {
+    const server = await cluster.start('n1', { tls: { read: () => forServer('n1') } });
+    const { cert, key } = forClient('alice');
+    const options = { agent: new Agent(), ca: authority.certificate, cert, key };
+    const isResumed = async (): Promise<boolean> => {
+      const [response] = (await once(request(`${server.clientUrl}/livez`, options).end(), 'response')) as [
+        IncomingMessage,
+      ];
+      const isReused = (response.socket as TLSSocket).isSessionReused();
+      await once(response.resume(), 'end');
+      return isReused;
+    };
+    expect([await isResumed(), await isResumed()]).toEqual([false, false]);
+  });
+
+  it('cuts off a peer whose authority was removed', async () => {
+    const other = createAuthority('other', validity);
+    const both = authority.certificate + other.certificate;
+    let own = { ...forServer('n1'), ca: both };
+    const theirs = {
+      ...filesOf(createCertificate({ name: 'n2', hosts: ['127.0.0.1'] }, validity, other)),
+      ca: both,
+    };
+    await cluster.setMembers('n1', 'n2');
+    const servers = await Promise.all([
+      cluster.start('n1', { peerTls: { read: () => own }, electionTimeoutMs: 1_000 }),
+      cluster.start('n2', { peerTls: { read: () => theirs }, electionTimeoutMs: 1_000 }),
+    ]);
+    await Promise.all(servers.map((server) => server.ready()));
+    own = { ...own, ca: authority.certificate };
+    await until('the loss of the leader', () => servers.every((server) => server.status()?.leader === null));
   });
 
   it('warns that clients need no certificate while TLS is optional', async () => {

@@ -86,6 +86,11 @@ export class MemberReconciler {
     return this.#isSettled;
   }
 
+  /** Whether a linearizable read has succeeded since the start. */
+  get hasRead(): boolean {
+    return this.#isCaughtUp;
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#cancel();

@@ -13,8 +13,9 @@ import {
   decodeRecord,
   encodeRecord,
   newRecord,
-  type MemberRecord,
+  type ApplyBound,
   type MemberIdentity,
+  type MemberRecord,
 } from './member-record.ts';
 
 /**
@@ -31,6 +32,7 @@ export interface Note {
 export class MemberRecordStore {
   readonly #note: Note;
   #record: MemberRecord;
+  #nextWrite: Promise<void> | null = null;
   /** Whether a node was started on this directory before, but never took part in Raft. */
   readonly hasWaited: boolean;
 
@@ -67,6 +69,14 @@ export class MemberRecordStore {
 
   async saveMarks(marks: CommitMarks): Promise<void> {
     await this.#save({ marks });
+  }
+
+  get applyBound(): ApplyBound | undefined {
+    return this.#record.applyBound;
+  }
+
+  async saveApplyBound(applyBound: ApplyBound | undefined): Promise<void> {
+    await this.#save({ applyBound });
   }
 
   /** Binds the directory to a cluster, permanently. */
@@ -122,9 +132,14 @@ export class MemberRecordStore {
     return true;
   }
 
+  /** Changes that are made together share one write. */
   async #save(changes: Partial<MemberRecord>): Promise<void> {
     this.#record = { ...this.#record, ...changes };
-    await this.#note.write(encodeRecord(this.#record));
+    this.#nextWrite ??= Promise.resolve().then(() => {
+      this.#nextWrite = null;
+      return this.#note.write(encodeRecord(this.#record));
+    });
+    await this.#nextWrite;
   }
 }
 

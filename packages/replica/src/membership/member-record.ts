@@ -1,7 +1,7 @@
-import { isNodeId, type Configuration, type NodeId } from '@seaworthy/core';
+import { isNodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { marksSchema, type CommitMarks } from './commit-marks.ts';
+import { marksSchema, positionSchema, type CommitMarks } from './commit-marks.ts';
 import { NO_STARTS, type IncarnationHistory, type Incarnation } from './incarnation-history.ts';
 
 /** The membership of a data directory in a cluster. */
@@ -32,6 +32,12 @@ export interface MemberIdentity {
     { readonly identity: string; readonly term: number; readonly index: number } | undefined;
 }
 
+/** A member's promise: for as long as its stored log ends at `last`, it has applied nothing beyond `commit`. */
+export interface ApplyBound {
+  readonly commit: LogPosition;
+  readonly last: LogPosition;
+}
+
 /** The metadata that a data directory stores beside log and snapshots. */
 export interface MemberRecord {
   /** The directory id: random, and permanent from the first start on. */
@@ -43,6 +49,8 @@ export interface MemberRecord {
   readonly place: MemberIdentity | null;
   /** Absent until the node has committed an entry, and in records of releases that stored no marks. */
   readonly marks?: CommitMarks | undefined;
+  /** Releases that would not keep this promise drop the field when they start. */
+  readonly applyBound?: ApplyBound | undefined;
 }
 
 export const RANDOM_ID = /^[0-9a-f]{32}$/;
@@ -72,6 +80,7 @@ const schema: z.ZodType<MemberRecord> = z.object({
     })
     .nullable(),
   marks: marksSchema.optional(),
+  applyBound: z.object({ commit: positionSchema, last: positionSchema }).optional(),
 });
 
 export function newRecord(life: string): MemberRecord {

@@ -32,6 +32,7 @@ import {
   type PeerHooks,
   type PeerNetwork,
 } from './peers.ts';
+import { RestartGuard } from './restart-guard.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
 import { checkRivals, outdated } from './stale-data-check.ts';
@@ -47,6 +48,7 @@ export class Membership implements PeerHooks {
   readonly #options: MembershipOptions;
   readonly #record: MemberRecordStore;
   readonly rollbackGuard: RollbackGuard;
+  readonly restartGuard: RestartGuard;
   #network: PeerNetwork | null = null;
   #bootstrap: Bootstrap | null = null;
   #node: RaftNode<unknown> | null = null;
@@ -76,7 +78,10 @@ export class Membership implements PeerHooks {
       record,
       endOfLog: () => this.#endOfLog(),
       send: (member, marks) => this.#sendMarks(member, marks),
+      onPeriod: () => this.restartGuard.update(options.servesLocalReads === true),
     });
+    const hasRead = (): boolean => this.#reconciler?.hasRead === true;
+    this.restartGuard = new RestartGuard({ ...options, record, hasRead });
   }
 
   /** The node's id, once it belongs to a cluster. */
@@ -170,6 +175,7 @@ export class Membership implements PeerHooks {
    */
   async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     this.#logState = stored.logState;
+    this.restartGuard.load(stored.logState);
     const memberIdentity = await loadIdentity(
       {
         ...this.#options,
@@ -259,6 +265,7 @@ export class Membership implements PeerHooks {
     if (network === null) throw new Error('the network comes before the node');
     this.#node = node;
     this.rollbackGuard.start(node);
+    this.restartGuard.start(node);
     this.onConfiguration(node.status().configuration);
     const factsOf = (member: NodeId): Partial<MemberFacts> =>
       factsFrom(member === node.id ? this.facts() : network.peerFacts(member));

@@ -17,6 +17,8 @@ export interface RollbackGuardOptions {
   readonly endOfLog: () => LogPosition | undefined;
   /** Sends the marks to a member. */
   readonly send: (member: NodeId, marks: CommitMarks) => Promise<unknown>;
+  /** Called in each period, so that other changes of the record can share the write of the marks. */
+  readonly onPeriod?: () => void;
 }
 
 /** Marks that have changed are stored this often. */
@@ -67,6 +69,7 @@ export class RollbackGuard {
   start(node: Pick<RaftNode<unknown>, 'inspect'>): void {
     this.#node = node;
     this.#cancel = every(this.#options.clock, PERIOD_MS, () => {
+      this.#options.onPeriod?.();
       if (!this.#isSaving) void this.save();
       if (++this.#periods % PERIODS_PER_SENDING === 0) this.#distribute(node.inspect());
     });

@@ -178,6 +178,6 @@ async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address:
   return who?.life === directoryId && who.place?.id === id;
 }
 
-async function requestInfo(send: StaleDataCheckOptions['send'], address: string): Promise<PeerInfo> {
+export async function requestInfo(send: StaleDataCheckOptions['send'], address: string): Promise<PeerInfo> {
   return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' })));
 }

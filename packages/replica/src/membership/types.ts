@@ -22,6 +22,8 @@ export interface ProgramTraits {
   readonly listAddsMembers: boolean;
   /** Whether a log without a member record is taken for data of release 0.1.0. Otherwise it is refused. */
   readonly adoptsLegacyData: boolean;
+  /** Whether the program answers reads without a leader, and so must know after a crash that its state is current. */
+  readonly servesLocalReads?: boolean;
   /** This node's memory for the replicated state, in bytes. Default: unknown. */
   readonly stateMemory?: number | undefined;
   /** Why a node with so much memory cannot hold the data and is not admitted; null if it can. Default: any can. */

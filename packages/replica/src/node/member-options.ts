@@ -26,6 +26,8 @@ export interface OpenStorage {
   syncMs?(): number;
   /** Free and total disk space, in bytes. Default, and null: unknown. */
   space?(): Promise<DiskSpace | null>;
+  /** @internal A file or folder that was deleted while the storage is open; null if none was. */
+  findMissing?(): Promise<string | null>;
   /** Reads everything again that is stored and yields what is wrong with it. */
   scrub?(): AsyncIterable<Error>;
   close(): Promise<void>;

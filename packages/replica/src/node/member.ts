@@ -1,9 +1,10 @@
 import {
   nodeId,
   startNode,
+  type Entry,
   type NodeEvent,
-  type NodeOptions,
   type NodeId,
+  type NodeOptions,
   type RaftNode,
   type SnapshotStore,
   type StateMachine,
@@ -19,11 +20,12 @@ import { Departure } from '../membership/orchestration/departure.ts';
 import { RejoinMonitor } from '../membership/orchestration/rejoin-monitor.ts';
 import { ScaleDownMonitor } from '../membership/orchestration/scale-down-monitor.ts';
 import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
+import { RivalMonitor } from '../membership/rival-monitor.ts';
 import { historyConflict } from '../membership/rollback-guard.ts';
 import { readStoredState, type StoredState } from '../membership/stored-state.ts';
 import type { ProgramTraits } from '../membership/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
-import type { Address } from '../util/address.ts';
+import { formatAddress, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
 import { afterSnapshotWrite } from './after-snapshot-write.ts';
 import { DiskMonitor, diskOf, withDiskReport } from './disk-monitor.ts';
@@ -100,6 +102,7 @@ export class Member<Result> {
   #node: RaftNode<Result> | null = null;
   #scrubber: Scrubber | null = null;
   #diskMonitor: DiskMonitor | null = null;
+  #rivalMonitor: RivalMonitor | null = null;
   #rejoinMonitor: RejoinMonitor | null = null;
   #scaleDownMonitor: ScaleDownMonitor | null = null;
   /** The bootstrap, while it runs in the background. */
@@ -137,6 +140,11 @@ export class Member<Result> {
   /** Null before the directory is open. */
   get snapshotStore(): SnapshotStore | null {
     return this.#storage?.snapshotStore ?? null;
+  }
+
+  /** What is wrong while a listed node runs another cluster; otherwise null. */
+  get rival(): string | null {
+    return this.#rivalMonitor?.problem ?? null;
   }
 
   get scrubber(): Scrubber | null {
@@ -209,6 +217,7 @@ export class Member<Result> {
     this.#membership?.stop();
     this.#scrubber?.stop();
     this.#diskMonitor?.stop();
+    this.#rivalMonitor?.stop();
     this.#rejoinMonitor?.stop();
     this.#scaleDownMonitor?.stop();
     this.#certificates?.stop();
@@ -220,6 +229,7 @@ export class Member<Result> {
     try {
       // A node closes its transport itself.
       await (this.#node === null ? this.#transport?.close() : this.#node.stop());
+      await this.#membership?.restartGuard.close();
     } finally {
       await this.#storage?.close();
     }
@@ -239,6 +249,7 @@ export class Member<Result> {
     const startAs = async (identity: MemberIdentity): Promise<void> => {
       const { id, founders } = identity;
       if (id !== this.#options.id) network.rename(id);
+      await this.#lookForRivals({ identity, stored, network });
       await membership.start();
       await this.#program.prepare?.({
         storage,
@@ -258,6 +269,24 @@ export class Member<Result> {
     });
     if (isAlone(this.#options)) return await bootstrapping;
     this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
+  }
+
+  async #lookForRivals({
+    identity,
+    stored,
+    network,
+  }: Pick<MemberStart, 'identity' | 'stored' | 'network'>): Promise<void> {
+    if (this.#members.size < 2) return;
+    this.#rivalMonitor = new RivalMonitor({
+      listed: new Map([...this.#members].map(([name, address]) => [name, formatAddress(address)])),
+      clock: this.#options.clock,
+      identity,
+      configuration: () => this.#node?.status().configuration ?? stored.configuration,
+      send: (address, request) => network.ask(address, request),
+      onRival: (message) => this.#options.onWarning({ component: 'peers', code: 'rival_cluster', message }),
+      onRefused: (error) => this.#giveUp(error),
+    });
+    await this.#rivalMonitor.start();
   }
 
   #followOrchestrator(membership: Membership, network: PeerNetwork): void {
@@ -287,6 +316,7 @@ export class Member<Result> {
 
   async #takePart({ storage, log, transport }: Ports, id: NodeId, voters: readonly NodeId[]): Promise<void> {
     const { clock, random, onWarning } = this.#options;
+    log.onWritten = this.#membership?.restartGuard.recheck;
     const node = await startNode({
       ...given(this.#options, RAFT_OPTIONS),
       maxCommandBytes: MAX_ENTRY_BYTES,
@@ -298,14 +328,14 @@ export class Member<Result> {
       random,
       id,
       voters,
-      committed: this.#membership?.rollbackGuard.marks.committed,
+      committed: this.#membership?.restartGuard.restored ?? this.#membership?.rollbackGuard.marks.committed,
       logStore: log,
       snapshotStore: afterSnapshotWrite(storage.snapshotStore, () =>
         this.#membership?.rollbackGuard.update(),
       ),
       transport: this.#program.wrapTransport?.(transport) ?? transport,
       stateMachine: this.#program.stateMachine,
-      applyGate: this.#program.applyGate,
+      applyGate: (entries) => this.#gate(entries),
       wrapSnapshot: this.#program.wrapSnapshot,
       onEvent: (event) => {
         if (event.type === 'warning' && event.code === 'unreadable_snapshot')
@@ -334,9 +364,16 @@ export class Member<Result> {
       });
   }
 
+  #gate(entries: readonly Entry[]): ReturnType<NonNullable<NodeOptions<Result>['applyGate']>> {
+    const count = this.#membership?.restartGuard.gate(entries) ?? entries.length;
+    if (typeof count !== 'number') return count;
+    return this.#program.applyGate?.(count < entries.length ? entries.slice(0, count) : entries) ?? count;
+  }
+
   #giveUp(error: Error): void {
     if (this.#isStopping) return;
     this.#membership?.stop();
+    this.#rivalMonitor?.stop();
     // `onRefused` reports the cause; a further error while stopping adds nothing.
     this.#node?.stop().catch(() => undefined);
     const report = (): void => this.#program.onRefused(error);

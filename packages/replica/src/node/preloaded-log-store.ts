@@ -4,6 +4,8 @@ import type { Entry, LogIndex, LogPosition, LogStore, LogWrite, StoredLog } from
 export class PreloadedLogStore implements LogStore {
   readonly #store: LogStore;
   #loaded: Promise<StoredLog> | null = null;
+  /** Called whenever an append or a reset has ended. */
+  onWritten: (() => void) | undefined;
 
   constructor(store: LogStore) {
     this.#store = store;
@@ -26,7 +28,7 @@ export class PreloadedLogStore implements LogStore {
   }
 
   append(write: LogWrite): Promise<void> {
-    return this.#store.append(write);
+    return this.#observed(this.#store.append(write));
   }
 
   compact(through: LogPosition): Promise<void> {
@@ -34,7 +36,7 @@ export class PreloadedLogStore implements LogStore {
   }
 
   reset(base: LogPosition): Promise<void> {
-    return this.#store.reset(base);
+    return this.#observed(this.#store.reset(base));
   }
 
   isSpaceLow(): boolean {
@@ -43,5 +45,10 @@ export class PreloadedLogStore implements LogStore {
 
   close(): Promise<void> {
     return this.#store.close();
+  }
+
+  #observed(write: Promise<void>): Promise<void> {
+    if (this.onWritten !== undefined) write.then(this.onWritten, this.onWritten);
+    return write;
   }
 }

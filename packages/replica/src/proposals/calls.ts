@@ -7,6 +7,7 @@ import { encodeEntry } from '../machine/entries.ts';
 import { NEWEST_FORMAT } from '../machine/format.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
+import { inCallerContext } from '../util/in-caller-context.ts';
 import { checkCallOptions, checkProposeOptions, checkSession } from './check-options.ts';
 import { LevelGate } from './level-gate.ts';
 import { PendingCalls, type Call } from './pending-calls.ts';
@@ -98,10 +99,11 @@ export class Calls<Machine extends AnyStateMachine> {
         'invalid_argument',
         `read() takes a function of the state machine, as in read((machine) => machine.value); got ${describe(query)}`,
       );
+    const bound = inCallerContext(query);
     return await this.#repeat(checkCallOptions('read', options), (node, call, again) =>
       node.read(({ ok }) => {
         if (!ok || this.#machine.isRestoring) again();
-        else if (!call.isDone) this.#query(call, query);
+        else if (!call.isDone) this.#query(call, bound);
       }),
     );
   }

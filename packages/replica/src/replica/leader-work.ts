@@ -6,6 +6,7 @@ import type { AnyStateMachine } from '../machine/types.ts';
 import type { Calls } from '../proposals/calls.ts';
 import { checkCallOptions } from '../proposals/check-options.ts';
 import { RETRY_MS, type CallNode } from '../proposals/types.ts';
+import { inCallerContext } from '../util/in-caller-context.ts';
 import type { Leadership } from './types.ts';
 
 /** One call of `whileLeader`. */
@@ -51,7 +52,7 @@ export class LeaderWork<Machine extends AnyStateMachine> {
           `whileLeader() takes a function, as in whileLeader(async ({ signal, propose }) => …); got ${describe(work)}`,
         );
       if (this.#isClosed) return resolve();
-      this.#tasks.add({ work, resolve, reject, running: null });
+      this.#tasks.add({ work: inCallerContext(work), resolve, reject, running: null });
       this.#catchUp();
     });
   }

@@ -30,6 +30,7 @@ import { ReplicaMetrics } from './replica-metrics.ts';
 import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 import type { Leadership, Replica, ReplicaMember } from './types.ts';
+import { untilReplayed } from './until-replayed.ts';
 
 /** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
 const DRAIN_MS = 2_500;
@@ -210,6 +211,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#isOpen = true;
     if (this.node === null)
       this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
+    // The program may look at `stateMachine` as soon as it has the replica.
+    else await untilReplayed(this.node, this.#clock, () => this.#stopped !== null);
   }
 
   #program(hold: StateHold): MemberProgram<Outcome> {

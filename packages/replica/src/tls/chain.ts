@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import type { DetailedPeerCertificate } from 'node:tls';
 
 /** Extended key usages (RFC 5280 §4.2.1.12). */
 export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
@@ -45,6 +46,24 @@ function markedAsTrusted(certificate: X509Certificate): string {
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n');
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${text}-----END TRUSTED CERTIFICATE-----\n`;
+}
+
+/** Whether signatures lead from another party's certificate to one of `authorities`. Node links the chain by names alone. */
+export function leadsTo(chain: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {
+  const links = new Set([chain]);
+  let issued: X509Certificate | undefined;
+  for (const link of links) {
+    const certificate = new X509Certificate(link.raw);
+    if (issued !== undefined && !isSignedBy(issued, certificate)) return false;
+    if (authorities.some((it) => it.raw.equals(link.raw) || isSignedBy(certificate, it))) return true;
+    issued = certificate;
+    if ((link.issuerCertificate as unknown) !== undefined) links.add(link.issuerCertificate);
+  }
+  return false;
+}
+
+function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
 /** A certificate that is needed for handshakes, and when it expires, in milliseconds since 1970. */

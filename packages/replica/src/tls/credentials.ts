@@ -9,7 +9,7 @@ import {
 import type { Clock } from '@seaworthy/core';
 import type { TransportTls } from '@seaworthy/transport-ws';
 
-import { certificatesIn, firstExpiry, SERVER_AUTH, type Expiry } from './chain.ts';
+import { certificatesIn, firstExpiry, leadsTo, SERVER_AUTH, type Expiry } from './chain.ts';
 import { contextOf, isBlank, type CertificateFiles } from './files.ts';
 import type { Revocations } from './revocations.ts';
 
@@ -25,6 +25,8 @@ export interface Credentials {
   readonly hasForeignLists: boolean;
   /** Why a verified certificate of another party is refused; null if it is not. */
   whyRevoked(chain: DetailedPeerCertificate): string | null;
+  /** Whether a connection may stay open whose certificate was verified with earlier files. */
+  stillTrusts(chain: DetailedPeerCertificate): boolean;
 }
 
 /** Rejects, naming the file, if one of them cannot be loaded. */
@@ -36,15 +38,25 @@ export async function loadCredentials(
   const own = certificatesIn(files.cert, 'tls.crt');
   const authorities = context.ca === undefined ? [] : certificatesIn(files.ca ?? '', 'ca.crt');
   const revocations = await revocationsIn(files.crl ?? '');
+  const whyRevoked = (chain: DetailedPeerCertificate): string | null =>
+    revocations?.whyRefused(chain, clock.wallNow()) ?? null;
+  // Thousands of connections may share a certificate, and each check of a signature blocks the event loop.
+  const trusted = new Set<string>();
   return {
     files,
-    // A resumed session holds the certificate without its chain, so a revoked intermediate authority would go unnoticed.
-    context: revocations === null ? context : { ...context, secureOptions: constants.SSL_OP_NO_TICKET },
+    // OpenSSL does not verify the certificate of a resumed session again, and keeps no chain by which the server could.
+    context: context.ca === undefined ? context : { ...context, secureOptions: constants.SSL_OP_NO_TICKET },
     certificate: own[0],
     expiry: firstExpiry(own, authorities),
     revocationsEndAt: revocations?.endsAt ?? Infinity,
     hasForeignLists: revocations?.hasListOf([...own, ...authorities].map(({ raw }) => raw)) === false,
-    whyRevoked: (chain) => revocations?.whyRefused(chain, clock.wallNow()) ?? null,
+    whyRevoked,
+    stillTrusts: (chain) => {
+      if (authorities.length > 0 && !trusted.has(chain.fingerprint256) && !leadsTo(chain, authorities))
+        return false;
+      trusted.add(chain.fingerprint256);
+      return whyRevoked(chain) === null;
+    },
   };
 }
 
@@ -73,6 +85,7 @@ export function transportTls(
       },
     },
     isOptional,
+    keeps: (chain) => credentials.stillTrusts(chain),
     // The same authority may have signed client certificates, which must not admit a peer.
     admits: (certificate) =>
       certificate.ext_key_usage?.includes(SERVER_AUTH) === true && whyRevoked(certificate) === null,

@@ -47,7 +47,7 @@ describe('a server', () => {
     await run.until('n2 stops', () => run.node(2).state === 'refused');
   });
 
-  it('serves no watch until it has applied its own admission (isReplaying)', async () => {
+  it('serves no watch until it has applied its own admission', async () => {
     // With one entry in each message, the new node applies the log in several steps.
     const run = await ScriptedRun.start({ spares: 1, changedBy: 'operators', maxAppendBytes: 1 });
     const appliedOn = (node: number): number => run.node(node).process?.node?.status().applied ?? 0;
@@ -61,7 +61,7 @@ describe('a server', () => {
     await run.until('n2 replays the writes', () => appliedOn(2) >= 10 && appliedOn(2) <= beforeAdmission);
     expect(await firstReplyToWatch(run, run.node(2))).toMatchObject({
       ok: false,
-      refusal: { message: expect.stringContaining('up to its own admission') as string },
+      refusal: { message: expect.stringContaining('has not caught up') as string },
     });
     await run.settle();
     expect(await firstReplyToWatch(run, run.node(2))).toMatchObject({ ok: true });

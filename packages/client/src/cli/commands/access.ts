@@ -12,7 +12,7 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
     .addHelpText(
       'after',
       '\nTo protect a cluster: create a user with the role root, then turn access control on:\n' +
-        '  seaworthy user set admin --role root\n  seaworthy access on\n' +
+        '  seaworthy user set admin --role root\n  seaworthy access on --strict\n' +
         'From then on, use --user admin, or SEAWORTHY_TOKEN.',
     );
   access
@@ -22,7 +22,11 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
   access
     .command('on')
     .description('require a user with the matching permission for every request')
-    .action(async () => report(context, await context.client().access.enable(callOptions(context))));
+    .option('--strict', 'also require rights to compact, and to list and renew leases')
+    .option('--no-strict', 'let every user compact, and list and renew leases')
+    .action(async ({ strict }: { readonly strict?: boolean }) =>
+      report(context, await context.client().access.enable({ ...callOptions(context), strict })),
+    );
   access
     .command('off')
     .description('allow every request without credentials')
@@ -33,8 +37,9 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
 }
 
 function report(context: CommandContext, status: AccessStatus): void {
-  const { enabled, user } = status;
-  const who = enabled ? `; you are ${user ?? 'unknown'}` : '; every client has full access';
+  const { enabled, strict, user } = status;
+  const rules = strict === true ? ', with the strict rules' : '';
+  const who = enabled ? `${rules}; you are ${user ?? 'unknown'}` : '; every client has full access';
   context.printer().result(`access control is ${enabled ? 'on' : 'off'}${who}`, status);
 }
 

@@ -245,3 +245,15 @@ describe('elect', () => {
     expect(stdout.match(/one leads|two leads/g)).toEqual(['one leads', 'two leads']);
   });
 });
+
+it('lock --timeout 0 runs the command if the lock is free, and exits with 3 if it is taken', async () => {
+  const attempt = () => kv.cli('lock', '--timeout', '0', 'job', '--', 'sh', '-c', 'exit 7');
+  expect((await attempt()).code).toBe(7);
+  const end = join(folder, 'end');
+  const holder = kv.cli('lock', 'job', '--', ...script('', `until [ -e ${end} ]; do sleep 0.01; done`));
+  await begun();
+  expect(await attempt()).toMatchObject({ code: 3, stdout: expect.stringContaining('is taken') as string });
+  writeFileSync(end, '');
+  await holder;
+  expect((await kv.cli('get', '--timeout', '0', 'k')).code).toBe(2);
+});

@@ -4,7 +4,7 @@ import { messageOf, SeaworthyError } from '../../errors.ts';
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { Lock, LockOptions } from '../../keys/lock.ts';
 import { untilInterrupted } from '../interruption.ts';
-import { UsageError } from '../io.ts';
+import { EXIT, UsageError } from '../io.ts';
 import { describeBytes } from '../output/printer.ts';
 import { inLine, printable, quoted } from '../output/safe-text.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
@@ -32,7 +32,8 @@ export function addLockCommands(program: Command, context: CommandContext): void
       '\nWaits until the lock is free, or for --timeout. The command gets SEAWORTHY_LOCK_KEY and\n' +
         'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder. It is ended if the lock is lost.\n' +
         'The lock is freed when the command and all processes that it started have ended.\n' +
-        '\nExit codes: that of the command; 126 or 127 if it cannot be run; 1 no lock, or lost; 130 interrupted.',
+        '\nExit codes: that of the command; 126 or 127 if it cannot be run; 1 no lock, or lost; 130 interrupted.\n' +
+        'With --timeout 0 it does not wait, and exits with 3 if the lock is taken.',
     )
     .action((name: string, command: readonly string[], { ttl }: TtlFlag) =>
       lock(context, name, command, ttl),
@@ -124,13 +125,13 @@ async function withLock(
   const line = new TerminalLine(context.stderr);
   try {
     line.show(`waiting for ${quoted(name)}`);
-    const limitMs = context.timeoutMs();
-    // The wait outlasts outages, so a wrong endpoint must be reported before it.
-    const beganAt = performance.now();
-    await context.client().ready({ signal: stop.signal });
-    const timeoutMs = limitMs && Math.max(1, Math.ceil(limitMs - (performance.now() - beganAt)));
-    const lock = await context.client().lock(name, { ...options, timeoutMs, signal: stop.signal });
+    const lock = await acquire(context, name, { ...options, signal: stop.signal });
     line.clear();
+    if (lock === null) {
+      context.printer().result(`${quoted(name)} is taken`, { name, taken: true });
+      context.exit(EXIT.no);
+      return;
+    }
     held = { lock, stop: stop.signal, receive: undefined };
     try {
       await use(held);
@@ -146,6 +147,17 @@ async function withLock(
     line.clear();
     ignoreSignals();
   }
+}
+
+/** Null if the lock is taken and the user does not want to wait. */
+async function acquire(context: CommandContext, name: string, options: LockOptions): Promise<Lock | null> {
+  const limitMs = context.timeoutMs();
+  // The wait outlasts outages, so a wrong endpoint must be reported before it.
+  const beganAt = performance.now();
+  await context.client().ready({ signal: options.signal });
+  if (limitMs === 0) return await context.client().tryLock(name, options);
+  const timeoutMs = limitMs && Math.max(1, Math.ceil(limitMs - (performance.now() - beganAt)));
+  return await context.client().lock(name, { ...options, timeoutMs });
 }
 
 /** Holds a lock until a signal comes. */

@@ -59,7 +59,7 @@ function connect(
       handlers.onProgress?.();
     });
   // `ws` always closes after an error, and an error without a listener would end the process.
-  socket.on('error', (error) => (failure ??= error));
+  socket.on('error', (error) => (failure ??= explain(error)));
   socket.on('close', (code) => {
     if (silent) return;
     silent = true;
@@ -84,6 +84,12 @@ function connect(
       socket.terminate();
     },
   };
+}
+
+/** A node answers 404 to a handshake from which a proxy has removed the header `Upgrade`, as nginx does by default. */
+function explain(cause: Error): Error {
+  if (!cause.message.endsWith('response: 404')) return cause;
+  return new Error(`${cause.message}; if this is a proxy, let it pass WebSocket upgrades on`, { cause });
 }
 
 /** The server's pings wait behind a long answer, so the client sends pongs unasked meanwhile (RFC 6455 §5.5.3). */

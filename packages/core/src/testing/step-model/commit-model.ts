@@ -46,6 +46,8 @@ export class CommitModel {
 
 /** Only what this very message has shown to agree with the leader's log. */
 function mostAsFollower(step: Step, log: LogModel): number {
+  // Only the checks of the whole cluster know what was committed before this node's start.
+  if (step.input.type === 'replay') return step.before.last;
   const { input, before } = step;
   if (input.type === 'snapshot-offered' || input.type === 'snapshot-received') return input.meta.index;
   const append = received(step, 'append-request');

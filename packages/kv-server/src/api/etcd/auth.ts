@@ -44,9 +44,10 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
       onlyHeader,
       change((_, { caller }) => accounts.enable(caller, false)),
     ),
-    AuthStatus: unary(nothing, messages.authStatusResponse, () => {
+    AuthStatus: unary(nothing, messages.authStatusResponse, async (_, call) => {
+      await asEtcd(store, call, () => store.service.privileges.requireCurrent());
       const { isOn, revision } = store.machine.access;
-      return Promise.resolve(header({ enabled: isOn, authRevision: revision + 1 }));
+      return header({ enabled: isOn, authRevision: revision + 1 });
     }),
     Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, call) =>
       header({

@@ -89,6 +89,15 @@ export async function asEtcd<Result>(
   }
 }
 
+/** Admits a call that reads the status, members or alarms. Only the strict rules demand a login for that. */
+export async function admitInspection(store: EtcdStore, call: CallContext): Promise<void> {
+  const { privileges } = store.service;
+  await asEtcd(store, call, async () => {
+    await privileges.requireCurrent();
+    if (store.machine.access.isStrict) await privileges.requireUser(call.caller);
+  });
+}
+
 /** An attempt that waits for a leader must not be made after the client's deadline. */
 function unlessCancelled<Result>(
   { isCancelled }: CallContext,
@@ -124,6 +133,7 @@ export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly
   const { memberListResponse, memberRequest } = messages;
   return {
     MemberList: unary(messages.memberListRequest, memberListResponse, async ({ linearizable }, call) => {
+      await admitInspection(store, call);
       if (linearizable)
         await asEtcd(store, call, async () => {
           const why = await probeRead(store.service, false);

@@ -247,5 +247,7 @@ function answerInLines(
       backpressure.close();
     },
   });
-  return new Response(body, { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } });
+  // By default, nginx would hold the messages back until its buffer is full.
+  const unbuffered = { 'cache-control': 'no-store', 'x-accel-buffering': 'no' };
+  return new Response(body, { headers: { 'content-type': 'application/json', ...unbuffered } });
 }

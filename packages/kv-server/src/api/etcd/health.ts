@@ -2,6 +2,7 @@ import type { Hono } from 'hono';
 
 import type { Check } from '../../health/status.ts';
 import { probeRead } from '../../service/probe-read.ts';
+import { NOT_CURRENT } from '../../service/refusals.ts';
 import { etcdVersionsAt } from '../../version.ts';
 import type { EtcdAlarms } from './alarms.ts';
 import type { EtcdStore } from './store.ts';
@@ -57,7 +58,7 @@ export class EtcdHealth {
         if (why !== null) return new Response(`[-]${name} failed: ${why}\n`, { status: 503 });
         return new Response(req.query('verbose') === undefined ? 'ok\n' : `[+]${name} ok\nok\n`);
       });
-    addCheck('livez', 'serializable_read', () => this.#whyNoRead(true));
+    addCheck('livez', 'serializable_read', () => this.#whyNotLive());
     addCheck('readyz', 'serializable_read', () => this.#whyNoRead(true));
     addCheck('readyz', 'linearizable_read', () => this.#whyNoRead(false));
     addCheck('readyz', 'non_learner', () => (isVoter() ? null : 'not supported for learner'));
@@ -70,7 +71,7 @@ export class EtcdHealth {
     const { store, alarms, readiness } = this.#options;
     if (!serializable && store.service.leader === null) return 'RAFT NO LEADER';
     // The read comes first, so that this member has applied the alarms that were acknowledged.
-    const why = await this.#whyNoRead(serializable);
+    const why = await (serializable ? this.#whyNotLive() : this.#whyNoRead(false));
     const alarm = alarms.all.find(({ kind }) => !excluded.includes(kind));
     if (alarm !== undefined) return `ALARM ${alarm.kind}`;
     if (why !== null) return `RANGE ERROR:${why}`;
@@ -78,6 +79,12 @@ export class EtcdHealth {
       ? undefined
       : readiness().find(({ name, ok }) => !ok && BEYOND_READS.has(name));
     return failed === undefined ? null : `${failed.name}: ${failed.detail}`;
+  }
+
+  /** A server that waits for a majority is alive: a restart would not help it. */
+  async #whyNotLive(): Promise<string | null> {
+    const why = await this.#whyNoRead(true);
+    return why === NOT_CURRENT.message ? null : why;
   }
 
   #whyNoRead(serializable: boolean): Promise<string | null> {

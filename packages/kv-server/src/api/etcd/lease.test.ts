@@ -28,13 +28,31 @@ it('renews leases that arrive together in few transactions, and answers each in 
 });
 
 it('acknowledges no renewal that is not committed', async () => {
-  const { node, outgoing, incoming, respond } = await setUp();
+  const { clock, node, outgoing, incoming, respond } = await setUp();
   node.held = true;
   for (const ID of [7, 8]) incoming.onMessage({ ID });
   await respond();
   node.error = notLeader('n2');
   node.release();
   await respond();
+  clock.advance(7_000);
+  await respond();
   expect(outgoing.send).not.toHaveBeenCalled();
   expect(outgoing.fail.mock.calls).toMatchObject([[{ code: 'unavailable' }]]);
+});
+
+it('keeps its stream through an election, and then answers every renewal in order', async () => {
+  const { clock, node, outgoing, incoming, respond } = await setUp();
+  node.error = notLeader('n2');
+  for (const ID of [7, 8]) {
+    incoming.onMessage({ ID });
+    await respond();
+    clock.advance(1_000);
+  }
+  node.error = null;
+  await respond();
+  clock.advance(100);
+  await respond();
+  expect(outgoing.fail).not.toHaveBeenCalled();
+  expect(outgoing.send.mock.calls).toMatchObject([[{ ID: 7 }], [{ ID: 8 }]]);
 });

@@ -1,4 +1,5 @@
 import type { Outcome } from '@seaworthy/client/wire';
+import { pause } from '@seaworthy/replica/internal';
 
 import {
   stream,
@@ -9,8 +10,10 @@ import {
   type Outgoing,
 } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { only } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
+import { RETRY_MS, TIMEOUT_MS } from './execution.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';
 import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
@@ -20,6 +23,10 @@ const MIN_SECONDS = 2;
 const MAX_SECONDS = 9_000_000_000;
 /** Renewals in one transaction. Load shedding counts it as one write, so it must stay cheap. */
 const MAX_RENEWALS = 64;
+/** As in etcd, a client that asks for a leader waits only this long for one, and then tries another member. */
+const REQUIRED_LEADER_MS = 3_000;
+/** A stream fails when more of its transactions than this wait for a leader. */
+const MAX_WAITING = 4_096;
 
 type Lease = Extract<Outcome, { did: 'lease' }>;
 
@@ -115,12 +122,17 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<object>;
   readonly #call: CallContext;
+  readonly #patienceMs: number;
+  #waiting = 0;
+  #isOver = false;
   #gathered: Int[] = [];
   #answered: Promise<void> = Promise.resolve();
 
   constructor(store: EtcdStore, outgoing: Outgoing<object>, call: CallContext) {
     this.#store = store;
     this.#outgoing = outgoing;
+    this.#patienceMs = call.needsLeader ? REQUIRED_LEADER_MS : TIMEOUT_MS;
+    // The stream retries by itself, also where the outcome is unknown: a renewal may run twice.
     this.#call = { ...pastLogin(call), needsLeader: true };
     store.checkLeader(call);
   }
@@ -141,7 +153,7 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
     if (ids.length === 0) return;
     this.#gathered = [];
     const before = this.#answered;
-    this.#answered = renew(this.#store, ids, this.#call).then(
+    this.#answered = this.#renew(ids, before).then(
       async (leases) => {
         await before;
         const header = this.#store.header();
@@ -149,11 +161,33 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
           this.#outgoing.send({ header, ID: ids[at], TTL: secondsOf(ttlMs) }),
         );
       },
-      (error: unknown) => this.#outgoing.fail(error),
+      (error: unknown) => {
+        this.#isOver = true;
+        this.#outgoing.fail(error);
+      },
     );
   }
 
+  /** Outlasts an election. Only the first renewal of the stream polls for a leader; the others wait for those `before`. */
+  async #renew(ids: readonly Int[], before: Promise<void>): Promise<readonly Lease[]> {
+    const { clock, service } = this.#store;
+    const endsAt = clock.monotonicNow() + this.#patienceMs;
+    const mayWait = (): boolean => !this.#isOver && !service.stopping && clock.monotonicNow() < endsAt;
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await renew(this.#store, ids, this.#call);
+      } catch (error) {
+        const isTransient = error instanceof GrpcError && error.code === 'unavailable';
+        if (!isTransient || !mayWait() || this.#waiting >= MAX_WAITING) throw error;
+        this.#waiting++;
+        await (isFirst ? before : pause(clock, RETRY_MS));
+        this.#waiting--;
+        if (this.#isOver) throw error;
+      }
+    }
+  }
+
   onGone(): void {
-    return undefined;
+    this.#isOver = true;
   }
 }

@@ -8,7 +8,7 @@ import { etcdVersionsAt } from '../../version.ts';
 import { stream, unary, type CallContext, type Method } from '../grpc/method.ts';
 import { only } from '../shared/store-calls.ts';
 import type { EtcdAlarms } from './alarms.ts';
-import type { EtcdMembers } from './cluster.ts';
+import { admitInspection, type EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
@@ -32,7 +32,8 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
   const { store, members, alarms, backups } = options;
   const { machine, service } = store;
   return {
-    Status: unary(messages.nothing, messages.statusResponse, () => {
+    Status: unary(messages.nothing, messages.statusResponse, async (_, call) => {
+      await admitInspection(store, call);
       const status = options.status();
       if (status === null) throw etcdError('unavailable', 'server stopped');
       const errors = [
@@ -42,7 +43,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         ),
       ];
       const versions = etcdVersionsAt(machine.level);
-      return Promise.resolve({
+      return {
         header: store.header(),
         version: versions.server,
         storageVersion: versions.cluster,
@@ -56,9 +57,10 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         raftAppliedIndex: machine.lastIndex,
         errors,
         isLearner: !status.voters.includes(status.node),
-      });
+      };
     }),
     Alarm: unary(messages.alarmRequest, messages.alarmResponse, async (request, call) => {
+      await admitInspection(store, call);
       const found = await alarms.answer(request, call);
       return {
         header: store.header(),

@@ -223,16 +223,76 @@ it('refuses a watch on a key that is too long before it keeps it', () => {
   ]);
 });
 
-it('takes watches on a stream until memory is exhausted', () => {
+it('takes watches on a stream until memory is exhausted', async () => {
   const { store } = setUp();
   // The watches need not begin.
-  vi.spyOn(store, 'query').mockReturnValue(new Promise(() => undefined));
+  vi.spyOn(store, 'query').mockRejectedValue(etcdError('internal', 'not begun'));
   const heard = outgoing<WatchResponse>();
   const stream = new WatchStream(store, heard, ANONYMOUS);
   const request = watchRequest.complete({ create_request: { key: KEY } });
   for (let count = 0; count <= 16_384; count++) stream.onMessage(request);
-  expect(heard.send).not.toHaveBeenCalled();
   vi.spyOn(store.headroom, 'isExhausted', 'get').mockReturnValue(true);
   stream.onMessage(request);
-  expect(heard.send.mock.lastCall?.[0].cancel_reason).toContain('--memory-bytes');
+  await new Promise(setImmediate);
+  const reasons = heard.send.mock.calls.map(([{ cancel_reason }]) => cancel_reason);
+  expect(reasons.findIndex((reason) => reason?.includes('--memory-bytes'))).toBe(16_385);
+});
+
+describe('with access control', () => {
+  const call = { ...ANONYMOUS, caller: { ...ANONYMOUS.caller, authorization: 'Bearer id.secret' } };
+  const token = {
+    do: 'add-token',
+    id: 'id',
+    user: 'app',
+    hash: hashOfSecret('secret'),
+    ttlMs: null,
+    note: '',
+  } as const;
+
+  /** The user app may read the keys from k on. */
+  async function withUser() {
+    const etcd = setUp();
+    const { done, service } = etcd;
+    const permissions = [{ key: KEY.toString('base64'), end: '', read: true, write: false }];
+    await done(service.privileges.change(null, { do: 'create-root', password: '' }));
+    await done(service.privileges.change(null, { do: 'set-role', name: 'app', permissions }));
+    await done(service.privileges.change(null, { do: 'set-user', name: 'app', roles: ['app'] }));
+    return etcd;
+  }
+
+  it('answers the requests of a stream in their order', async () => {
+    const { store, service, done, respond } = await withUser();
+    await done(service.privileges.change(null, token));
+    const heard = outgoing<WatchResponse>();
+    const stream = new WatchStream(store, heard, call);
+    for (const request of [
+      { create_request: { key: Buffer.from('denied') } },
+      { create_request: { key: KEY, range_end: Buffer.from('l'), watch_id: 7 } },
+      { create_request: { key: KEY, range_end: Buffer.from('a') } },
+      { create_request: { key: KEY, watch_id: 8 } },
+      { cancel_request: { watch_id: 8 } },
+    ])
+      stream.onMessage(watchRequest.complete(request));
+    await respond();
+    expect(heard.send.mock.calls.flat()).toMatchObject([
+      { cancel_reason: expect.stringContaining('permission denied') as string },
+      { watch_id: 7, created: true },
+      { cancel_reason: 'mvcc: watcher range is empty' },
+      { watch_id: 8, created: true },
+      { watch_id: 8, canceled: true },
+    ]);
+  });
+
+  it('lets a follower accept a token that it has not applied yet, also for a serializable read', async () => {
+    const { store, service, node, done, respond } = await withUser();
+    node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+    node.held = true;
+    const issued = service.privileges.change(null, token);
+    await respond();
+    const read = store.execute({ op: 'get', key: KEY, serializable: true }, call);
+    await respond();
+    node.release();
+    await done(issued);
+    expect(await done(read)).toMatchObject({ current: null });
+  });
 });

@@ -14,6 +14,7 @@ import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
 import { errorOf, etcdError, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
+import { OrderedAnswers } from './ordered-answers.ts';
 import { MAX_ANSWER_BYTES } from './range.ts';
 import { isReversed, isTransient, pastLogin, rangeOf, type EtcdStore } from './store.ts';
 import { WatchResponses } from './watch-responses.ts';
@@ -73,6 +74,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   readonly #admitted: CallContext;
   readonly #watchers = new Map<Int, Watcher>();
   readonly #maxRetries: number;
+  /** A `created` answer names no key, so clients pair it with its request by their order. */
+  readonly #answers = new OrderedAnswers((error) => this.#outgoing.fail(error));
   #nextId = 0;
   #progressWanted = false;
   #isOver = false;
@@ -92,7 +95,10 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
-    if (create_request !== undefined) this.#create(create_request);
+    // Refusals that wait for their turn take memory too.
+    if (this.#answers.waiting > this.#watchers.size + ASSURED_WATCHERS && this.#store.headroom.isExhausted)
+      this.#outgoing.fail(etcdError('resourceExhausted', `too many requests: ${NO_MEMORY}`));
+    else if (create_request !== undefined) this.#create(create_request);
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
     else if (progress_request !== undefined && !this.#progressWanted) {
       this.#progressWanted = true;
@@ -140,12 +146,19 @@ export class WatchStream implements Incoming<WatchRequest> {
       retries: 0,
     };
     this.#watchers.set(id, watcher);
-    this.#begin(watcher).catch((error: unknown) => {
-      if (!(error instanceof GrpcError)) return this.#outgoing.fail(error);
-      if (!this.#watchers.delete(id)) return;
-      if (error.code === 'unavailable') this.#outgoing.fail(error);
-      else this.#refuse(reasonOf(error));
-    });
+    this.#answers.add(
+      this.#admit(range).then(
+        ({ revision }) => this.#begin.bind(this, watcher, revision),
+        (error: unknown) => this.#deny.bind(this, watcher, error),
+      ),
+    );
+  }
+
+  #deny(watcher: Watcher, error: unknown): void {
+    if (this.#isOver) return;
+    if (!(error instanceof GrpcError) || error.code === 'unavailable') return this.#outgoing.fail(error);
+    if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
+    this.#sendRefusal(reasonOf(error));
   }
 
   #chooseId(): number {
@@ -154,6 +167,10 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   #refuse(reason: string): void {
+    this.#answers.add(() => this.#sendRefusal(reason));
+  }
+
+  #sendRefusal(reason: string): void {
     const header = this.#store.header();
     this.#outgoing.send({ header, watch_id: NO_ID, created: true, canceled: true, cancel_reason: reason });
   }
@@ -171,8 +188,10 @@ export class WatchStream implements Incoming<WatchRequest> {
    * current revision.
    */
   async #admit(range: KeyRange): Promise<Done> {
+    const firstLeader = this.#firstLeader();
+    if (firstLeader !== null) await firstLeader;
     const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
-    const query = this.#store.machine.access.isOn ? only(probe) : only();
+    const query = this.#store.machine.access.isOn || !this.#store.service.isCurrent ? only(probe) : only();
     try {
       return await this.#store.query(query, true, this.#call);
     } catch (error) {
@@ -182,17 +201,14 @@ export class WatchStream implements Incoming<WatchRequest> {
     }
   }
 
-  async #begin(watcher: Watcher): Promise<void> {
-    const { range, request, id } = watcher;
-    const firstLeader = this.#firstLeader();
-    if (firstLeader !== null) await firstLeader;
-    const { revision } = await this.#admit(range);
-    if (this.#watchers.get(id) !== watcher) return;
+  #begin(watcher: Watcher, revision: number): void {
+    const { request, id } = watcher;
+    if (this.#isOver) return;
     const start = Math.min(Number(request.start_revision), Number.MAX_SAFE_INTEGER);
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
     const deliveredUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(deliveredUpTo), watch_id: id, created: true });
-    this.#open(watcher);
+    if (this.#watchers.get(id) === watcher) this.#open(watcher);
   }
 
   #open(watcher: Watcher): void {
@@ -291,7 +307,9 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (watcher === undefined) return;
     this.#watchers.delete(id);
     watcher.open?.end();
-    this.#outgoing.send({ header: this.#store.header(), watch_id: id, canceled: true });
+    this.#answers.add(() =>
+      this.#outgoing.send({ header: this.#store.header(), watch_id: id, canceled: true }),
+    );
   }
 
   /**
@@ -300,6 +318,8 @@ export class WatchStream implements Incoming<WatchRequest> {
    */
   #sendProgress(): void {
     if (this.#isOver) return;
+    if (!this.#store.service.isCurrent)
+      return void this.#store.clock.schedule(RETRY_MS, () => this.#sendProgress());
     const newest = this.#store.machine.revision;
     let [revision, furthest] = [newest, 0];
     for (const { open, since } of this.#watchers.values()) {

@@ -68,7 +68,8 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     CHANGE_ERRORS,
     { ...body(schemas.accessBody), ...ok(schemas.accessAnswer) },
     async (caller, context) => {
-      await accounts.enable(caller, (await read(context, schemas.accessBody)).enabled);
+      const { enabled, strict } = await read(context, schemas.accessBody);
+      await accounts.enable(caller, enabled, strict);
       return await show(caller);
     },
   );

@@ -12,6 +12,7 @@ const name = z
 export const accessAnswer = z
   .object({
     enabled: z.boolean().openapi({ description: 'Whether requests need an authorized user.' }),
+    strict: z.boolean().optional().openapi({ description: 'True while the strict rules apply.' }),
     user: z
       .string()
       .nullable()
@@ -19,7 +20,15 @@ export const accessAnswer = z
   })
   .openapi('Access');
 
-export const accessBody = z.strictObject({ enabled: z.boolean() }).openapi('AccessChange');
+export const accessBody = z
+  .strictObject({
+    enabled: z.boolean(),
+    strict: z.boolean().optional().openapi({
+      description: 'Whether compacting, and listing and renewing leases, need rights. Default: unchanged.',
+    }),
+  })
+  .refine(({ enabled, strict }) => enabled || strict === undefined, 'strict needs enabled to be true')
+  .openapi('AccessChange');
 
 const user = z.object({
   name: z.string(),

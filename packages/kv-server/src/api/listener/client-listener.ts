@@ -10,7 +10,6 @@ import { type AddressInfo, Server as NetServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
-import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { type Clock, systemClock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
@@ -40,13 +39,14 @@ import { Acceptor, MAX_REJECTING } from './acceptor.ts';
 import { ClientRequest } from './client-request.ts';
 import { createHealthServer } from './health-server.ts';
 import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
+import { isHealthCheck, requestListener, type Fetch } from './request-listener.ts';
 
 export interface ClientListenerOptions {
   readonly host: string;
   /** 0 takes any free port. */
   readonly port: number;
   /** `bindings.incoming`: the request as Node has it, which a `fetch` of Hono takes as its environment. */
-  readonly fetch: (request: Request, bindings: HttpBindings) => Response | Promise<Response>;
+  readonly fetch: Fetch;
   readonly native: NativeApi;
   /** Serves the WebSockets of the live page. Default: none. */
   readonly live?: LiveSockets | undefined;
@@ -197,10 +197,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     scheduler = options.backlog ?? clock,
   } = options;
   const acceptor = new Acceptor(clock, maxConnections);
-  // Replacing the global Request and Response would affect a program that embeds this server.
-  const listen = getRequestListener((request, bindings) => options.fetch(request, bindings as HttpBindings), {
-    overrideGlobalObjects: false,
-  });
+  const listen = requestListener((request, bindings) => options.fetch(request, bindings));
   const unreadBodies = new UnreadBodies(clock, scheduler);
   const priority = new AcceptPriority(clock);
   const readThrottle = new ReadThrottle(clock);
@@ -218,9 +215,9 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     if (options.origins?.answerPreflight(request, response) === true) return;
     const refused = options.refuse?.(request) ?? null;
     if (refused !== null) answerAtOnce(response, refused);
-    else if (isHealthCheck(request)) void listen(request, response);
-    else
-      (creditOf(request.socket).isLight ? lightQueue : bulkQueue).take(() => void listen(request, response));
+    // Health checks bypass the queues: a supervisor that gets no response for a second may restart the server.
+    else if (isHealthCheck(request)) listen(request, response);
+    else (creditOf(request.socket).isLight ? lightQueue : bulkQueue).take(() => listen(request, response));
   };
   const server = createServerFor(options.tls, {
     headersTimeout: HEADERS_TIMEOUT_MS,
@@ -325,13 +322,6 @@ function acceptAt(
     );
   });
   server.on('drop', () => acceptor.turnedAway++);
-}
-
-/**
- * Health checks bypass the queues: a supervisor that gets no response for a second may restart the server.
- */
-function isHealthCheck({ url }: IncomingMessage): boolean {
-  return url !== undefined && /^\/(?:(?:livez|readyz)(?:\/\w+)?|health)(?:\?|$)/.test(url);
 }
 
 function answerAtOnce(response: ServerResponse, { status, headers, body }: HttpError): void {

@@ -1,4 +1,4 @@
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 
 import type { AuditRecord } from '../../service/auth/audit.ts';
 import { LogOutput } from './log-output.ts';
@@ -24,6 +24,16 @@ export class AuditFile {
   write({ time, ...record }: AuditRecord): void {
     const line = { time: new Date(time).toISOString(), ...record };
     this.#output.write(`${JSON.stringify(line)}\n`);
+  }
+
+  /** Why lines are being lost; null if they are not. */
+  failure(): string | null {
+    try {
+      const stats = fstatSync(this.#descriptor);
+      return stats.isFile() && stats.nlink === 0 ? 'its file was deleted' : this.#output.failure;
+    } catch (error) {
+      return String(error);
+    }
   }
 
   /** Reopens the path after log rotation. */

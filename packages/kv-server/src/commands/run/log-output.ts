@@ -29,6 +29,11 @@ export class LogOutput {
     return new LogOutput((bytes) => writeSync(descriptor, bytes));
   }
 
+  /** Why the last line was dropped; null if it was written. */
+  get failure(): string | null {
+    return this.#dropped === 0 ? null : this.#reason;
+  }
+
   write(line: string): void {
     try {
       this.#writeAll(Buffer.from(this.#isBroken ? `\n${line}` : line));

@@ -145,7 +145,9 @@ class Daemon {
     const audit = auditLog === null ? null : (this.#audit ??= this.#openAudit(auditLog));
     const server = await startOrRestore(this.#logger, {
       ...options,
-      ...(audit === null ? {} : { audit: { write: (record) => audit.write(record), reads } }),
+      ...(audit === null
+        ? {}
+        : { audit: { write: (record) => audit.write(record), failure: () => audit.failure(), reads } }),
       ...(this.#hasEphemeralPort() ? {} : { advertiseClients }),
       ...(discover === null
         ? {}

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { Access, type Token } from './access.ts';
+import { Access } from './access.ts';
+import type { Token } from './tokens.ts';
 
 const token = { user: 'ann', hash: '', note: '' } as const;
 const add = (id: string, password?: string) =>

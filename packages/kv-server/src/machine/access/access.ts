@@ -12,6 +12,7 @@ import {
   type PermissionText,
 } from './changes.ts';
 import { Rights } from './rights.ts';
+import { Tokens, type Token } from './tokens.ts';
 
 /** The built-in role that allows everything. Its permissions cannot be changed. */
 export const ROOT = 'root';
@@ -22,20 +23,10 @@ export interface User {
   readonly roles: string[];
 }
 
-/** A bearer token that authenticates a user. */
-export interface Token {
-  readonly user: string;
-  readonly hash: string;
-  /** The expiry in log time; null if the token never expires. */
-  readonly endsAt: number | null;
-  readonly note: string;
-  /** The token was issued for a password and is revoked when that changes. Its client can log in again. */
-  readonly isLogin?: true | undefined;
-}
-
 const named = <Value extends z.ZodType>(value: Value) => z.array(z.tuple([z.string(), value]));
 const state = z.strictObject({
   isOn: z.boolean(),
+  isStrict: z.literal(true).optional(),
   revision: z.int(),
   users: named(z.strictObject({ password: z.string().nullable(), roles: z.array(z.string()) })),
   roles: named(z.array(permission)),
@@ -54,31 +45,35 @@ const state = z.strictObject({
 export type CapturedAccess = z.infer<typeof state>;
 
 /**
- * The limit for each of users, roles and tokens, which every replica keeps in memory and in each snapshot's
- * header.
+ * The limit for each of users, roles, tokens and logins, which every replica keeps in memory and in each
+ * snapshot's header.
  */
 const MAX_NAMES = 10_000;
+/** Below this level, logins count as tokens, and the oldest of any user makes room. */
+const FAIR_LOGINS_LEVEL = 6;
 
 /** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */
 export class Access {
   #isOn = false;
+  #isStrict = false;
   /** The number of changes so far. */
   #revision = 0;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, PermissionText[]>();
-  readonly #tokens = new Map<string, Token>();
+  readonly #tokens = new Tokens();
   /** A cache of each user's effective rights, cleared when a user or role changes. */
   readonly #rights = new Map<string, Rights>();
 
   /** Throws if `captured` is not a result of {@link capture}. */
   static restore(captured: unknown): Access {
     const access = new Access();
-    const { isOn, revision, users, roles, tokens } = state.parse(captured);
+    const { isOn, isStrict = false, revision, users, roles, tokens } = state.parse(captured);
     access.#isOn = isOn;
+    access.#isStrict = isStrict;
     access.#revision = revision;
     for (const [name, user] of users) access.#users.set(name, user);
     for (const [name, permissions] of roles) access.#roles.set(name, permissions);
-    for (const [id, token] of tokens) access.#tokens.set(id, token);
+    for (const [id, token] of tokens) access.#tokens.add(id, token);
     return access;
   }
 
@@ -88,15 +83,21 @@ export class Access {
       [...map].sort(([a], [b]) => (a < b ? -1 : 1));
     return {
       isOn: this.#isOn,
+      ...(this.#isStrict && { isStrict: true }),
       revision: this.#revision,
       users: sorted(this.#users),
       roles: sorted(this.#roles),
-      tokens: sorted(this.#tokens),
+      tokens: sorted(this.tokens),
     };
   }
 
   get isOn(): boolean {
     return this.#isOn;
+  }
+
+  /** Whether compacting, and listing and renewing leases, need rights, as they do in etcd since 3.6.9. */
+  get isStrict(): boolean {
+    return this.#isStrict;
   }
 
   get revision(): number {
@@ -112,7 +113,7 @@ export class Access {
   }
 
   get tokens(): ReadonlyMap<string, Token> {
-    return this.#tokens;
+    return this.#tokens.all;
   }
 
   /** What a user may do; null where there is no such user. */
@@ -133,9 +134,9 @@ export class Access {
     now: number,
     level: number,
   ): void {
-    if (level >= 4 && change.do === 'add-token') this.#evictTokens(now, level);
+    if (level >= 4 && level < FAIR_LOGINS_LEVEL && change.do === 'add-token') this.#evictTokens(now, level);
     if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
-    this.#make(change, now);
+    this.#make(change, now, level);
     this.#dropExpired(now, level);
     this.#revision++;
   }
@@ -145,14 +146,8 @@ export class Access {
    * with it.
    */
   #dropExpired(now: number, level: number): void {
-    this.#dropTokens(
-      ({ endsAt, isLogin }) =>
-        endsAt !== null && endsAt <= now && !(level >= SUCCESSION_LEVEL && isLogin === true),
-    );
-  }
-
-  #dropTokens(isOver: (token: Token) => boolean): void {
-    for (const [id, token] of this.#tokens) if (isOver(token)) this.#tokens.delete(id);
+    if (level >= SUCCESSION_LEVEL) this.#tokens.deleteExpired(now);
+    else this.#tokens.deleteAll(({ endsAt }) => endsAt !== null && endsAt <= now);
   }
 
   /**
@@ -160,25 +155,24 @@ export class Access {
    * users.
    */
   #evictTokens(now: number, level: number): void {
-    if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
-    if (this.#tokens.size < MAX_NAMES) return;
-    let oldest: { readonly id: string; readonly endsAt: number } | null = null;
-    for (const [id, { isLogin, endsAt }] of this.#tokens) {
-      if (isLogin !== true || endsAt === null) continue;
-      // Ties are broken by id, as the map's order differs between replicas.
-      if (oldest === null || endsAt < oldest.endsAt || (endsAt === oldest.endsAt && id < oldest.id))
-        oldest = { id, endsAt };
-    }
-    if (oldest === null) return;
-    this.#tokens.delete(oldest.id);
+    if (this.tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
+    if (this.tokens.size < MAX_NAMES) return;
+    const oldest = this.#tokens.oldestLogin();
+    if (oldest === undefined) return;
+    this.#tokens.delete(oldest);
     this.#revision++;
   }
 
-  #make(change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>, now: number): void {
+  #make(
+    change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>,
+    now: number,
+    level: number,
+  ): void {
     switch (change.do) {
       case 'enable':
         this.#keepRoot(this.#users);
         this.#isOn = true;
+        this.#isStrict = change.strict ?? this.#isStrict;
         return;
       case 'disable':
         this.#isOn = false;
@@ -187,6 +181,7 @@ export class Access {
         if (this.#users.size > 0) throw new Refused('already_exists', 'the cluster has users already');
         this.#users.set(ROOT, { password: change.password, roles: [ROOT] });
         this.#isOn = true;
+        this.#isStrict = change.strict ?? this.#isStrict;
         return;
       case 'set-user':
         return this.#setUser(change);
@@ -197,7 +192,7 @@ export class Access {
         left.delete(name);
         if (this.#isOn) this.#keepRoot(left);
         this.#users.delete(name);
-        this.#dropTokens(({ user }) => user === name);
+        this.#tokens.deleteAll(({ user }) => user === name);
         return;
       }
       case 'set-user-role': {
@@ -221,7 +216,7 @@ export class Access {
         return;
       }
       case 'add-token':
-        return this.#addToken(change, now);
+        return this.#addToken(change, now, level);
       case 'delete-token':
         if (!this.#tokens.delete(change.id))
           throw new Refused('token_not_found', `there is no token ${change.id}`);
@@ -243,19 +238,26 @@ export class Access {
     };
     if (this.#isOn) this.#keepRoot(new Map(this.#users).set(name, user));
     this.#users.set(name, user);
-    if (password !== undefined) this.#dropTokens((token) => token.user === name && token.isLogin === true);
+    if (password !== undefined)
+      this.#tokens.deleteAll((token) => token.user === name && token.isLogin === true);
   }
 
   #addToken(
     { id, user, hash, ttlMs, note, password }: Extract<AccessChange, { do: 'add-token' }>,
     now: number,
+    level: number,
   ): void {
     if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
     if (password !== undefined && password !== this.#users.get(user)?.password)
       throw new Refused('unauthenticated', 'the password was changed a moment ago');
-    checkCapacity(this.#tokens, id);
+    if (level < FAIR_LOGINS_LEVEL) checkCapacity(this.tokens, id);
+    else if (password === undefined) {
+      this.#tokens.deleteExpired(now);
+      checkCapacity(this.tokens, id, this.tokens.size - this.#tokens.loginCount);
+    } else if (this.#tokens.loginCount >= MAX_NAMES)
+      this.#tokens.delete(this.#tokens.oldestLoginOfBusiestUser(user) as string);
     const token = { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note };
-    this.#tokens.set(id, password === undefined ? token : { ...token, isLogin: true });
+    this.#tokens.add(id, password === undefined ? token : { ...token, isLogin: true });
   }
 
   #setPermission(name: string, wanted: PermissionText): void {
@@ -281,7 +283,7 @@ export class Access {
   }
 }
 
-function checkCapacity(names: ReadonlyMap<string, unknown>, name: string): void {
-  if (names.size >= MAX_NAMES && !names.has(name))
+function checkCapacity(names: ReadonlyMap<string, unknown>, name: string, count = names.size): void {
+  if (count >= MAX_NAMES && !names.has(name))
     throw new Refused('quota_exceeded', `there are ${MAX_NAMES} already, which is the maximum`);
 }

@@ -11,6 +11,8 @@ export const MAX_PERMISSIONS = 10_000;
 
 /** The level that knows `create-root`. */
 export const CREATE_ROOT_LEVEL = 5;
+/** The level that knows the field `strict`. */
+export const STRICT_LEVEL = 6;
 
 const name = z.string().min(1).max(128);
 const base64 = z.base64();
@@ -26,12 +28,15 @@ export const permission = z.strictObject({
 /** A precondition: the name must not exist (`new`) or must exist (`there`). Absent: create or update. */
 const when = z.enum(['new', 'there']).optional();
 
+/** Absent: the rules stay as they are. */
+const strict = z.boolean().optional();
+
 /** A change of users, roles or tokens, as stored in the log. It holds only the hash of a password. */
 const change = z.discriminatedUnion('do', [
-  z.strictObject({ do: z.literal('enable') }),
+  z.strictObject({ do: z.literal('enable'), strict }),
   z.strictObject({ do: z.literal('disable') }),
   /** Creates the user root and turns access control on; refused if there are users. */
-  z.strictObject({ do: z.literal('create-root'), password: z.string() }),
+  z.strictObject({ do: z.literal('create-root'), password: z.string(), strict }),
   /** Absent fields stay unchanged; a null `password` disables password login. */
   z.strictObject({
     do: z.literal('set-user'),
@@ -125,7 +130,7 @@ function inWords({ issues }: z.ZodError): string {
  */
 export function decodeAccess(
   command: Uint8Array,
-  level: number = CREATE_ROOT_LEVEL,
+  level: number = STRICT_LEVEL,
 ): LoggedChange | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
   if (bytes.length < COMMAND_HEADER_BYTES) return null;
@@ -133,6 +138,7 @@ export function decodeAccess(
     const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
     const flags = bytes[FLAGS_OFFSET] as number;
     if (parsed.data?.do === 'create-root' && level < CREATE_ROOT_LEVEL) return null;
+    if (parsed.success && 'strict' in parsed.data && level < STRICT_LEVEL) return null;
     if (parsed.success)
       return {
         change: parsed.data,

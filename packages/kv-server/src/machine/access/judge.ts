@@ -34,7 +34,8 @@ export function whyDenied(state: JudgedState, sender: Sender, command: CommandRe
   const owner = session === 0 ? undefined : state.ownerOf(session);
   // The sender could use up the owner's sequence numbers, or read the owner's answers.
   if (owner !== undefined && owner !== sender.user) return noSession(session, sender);
-  const missing = missingFor(rights, command, state.leasedKeys);
+  const missing = missingFor(rights, command, state.leasedKeys, state.access.isStrict);
+  if (missing === 'root') return lacksRoot(sender.user);
   return missing === null
     ? null
     : denial('permission_denied', `${sender.user} may not ${described(missing)}`);
@@ -97,8 +98,9 @@ function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Se
 }
 
 /** Describes a missing right without revealing keys that the sender did not name. */
-function described(need: Need): string {
-  if ('lease' in need) return `${need.right} all keys of lease ${need.lease}`;
+function described(need: Exclude<Need, 'root'>): string {
+  if ('lease' in need)
+    return `${need.right} all keys of ${need.lease === 'all' ? 'all leases' : `lease ${need.lease}`}`;
   const { right, range } = need;
   const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString('utf8'));
   if (range.end === null) return `${right} the key ${text(range.key)}`;

@@ -10,23 +10,32 @@ import {
 import type { Leases } from '../leases/leases.ts';
 import type { Right, Rights } from './rights.ts';
 
-/** A right that an operation needs on all keys of a range, or on all keys of a lease. */
+/** A right that an operation needs on all keys of a range, of a lease or of all leases; or the role root. */
 export type Need =
-  { readonly right: Right; readonly range: KeyRange } | { readonly right: Right; readonly lease: number };
+  | { readonly right: Right; readonly range: KeyRange }
+  | { readonly right: Right; readonly lease: number | 'all' }
+  | 'root';
 
 /** The first right that is missing for a command; null if it may be carried out. */
-export function missingFor(rights: Rights, command: CommandReader, leases: Leases): Need | null {
+export function missingFor(
+  rights: Rights,
+  command: CommandReader,
+  leases: Leases,
+  isStrict: boolean,
+): Need | null {
   if (rights.isRoot) return null;
   // The most frequent command does without the generators.
   if (command.op === 'put' && rights.hasKey('write', command.key)) return null;
   // A lease's keys are checked once, however often a transaction names the lease.
   const seen = new Set<string>();
-  for (const need of needsOf(command)) {
+  for (const need of needsOf(command, isStrict)) {
+    if (need === 'root') return need;
     if ('range' in need) {
       if (!rights.has(need.right, need.range)) return need;
     } else if (!seen.has(`${need.right} ${need.lease}`)) {
       seen.add(`${need.right} ${need.lease}`);
-      for (const key of leases.get(need.lease)?.keys ?? []) if (!rights.hasKey(need.right, key)) return need;
+      for (const lease of need.lease === 'all' ? leases.all() : [leases.get(need.lease)])
+        for (const key of lease?.keys ?? []) if (!rights.hasKey(need.right, key)) return need;
     }
   }
   return null;
@@ -35,7 +44,7 @@ export function missingFor(rights: Rights, command: CommandReader, leases: Lease
 /**
  * The rights that a command needs, in all its branches. Yields nothing if any authenticated user may run it.
  */
-function* needsOf(command: CommandReader): Generator<Need, void, undefined> {
+function* needsOf(command: CommandReader, isStrict: boolean): Generator<Need, void, undefined> {
   const { op } = command;
   switch (op) {
     case 'open-session':
@@ -54,19 +63,19 @@ function* needsOf(command: CommandReader): Generator<Need, void, undefined> {
       return yield* needs(decodeWatch(command.body).range, 'read');
     case 'txn':
     case 'query':
-      return yield* needsOfAll(decodeLoggedTransaction(command.body));
+      return yield* needsOfAll(decodeLoggedTransaction(command.body), isStrict);
   }
 }
 
-function* needsOfAll(transaction: Transaction): Generator<Need, void, undefined> {
+function* needsOfAll(transaction: Transaction, isStrict: boolean): Generator<Need, void, undefined> {
   for (const { range } of transaction.if) yield* needs(range, 'read');
-  for (const action of [...transaction.then, ...transaction.else]) yield* needsOfAction(action);
+  for (const action of [...transaction.then, ...transaction.else]) yield* needsOfAction(action, isStrict);
 }
 
-function* needsOfAction(action: Action): Generator<Need, void, undefined> {
+function* needsOfAction(action: Action, isStrict: boolean): Generator<Need, void, undefined> {
   switch (action.do) {
     case 'choose':
-      return yield* needsOfAll(action);
+      return yield* needsOfAll(action, isStrict);
     case 'get':
       return yield* needs(action.range, 'read');
     case 'put':
@@ -85,10 +94,16 @@ function* needsOfAction(action: Action): Generator<Need, void, undefined> {
     case 'lease':
       if (action.keys) yield { right: 'read', lease: action.lease };
       return;
-    case 'grant':
     case 'renew':
+      if (isStrict) yield { right: 'write', lease: action.lease };
+      return;
     case 'leases':
+      if (isStrict) yield { right: 'read', lease: 'all' };
+      return;
     case 'compact':
+      if (isStrict) yield 'root';
+      return;
+    case 'grant':
       return;
   }
 }

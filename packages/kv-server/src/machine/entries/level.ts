@@ -3,9 +3,10 @@
  * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
  * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
- * that still renew leases, overhead in the quota, a limit for answers, checkpoints, alarms.
+ * that still renew leases, overhead in the quota, a limit for answers, checkpoints, alarms. 6: strict access
+ * rules, and a limit of logins that is shared fairly among users.
  */
-export const NEWEST_LEVEL = 5;
+export const NEWEST_LEVEL = 6;
 
 /** The level that knows a succession. Its entry raises the level to this, as the cluster has a single member then. */
 export const SUCCESSION_LEVEL = 5;

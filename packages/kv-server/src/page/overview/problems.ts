@@ -31,6 +31,9 @@ const CONDITIONS = new Map<string, { title: string; isBad?: boolean; isOfCluster
   ['clock', { title: 'Clock jump' }],
   ['certificates', { title: 'Certificate problem' }],
   ['diverged', { title: 'The members’ data differs', isBad: true, isOfCluster: true }],
+  ['data-directory', { title: 'The data directory was deleted', isBad: true }],
+  ['audit-log', { title: 'The audit log cannot be written', isBad: true }],
+  ['rival-cluster', { title: 'A listed node runs another cluster', isBad: true }],
   ['lost-writes', { title: 'Acknowledged writes were lost', isBad: true, isOfCluster: true }],
   ['alarm', { title: 'An alarm is active', isBad: true, isOfCluster: true }],
 ]);

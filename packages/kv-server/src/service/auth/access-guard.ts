@@ -1,7 +1,7 @@
 import { CommandReader, type ErrorReply } from '@seaworthy/client/wire';
 
 import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts';
-import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../../machine/access/judge.ts';
+import { lacksRoot, noSession, whyChangeDenied, whyDenied, WRONG_TOKEN } from '../../machine/access/judge.ts';
 import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
 import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -16,6 +16,11 @@ import type { Passwords } from './passwords.ts';
  */
 export type OnVerdict = (why: ErrorReply | null, sender?: Sender) => void;
 
+type OnIdentity = (identity: Sender | ErrorReply) => void;
+
+/** Calls `done` once every acknowledged write is applied here, or with the reason why that failed. */
+type CatchUp = (done: (why: ErrorReply | null) => void) => void;
+
 export const AWAITS_ROOT =
   'the user root is not created yet; that needs a leader, and this release on all members';
 
@@ -26,8 +31,12 @@ export class AccessGuard {
   requiresUsers = false;
   readonly #machine: KvStateMachine;
   readonly #command = new CommandReader();
+  readonly #catchUp: CatchUp;
+  /** The requests, in their order, of callers whose token this replica may not have applied yet. */
+  readonly #waiting = new Map<Caller, OnIdentity[]>();
 
-  constructor(machine: KvStateMachine, passwords: Passwords) {
+  constructor(machine: KvStateMachine, passwords: Passwords, catchUp: CatchUp = (done) => done(null)) {
+    this.#catchUp = catchUp;
     this.#machine = machine;
     this.authenticator = new Authenticator(machine, passwords);
   }
@@ -47,7 +56,7 @@ export class AccessGuard {
     return identity !== null && 'user' in identity ? identity.user : null;
   }
 
-  /** Authenticates a caller; synchronously, unless its password must be verified first. */
+  /** Authenticates a caller; synchronously, unless its password must be verified or its token is unknown. */
   authenticate(caller: Caller, done: OnVerdict): void {
     this.#judge(caller, done, () => null);
   }
@@ -99,12 +108,26 @@ export class AccessGuard {
     });
   }
 
-  #find(caller: Caller, done: (identity: Sender | ErrorReply) => void): void {
+  #find(caller: Caller, done: OnIdentity): void {
+    const waiting = this.#waiting.size === 0 ? undefined : this.#waiting.get(caller);
+    if (waiting !== undefined) return void waiting.push(done);
     const identity = this.authenticator.of(caller);
+    if (identity === WRONG_TOKEN && this.authenticator.lastUserOf(caller) === null)
+      return this.#findNewToken(caller, done);
     if (identity !== null) return done(identity);
     void this.authenticator.verifyPassword(caller).then((busy) => {
       if (busy === null) this.#find(caller, done);
       else done(busy);
+    });
+  }
+
+  /** Another member may have issued the token a moment ago. */
+  #findNewToken(caller: Caller, done: OnIdentity): void {
+    const waiting = [done];
+    this.#waiting.set(caller, waiting);
+    this.#catchUp((why) => {
+      this.#waiting.delete(caller);
+      for (const each of waiting) each(why ?? this.authenticator.of(caller) ?? WRONG_TOKEN);
     });
   }
 

@@ -1,7 +1,7 @@
 import type { Random } from '@seaworthy/core';
 
 import { ROOT } from '../../machine/access/access.ts';
-import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
+import { STRICT_LEVEL, type AccessChange, type PermissionText } from '../../machine/access/changes.ts';
 import { isOwnPassword } from '../../machine/access/judge.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { refusal } from '../refusals.ts';
@@ -52,13 +52,18 @@ export class Accounts {
   }
 
   /** Whether access control is on, and the caller's user name. */
-  async show(caller: Caller): Promise<{ enabled: boolean; user: string | null }> {
+  async show(caller: Caller): Promise<{ enabled: boolean; strict?: true; user: string | null }> {
     const user = await this.#privileges.logIn(caller);
-    return { enabled: this.#machine.access.isOn, user };
+    const { isOn, isStrict } = this.#machine.access;
+    return { enabled: isOn, ...(isOn && isStrict && { strict: true }), user };
   }
 
-  async enable(caller: Caller, enabled: boolean): Promise<void> {
-    await this.#change(caller, { do: enabled ? 'enable' : 'disable' });
+  /** `strict` chooses the rules of access control that is turned on. Default: they stay as they are. */
+  async enable(caller: Caller, enabled: boolean, strict?: boolean): Promise<void> {
+    if (strict !== undefined && this.#machine.level < STRICT_LEVEL)
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
+      throw refusal('upgrade_incomplete', 'the strict rules wait until all members know them');
+    await this.#change(caller, enabled ? { do: 'enable', strict } : { do: 'disable' });
   }
 
   async users(caller: Caller): Promise<{ name: string; roles: readonly string[]; hasPassword: boolean }[]> {

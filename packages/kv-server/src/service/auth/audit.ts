@@ -44,6 +44,8 @@ export interface AuditOptions {
   readonly write: (record: AuditRecord) => void;
   /** Whether successful reads are logged too. Default false. */
   readonly reads?: boolean;
+  /** @internal Why records are being lost; null if they are not. */
+  readonly failure?: () => string | null;
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'query', 'watch']);

@@ -3,7 +3,7 @@ import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
 import type { Sender } from '../../machine/access/sender.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
-import { refusal } from '../refusals.ts';
+import { NOT_CURRENT, refusal } from '../refusals.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Audit, AuditedPart } from './audit.ts';
 import type { Caller } from './caller.ts';
@@ -17,6 +17,8 @@ export interface PrivilegesOptions {
   readonly audit: Audit | null;
   /** Read barrier: calls `run` once every acknowledged write is applied here, or `respond` with a refusal. */
   readonly whenUpToDate: (respond: ReplyCallback, run: () => void) => void;
+  /** Whether the access rules of this server are no older than before its start. */
+  readonly isCurrent?: () => boolean;
   /** Whether this server follows a leader, which may know of changes that are not applied here yet. */
   readonly follows: () => boolean;
   /** Whether this server accepts client certificates. */
@@ -58,6 +60,7 @@ export class Privileges {
   /** {@link userOf} for an explicit login: a failure is audited. Rejects if the password queue is full. */
   async logIn(caller: Caller): Promise<string | null> {
     const { guard, audit } = this.#options;
+    await this.requireCurrent();
     const why = await new Promise<ErrorReply | null>((resolve) => guard.authenticate(caller, resolve));
     if (why === null) return guard.userOf(caller);
     const { credentials, authorization, certificate } = caller;
@@ -73,6 +76,22 @@ export class Privileges {
     await settled((respond) => this.#options.whenUpToDate(respond, () => respond(DONE)));
   }
 
+  /** @internal Resolves if this server may answer from its own state, which it may not right after its start. */
+  async requireCurrent(): Promise<void> {
+    if (this.#options.isCurrent?.() !== false) return;
+    // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- each API maps refusals to its own errors
+    await this.catchUp().catch(() => Promise.reject(NOT_CURRENT));
+  }
+
+  /** @internal Resolves if the caller is any user, or access control is off. */
+  async requireUser(caller: Caller): Promise<void> {
+    await settled((respond) =>
+      this.#options.guard.authenticate(caller, (why) =>
+        respond(why === null ? DONE : { ok: false, refusal: why }),
+      ),
+    );
+  }
+
   /** Audits a successful action. */
   noteDone(caller: Caller, what: string, name: string): void {
     this.#options.audit?.note(caller, what, partsOf(what, name), DONE);
@@ -84,6 +103,7 @@ export class Privileges {
    */
   async requireRoot(caller: Caller, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
+    await this.requireCurrent();
     // A follower may not know yet that access control is on. Without a leader it uses its local state, so
     // that a cluster can be repaired.
     if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);

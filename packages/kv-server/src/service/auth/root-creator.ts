@@ -1,7 +1,7 @@
 import type { Clock, Random } from '@seaworthy/core';
 import type { Warning } from '@seaworthy/replica/internal';
 
-import { CREATE_ROOT_LEVEL } from '../../machine/access/changes.ts';
+import { CREATE_ROOT_LEVEL, STRICT_LEVEL } from '../../machine/access/changes.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../kv-service.ts';
 
@@ -10,6 +10,7 @@ const SALT_WORDS = 4;
 
 export interface RootCreatorOptions {
   readonly password: string;
+  readonly strictAccess?: boolean | undefined;
   readonly service: Pick<KvService, 'privileges' | 'leader'>;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
@@ -57,10 +58,11 @@ export class RootCreator {
       if (!machine.access.isOn) onWarning({ component: 'server', code: 'access_off', message: ACCESS_OFF });
       return true;
     }
-    if (machine.level < CREATE_ROOT_LEVEL) return false;
+    const strict = this.#options.strictAccess === true ? true : undefined;
+    if (machine.level < (strict ? STRICT_LEVEL : CREATE_ROOT_LEVEL)) return false;
     const salt = Uint32Array.from({ length: SALT_WORDS }, () => random.uint32());
     this.#hash ??= await service.privileges.passwords.hash(password, new Uint8Array(salt.buffer));
-    await service.privileges.change(null, { do: 'create-root', password: this.#hash });
+    await service.privileges.change(null, { do: 'create-root', password: this.#hash, strict });
     return false;
   }
 }

@@ -64,7 +64,6 @@ const FAR_BEHIND = 256;
 const LEADERLESS_MS = 2_000;
 const CUT_OFF = 'this server has no leader, and may be cut off';
 const STALLED = 'this server does not keep up with its leader; watch on another one';
-const REPLAYING = 'this server has not yet applied the log up to its own admission; watch on another one';
 const NOTHING = new Uint8Array(0);
 
 /**
@@ -91,11 +90,6 @@ export class Watches {
   #isCutOff = false;
   #isClosed = false;
   #isStalled = false;
-  /**
-   * Whether this node still applies entries from before it became a member. They may be those of a cluster that was recovered since,
-   * whose last revisions never counted.
-   */
-  isReplaying: () => boolean = () => false;
 
   /** `onInternal` receives errors from encoding changes. Such an error ends only the affected watches. */
   constructor(clock: Clock, machine: KvStateMachine, onInternal: (error: unknown) => void = () => undefined) {
@@ -120,7 +114,7 @@ export class Watches {
   watch(request: WantedWatch, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
     const { since, waitMs, stays = false } = request;
     const { revision } = this.#machine;
-    const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : this.isReplaying() ? REPLAYING : null;
+    const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : null;
     if (why !== null) {
       onChanges(redirect(why), false);
       return { end: () => undefined, told: null };

@@ -4,6 +4,7 @@ import { LogStoreCheck } from './log-store-check.ts';
 import { ProcessChecks } from './process-checks.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { ReferenceStore } from './reference-store.ts';
+import { RestartCheck } from './restart-check.ts';
 
 /** Checks the `CONTRACT_PROPERTIES` on all processes of one cluster. */
 export class ContractChecks {
@@ -12,6 +13,7 @@ export class ContractChecks {
   readonly #proposals = new ProposalCheck(this.reference);
   /** By disk: a disk that replaces another has a history of its own. */
   readonly #logStores = new WeakMap<object, LogStoreCheck>();
+  readonly #restarts = new WeakMap<object, RestartCheck>();
 
   constructor(world: StoreWorld) {
     this.#world = world;
@@ -23,11 +25,14 @@ export class ContractChecks {
     if (node === undefined) return null;
     const logStore = this.#logStores.get(node.disk) ?? new LogStoreCheck(node.host);
     this.#logStores.set(node.disk, logStore);
+    const restarts = this.#restarts.get(node.disk) ?? new RestartCheck();
+    this.#restarts.set(node.disk, restarts);
     const run = (check: () => void): void => this.#world.check(check);
     return new ProcessChecks(node, context, {
       reference: this.reference,
       proposals: this.#proposals,
       logStore,
+      restarts,
       run,
     });
   }

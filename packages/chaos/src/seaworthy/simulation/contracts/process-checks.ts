@@ -14,6 +14,7 @@ import {
 import type { ProcessContext } from '../../../simulator/engine/world/program.ts';
 import type { StoreNode } from '../store-program.ts';
 import type { Damage, LogStoreCheck } from './log-store-check.ts';
+import type { RestartCheck } from './restart-check.ts';
 import { assertTermAdopted } from './term-check.ts';
 import { LossCheck } from './loss-check.ts';
 import { assertContract } from './properties.ts';
@@ -40,6 +41,7 @@ export interface SharedChecks {
   readonly reference: ReferenceStore;
   readonly proposals: ProposalCheck;
   readonly logStore: LogStoreCheck;
+  readonly restarts: RestartCheck;
   /** Runs a check, and reports its violation instead of throwing it into the server. */
   readonly run: (check: () => void) => void;
 }
@@ -126,6 +128,9 @@ export class ProcessChecks {
   #look(input: Input, effects: readonly Effect[], { id }: RaftView): void {
     const { reference, proposals } = this.#shared;
     if (!this.#followsCalls) this.#followCalls();
+    const { process, mayBeBeyondRepair } = this.#node;
+    // Such damage may remove the end of the log without a trace.
+    if (process !== null && !mayBeBeyondRepair) this.#shared.restarts.look(process);
     proposals.look(id, input, effects);
     for (const effect of effects) {
       if (effect.type === 'install') this.#isRestored = true;

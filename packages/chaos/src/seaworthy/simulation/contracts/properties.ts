@@ -12,6 +12,7 @@ export const CONTRACT_PROPERTIES = {
     'a proposal is appended at most once, is answered with its own result, and is never applied after a refusal',
   'proposal-settled': 'no proposal or read stays unanswered on a member that has caught up',
   'restored-state': 'a node that restored a snapshot has the state that the whole log gives',
+  'never-goes-back': 'a restarted node answers no read until it has applied all that it had applied before',
   'session-rules':
     'a session repeats its answers, and ends or refuses a write exactly when its time or a limit requires it',
 } as const;

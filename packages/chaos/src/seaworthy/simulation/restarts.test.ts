@@ -1,0 +1,67 @@
+import { encodeCommand, type Reply } from '@seaworthy/client/wire';
+import { SeededRandom } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { ScriptedRun } from './scripted-run.test.support.ts';
+import type { StoreNode } from './store-program.ts';
+
+const KEY = Buffer.from('k');
+/** Longer than an idle node takes to store how far it has applied. */
+const IDLE_MS = 2_500;
+
+async function put(run: ScriptedRun, value: string): Promise<void> {
+  let isDone = false;
+  const command = encodeCommand({ op: 'put', key: KEY, value: Buffer.from(value) });
+  run.world.senderTo(run.world.leader as StoreNode)(command, (reply) => (isDone = reply?.ok === true));
+  await run.until('the put is acknowledged', () => isDone);
+}
+
+/** The value that a serializable read returns, or the code of its refusal. */
+function readOn({ process }: StoreNode): string | undefined {
+  const replies: Reply[] = [];
+  const command = encodeCommand({ op: 'get', key: KEY, serializable: true });
+  process?.service.execute(command, (reply) => void replies.push(reply), { caller: 'trusted' });
+  const [reply] = replies;
+  return reply?.ok === true ? Buffer.from(reply.answer.current?.value ?? []).toString() : reply?.refusal.code;
+}
+
+async function restartAlone(run: ScriptedRun, survivor: StoreNode): Promise<void> {
+  for (const node of run.world.nodes)
+    if (node.state !== 'down') node.crash({ random: new SeededRandom(1), chance: 0 });
+  survivor.start();
+  await run.until('the survivor runs', () => survivor.process !== null);
+  await run.pass(IDLE_MS);
+}
+
+async function idleCluster(): Promise<{ run: ScriptedRun; leader: StoreNode; follower: StoreNode }> {
+  const run = await ScriptedRun.start({ size: 3 });
+  await put(run, 'old');
+  await run.pass(IDLE_MS);
+  const leader = run.world.leader as StoreNode;
+  return { run, leader, follower: run.node((leader.number % 3) + 1) };
+}
+
+it('a lone survivor that was idle serves its data, however often it restarts', async () => {
+  const { run, follower } = await idleCluster();
+  await restartAlone(run, follower);
+  await restartAlone(run, follower);
+  expect(readOn(follower)).toBe('old');
+});
+
+it('a leader that outlived its majority serves its data, without the write that it could not commit', async () => {
+  const { run, leader } = await idleCluster();
+  for (const node of run.world.nodes) if (node !== leader) node.crash(null);
+  run.world.senderTo(leader)(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => undefined);
+  await run.pass(2 * IDLE_MS);
+  await restartAlone(run, leader);
+  expect(readOn(leader)).toBe('old');
+});
+
+it('a node that crashed right after a write refuses reads until a majority is back', async () => {
+  const { run, leader, follower } = await idleCluster();
+  await put(run, 'new');
+  await restartAlone(run, leader);
+  expect(readOn(leader)).toBe('not_leader');
+  follower.start();
+  await run.until('the node serves again', () => readOn(leader) === 'new');
+});

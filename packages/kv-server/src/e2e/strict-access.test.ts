@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+
+import { startTestCluster } from '../test-cluster/index.ts';
+
+it('the strict rules guard the history, the leases of others and the status, and doctor recommends them', async () => {
+  await using cluster = await startTestCluster({ accessControl: true });
+  const root = cluster.client;
+  const { token } = await cluster.createUser('shop', [{ prefix: 'shop/', access: 'readwrite' }]);
+  await using own = await root.lease({ ttlMs: 600_000 });
+  await using foreign = await root.lease({ ttlMs: 600_000 });
+  await root.put('shop/a', '', { lease: own.id });
+  const post = async (
+    path: string,
+    body: object,
+    headers: object = { authorization: token },
+  ): Promise<string> => {
+    const url = `http://${cluster.endpoints[0]?.replace('http://', '')}/v3/${path}`;
+    const answer = await (
+      await fetch(url, { method: 'POST', headers: { ...headers }, body: JSON.stringify(body) })
+    ).text();
+    return /etcdserver: ([a-z ]+)/.exec(answer)?.[1] ?? (answer.includes('"header"') ? 'ok' : answer);
+  };
+  const outcomes = async (): Promise<unknown[]> => {
+    const { revision } = await root.put('bank/a', '', { lease: foreign.id });
+    return [
+      await post('lease/keepalive', { ID: own.id }),
+      await post('lease/keepalive', { ID: foreign.id }),
+      await post('lease/leases', {}),
+      await post('kv/compaction', { revision }),
+      await post('maintenance/status', {}, {}),
+      (await root.examine()).some(({ about }) => about === 'access'),
+    ];
+  };
+  const lax = ['ok', 'ok', 'ok', 'ok', 'ok', true];
+  const denied = 'permission denied';
+  expect(await outcomes()).toEqual(lax);
+  await root.access.enable({ strict: true });
+  expect(await root.access.enable()).toMatchObject({ strict: true });
+  expect(await outcomes()).toEqual(['ok', denied, denied, denied, 'user name is empty', false]);
+  await root.access.enable({ strict: false });
+  expect(await outcomes()).toEqual(lax);
+});

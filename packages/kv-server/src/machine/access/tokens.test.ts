@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+
+import { Access } from './access.ts';
+
+function withUsers(): Access {
+  const access = new Access();
+  for (const name of ['service', 'probe']) access.apply({ do: 'set-user', name, password: 'p' }, 0, 5);
+  return access;
+}
+
+/** Logins of one user, of which each two have the same time, and whose ids are not in their order. */
+function logIn(access: Access, level: number, user: string, from: number, count: number): void {
+  for (let at = from; at < from + count; at++) {
+    const id = `${user}-${(at * 7_919) % 100_003}`;
+    access.apply({ do: 'add-token', id, user, hash: '', ttlMs: 10, note: '', password: 'p' }, at >> 1, level);
+  }
+}
+
+const countOf = (access: Access, name: string): number =>
+  [...access.tokens.values()].filter(({ user }) => user === name).length;
+
+it.each([
+  [6, 300],
+  [5, 0],
+])('at level %i, 12,000 logins of one user leave %i of the 300 of another', (level, left) => {
+  const access = withUsers();
+  logIn(access, level, 'service', 0, 300);
+  logIn(access, level, 'probe', 300, 12_000);
+  expect([countOf(access, 'service'), access.tokens.size]).toEqual([left, 10_000]);
+});
+
+it('a user who comes late gets room for logins, and other tokens evict none', () => {
+  const access = withUsers();
+  logIn(access, 6, 'probe', 0, 10_000);
+  logIn(access, 6, 'service', 10_000, 300);
+  access.apply({ do: 'add-token', id: 't', user: 'probe', hash: '', ttlMs: null, note: '' }, 6_000, 6);
+  expect([countOf(access, 'service'), access.tokens.size]).toEqual([300, 10_001]);
+});
+
+it.each([5, 6])('at level %i, a replica that has restored a snapshot evicts the same logins', (level) => {
+  const access = withUsers();
+  logIn(access, level, 'probe', 0, 5_050);
+  logIn(access, level, 'service', 5_050, 4_950);
+  const restored = Access.restore(access.capture());
+  for (const each of [access, restored]) logIn(each, level, 'service', 10_000, 201);
+  expect(JSON.stringify(restored.capture())).toBe(JSON.stringify(access.capture()));
+});

@@ -1,0 +1,104 @@
+/** A bearer token that authenticates a user. */
+export interface Token {
+  readonly user: string;
+  readonly hash: string;
+  /** The expiry in log time; null if the token never expires. */
+  readonly endsAt: number | null;
+  readonly note: string;
+  /** The token was issued for a password and is revoked when that changes. Its client can log in again. */
+  readonly isLogin?: true | undefined;
+}
+
+/** The tokens of all users, indexed so that a login need not look at the others. */
+export class Tokens {
+  readonly #all = new Map<string, Token>();
+  /** The ids of each user's logins, oldest first. */
+  readonly #logins = new Map<string, string[]>();
+  #loginCount = 0;
+  /** No token but a login expires before this log time. */
+  #nextExpiry = Infinity;
+
+  get all(): ReadonlyMap<string, Token> {
+    return this.#all;
+  }
+
+  get loginCount(): number {
+    return this.#loginCount;
+  }
+
+  add(id: string, token: Token): void {
+    this.delete(id);
+    this.#all.set(id, token);
+    if (token.isLogin !== true) {
+      this.#nextExpiry = Math.min(this.#nextExpiry, token.endsAt ?? Infinity);
+      return;
+    }
+    const logins = this.#logins.get(token.user) ?? [];
+    this.#logins.set(token.user, logins);
+    logins.splice(this.#positionIn(logins, id), 0, id);
+    this.#loginCount++;
+  }
+
+  delete(id: string): boolean {
+    const token = this.#all.get(id);
+    if (token?.isLogin === true) {
+      const logins = this.#logins.get(token.user) as string[];
+      logins.splice(this.#positionIn(logins, id), 1);
+      if (logins.length === 0) this.#logins.delete(token.user);
+      this.#loginCount--;
+    }
+    return this.#all.delete(id);
+  }
+
+  deleteAll(isOver: (token: Token) => boolean): void {
+    for (const [id, token] of this.#all) if (isOver(token)) this.delete(id);
+  }
+
+  /** Deletes the tokens that have expired at log time `now`, except for logins. */
+  deleteExpired(now: number): void {
+    if (now < this.#nextExpiry) return;
+    this.#nextExpiry = Infinity;
+    for (const [id, { isLogin, endsAt }] of this.#all) {
+      if (isLogin === true || endsAt === null) continue;
+      if (endsAt <= now) this.delete(id);
+      else this.#nextExpiry = Math.min(this.#nextExpiry, endsAt);
+    }
+  }
+
+  /** The login that expires first, of all users. */
+  oldestLogin(): string | undefined {
+    let oldest: string | undefined;
+    for (const [id = ''] of this.#logins.values())
+      if (this.#endOf(id) < Infinity && (oldest === undefined || this.#isOlder(id, oldest))) oldest = id;
+    return oldest;
+  }
+
+  /** The oldest login of the user who has the most, once `requester` has one more. A tie goes against the requester. */
+  oldestLoginOfBusiestUser(requester: string): string | undefined {
+    const own = this.#logins.get(requester) ?? [];
+    let [busiest, most]: [string, readonly string[]] = [requester, own];
+    for (const [user, logins] of this.#logins)
+      if (logins.length > most.length || (logins.length === most.length && user < busiest))
+        [busiest, most] = [user, logins];
+    return (own.length + 1 >= most.length ? own[0] : undefined) ?? most[0];
+  }
+
+  #positionIn(logins: readonly string[], id: string): number {
+    let [low, high] = [0, logins.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#isOlder(logins[middle] as string, id)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Ties are broken by id, as replicas that have restored a snapshot add their tokens in another order. */
+  #isOlder(a: string, b: string): boolean {
+    return this.#endOf(a) < this.#endOf(b) || (this.#endOf(a) === this.#endOf(b) && a < b);
+  }
+
+  #endOf(id: string): number {
+    return this.#all.get(id)?.endsAt ?? Infinity;
+  }
+}

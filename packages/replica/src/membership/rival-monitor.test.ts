@@ -1,0 +1,77 @@
+import { nodeId, type Configuration } from '@seaworthy/core';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { expect, it, vi } from 'vitest';
+
+import type { MemberIdentity } from './member-record.ts';
+import { RivalMonitor } from './rival-monitor.ts';
+
+/** The restored node b, whose list also has a and c. */
+function setUp(voters = ['b'], more: Partial<MemberIdentity> = {}) {
+  const clock = new VirtualClock();
+  const answers = new Map<string, unknown>();
+  const [onRival, onRefused] = [vi.fn(), vi.fn()];
+  const monitor = new RivalMonitor({
+    clock,
+    listed: new Map(['a', 'b', 'c'].map((name) => [name, `${name}:1`])),
+    identity: {
+      id: nodeId('b'),
+      identity: 'own',
+      replaces: nodeId('b'),
+      founders: {},
+      ...more,
+    } as MemberIdentity,
+    configuration: () => ({ voters, learners: [], outgoing: [] }) as unknown as Configuration,
+    send: (address) =>
+      answers.has(address) ? Promise.resolve(answers.get(address)) : Promise.reject(new Error('down')),
+    onRival,
+    onRefused,
+  });
+  const appear = (name: string, members: readonly string[], leader: string | null = name): void =>
+    void answers.set(`${name}:1`, {
+      name,
+      life: '0'.repeat(32),
+      release: '',
+      address: `${name}:1`,
+      party: null,
+      sees: {},
+      leader,
+      place: { id: name, identity: 'other', founders: {}, removed: false },
+      members: { index: 1, addresses: Object.fromEntries(members.map((id) => [id, null])) },
+    });
+  const reaction = async (): Promise<string> => {
+    clock.advance(2_000);
+    await new Promise(setImmediate);
+    return onRefused.mock.calls.length > 0 ? 'stops' : onRival.mock.calls.length > 0 ? 'warns' : 'goes on';
+  };
+  return { monitor, appear, reaction };
+}
+
+it.each([
+  ['stops', 'a single node that comes first by name', ['a'], 'a'],
+  ['warns', 'a single node that comes later by name', ['c'], 'c'],
+  ['stops', 'a larger cluster', ['c', 'd'], 'c'],
+  ['goes on', 'a node without a leader', ['a', 'b', 'c'], null],
+] as const)('a restored node %s when %s appears after its start', async (expected, _, members, leader) => {
+  const { monitor, appear, reaction } = setUp();
+  await monitor.start();
+  expect(await reaction()).toBe('goes on');
+  appear(members[0], members, leader);
+  expect(await reaction()).toBe(expected);
+});
+
+it('a restored node does not start beside a rival that prevails', async () => {
+  const { monitor, appear } = setUp();
+  appear('a', ['a']);
+  await expect(monitor.start()).rejects.toMatchObject({ code: 'contradiction' });
+});
+
+it.each([
+  ['has other members', ['b', 'd'], {}],
+  ['was recovered from the rival', ['b'], { succeeds: { identity: 'other', term: 1, index: 1 } }],
+])('a node that %s only warns', async (_, voters, more) => {
+  const { monitor, appear, reaction } = setUp(voters, more);
+  appear('a', ['a', 'c']);
+  await monitor.start();
+  expect(await reaction()).toBe('warns');
+  expect(monitor.problem).toContain('a at a:1');
+});
