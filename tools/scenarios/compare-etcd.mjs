@@ -1,5 +1,6 @@
 // Sends the same requests, made by chance, to an etcd and to this server, and compares the answers letter by letter, but for ids.
-// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000] [--etcd PROGRAM]   (3.4 to 3.6; default: etcd on the path)
+// Then compares a generated run on three nodes of each.
+// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000] [--steps 30] [--etcd PROGRAM]   (3.4 to 3.6; default: etcd on the path)
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
@@ -7,6 +8,7 @@ import { until } from '@seaworthy/test-support';
 import { etcdVersion, startEtcd } from '../bench/clusters/etcd.mjs';
 import { startSeaworthy } from '../bench/clusters/seaworthy.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
+import { ClusterRun } from './compare/cluster-run.ts';
 import { Requests } from './compare/requests.mjs';
 import { Watch } from './compare/watch.mjs';
 
@@ -14,6 +16,7 @@ const { values: flags } = parseArgs({
   options: {
     seeds: { type: 'string', default: '1..5' },
     requests: { type: 'string', default: '2000' },
+    steps: { type: 'string', default: '30' },
     etcd: { type: 'string', default: 'etcd' },
   },
 });
@@ -109,6 +112,22 @@ for (let seed = from; seed <= to; seed++)
       console.log(
         `  ${request.path} ${JSON.stringify(request.body)}\n    etcd: ${JSON.stringify(answers[0])}\n    here: ${JSON.stringify(answers[1])}`,
       );
+    failed += different.length;
+    for (const cluster of clusters) await cluster.stop();
+  });
+for (let seed = from; seed <= to; seed++)
+  await inDirectory(undefined, async (directory) => {
+    const clusters = await Promise.all([
+      startEtcd(directory, { program: flags.etcd }),
+      startSeaworthy(directory, { flags: ['--log-level', 'error'] }),
+    ]);
+    const [theirs, ours] = await Promise.all(
+      clusters.map((cluster) => new ClusterRun(cluster, seed).transcript(Number(flags.steps))),
+    );
+    const different = [...theirs.keys()].filter((step) => theirs[step] !== ours[step]);
+    console.log(`seed ${seed}: ${flags.steps} steps on three nodes, ${different.length} ended differently`);
+    for (const step of different.slice(0, SHOWN))
+      console.log(`  step ${step + 1}\n    etcd: ${theirs[step]}\n    here: ${ours[step]}`);
     failed += different.length;
     for (const cluster of clusters) await cluster.stop();
   });

@@ -62,6 +62,8 @@ export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {})
       endpoints: members.map(({ port }) => `127.0.0.1:${port}`),
       target: { system: 'etcd', host: '127.0.0.1', port: members[await leader()].port },
       leader,
+      restart: (position) =>
+        (processes[position] = spawnEtcd(program, directory, members[position], members)),
       stop: (signal) => stop(processes, signal),
     };
   } catch (error) {
