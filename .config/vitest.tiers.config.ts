@@ -28,6 +28,8 @@ const ORDER = [
 const SLOW = [
   'packages/chaos/src/runner/clients/network/client-network.docker.test.ts',
   'packages/chaos/src/runner/environment/containers/compose/example.docker.test.ts',
+  'packages/chaos/src/runner/environment/containers/compose/one-shot-services.docker.test.ts',
+  'packages/chaos/src/runner/environment/process/exits/container-exits.docker.test.ts',
   'packages/chaos/src/runner/nemesis/disk/power-loss.docker.test.ts',
   'packages/chaos/src/seaworthy/live/live.browser.test.ts',
   'packages/kv-server/src/e2e/growing.cluster.test.ts',
@@ -35,6 +37,7 @@ const SLOW = [
   'tools/docs/manual-replicas.cluster.test.ts',
   'tools/platforms/platforms.browser.test.ts',
   'tools/release/all-in-one.package.test.ts',
+  'tools/release/module-formats.package.test.ts',
 ];
 
 class OrderedSequencer extends BaseSequencer {

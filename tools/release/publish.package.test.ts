@@ -1,56 +1,23 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { freePort, TestProcess } from '@seaworthy/test-support';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { describeCommonJs } from './describe-commonjs.test.support.ts';
+import { installPackages, PACKAGES } from './installed-packages.test.support.ts';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const PACKAGES = [
-  'core',
-  'porcupine',
-  'transport-ws',
-  'storage-fs',
-  'replica',
-  'client',
-  'kv-server',
-  'chaos',
-];
 
 let project: string;
-const tarballs = new Map<string, string>();
+let tarballs: Map<string, string>;
 
-/**
- * Packs every package and installs the tarballs, and nothing else, into an empty project. The packages are built before the
- * tests start, so their `prepack` scripts are skipped.
- */
 beforeAll(async () => {
-  project = await mkdtemp(join(tmpdir(), 'seaworthy-publish-'));
-  for (const name of PACKAGES) {
-    const directory = join(root, 'packages', name);
-    const { stdout } = await run(
-      'npm',
-      ['pack', '--ignore-scripts', '--json', '--pack-destination', project],
-      {
-        cwd: directory,
-      },
-    );
-    const [packed] = Object.values(JSON.parse(stdout) as Record<string, { filename: string }>);
-    tarballs.set(name, join(project, packed?.filename ?? ''));
-  }
-  await writeFile(
-    join(project, 'package.json'),
-    JSON.stringify({ name: 'empty', private: true, type: 'module' }),
-  );
-  await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', ...tarballs.values()], {
-    cwd: project,
-  });
+  ({ project, tarballs } = await installPackages());
   await compileExamples();
 });
 
@@ -65,11 +32,15 @@ async function compileExamples(): Promise<void> {
     if (block === undefined) throw new Error(`the README of ${name} has no example`);
     await writeFile(files[at] ?? '', block);
   }
+  await compile(files);
+}
+
+async function compile(args: readonly string[]): Promise<void> {
   const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')];
   const strict = ['--strict', '--noPropertyAccessFromIndexSignature', '--noUncheckedIndexedAccess'];
   const output = ['--target', 'es2023', '--module', 'nodenext', ...types, ...strict];
   const tsc = join(root, 'node_modules', '.bin', 'tsc');
-  const { stdout } = await run(tsc, [...output, ...files], { cwd: project }).catch((cause: unknown) =>
+  const { stdout } = await run(tsc, [...output, ...args], { cwd: project }).catch((cause: unknown) =>
     cause instanceof Error && 'stdout' in cause
       ? { stdout: String(cause.stdout) }
       : Promise.reject(cause as Error),
@@ -94,8 +65,6 @@ async function startServer(): Promise<{ process: TestProcess; endpoint: string }
 }
 
 describe('every package, packed and installed into an empty project', () => {
-  describeCommonJs(() => project, { client: '@seaworthy/client', testing: '@seaworthy/kv-server/testing' });
-
   for (const name of PACKAGES) {
     it(`${name}: the example of its README runs`, async () => {
       const server = name === 'client' ? await startServer() : null;
@@ -111,15 +80,29 @@ describe('every package, packed and installed into an empty project', () => {
         await server?.process.stop();
       }
     });
-
-    it(`${name}: publint and attw find nothing to mend`, async () => {
-      const tarball = tarballs.get(name) ?? '';
-      await run('npx', ['publint', '--strict', tarball], { cwd: root });
-      // A style sheet has no types.
-      const styles = ['--exclude-entrypoints', 'page/base.css', 'page/transactions.css', 'live/page.css'];
-      await run('npx', ['attw', tarball, '--profile', 'esm-only', ...styles], { cwd: root });
-    });
   }
+
+  it('has a replica that loads in a bundled ES module, also beside the client', async () => {
+    const contents =
+      "export * as replica from '@seaworthy/replica'; export * as client from '@seaworthy/client';";
+    const outfile = join(project, 'bundled.mjs');
+    await build({
+      stdin: { contents, resolveDir: project },
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      outfile,
+    });
+    expect((await run(process.execPath, [outfile])).stderr).toBe('');
+  });
+
+  it('has types of the server that need neither skipLibCheck nor those of a browser', async () => {
+    await writeFile(
+      join(project, 'types.ts'),
+      "import '@seaworthy/kv-server/testing'; import '@seaworthy/kv-server';",
+    );
+    await compile(['--lib', 'es2023', '--noEmit', 'types.ts']);
+  });
 
   it('has no tests and no build information in it', async () => {
     for (const tarball of tarballs.values()) {
