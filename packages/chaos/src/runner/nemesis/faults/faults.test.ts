@@ -106,7 +106,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('that flaps is no leak, and does not count before its first heal', async () => {
+  it('that flaps is no leak, and heals once even if its time is up', async () => {
     const flap = async (cutMs: number, heals: number): Promise<unknown> => {
       const environment = new ScriptedEnvironment();
       const context = contextOf(environment, 'n1');
@@ -119,7 +119,7 @@ describe('a partition', () => {
       return evidence;
     };
     expect(await flap(1, 2)).toMatchObject({ status: 'installed' });
-    expect(await flap(3_600_000, 0)).toMatchObject({ status: 'indeterminate', measured: { heals: 0 } });
+    expect(await flap(3_600_000, 0)).toMatchObject({ status: 'installed', measured: { heals: 1 } });
   });
 
   it('in a ring of three cuts a link of the leader', async () => {

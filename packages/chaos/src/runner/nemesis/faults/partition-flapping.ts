@@ -2,7 +2,6 @@ import { pauseFor } from '../../../util/pause-for.ts';
 import { combine, Cuts } from '../cuts.ts';
 import type { Fault, FaultContext, TargetPlan } from '../fault.ts';
 import { isolate } from '../grudge.ts';
-import { indeterminate } from '../injection.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
 import { idsOf } from '../nodes.ts';
 
@@ -52,8 +51,6 @@ export const partitionFlapping: Fault<TargetPlan & Rhythm, FlappingState> = {
     const proof = await PARTITION.evidence(state, context);
     const measured = { ...proof.measured, heals: state.heals };
     if (proof.status !== 'installed') return { ...proof, measured };
-    if (state.heals === 0)
-      return indeterminate('the fault ended before the first heal; make it longer', measured);
     return { ...proof, evidence: `in ${state.heals + 1} cuts, ${proof.evidence}`, measured };
   },
   stop: async (state, context) => {
@@ -64,15 +61,21 @@ export const partitionFlapping: Fault<TargetPlan & Rhythm, FlappingState> = {
 };
 
 /** Always ends with the links cut, so that the traffic of each healed period is known and is not taken for a leak. */
-async function flap(state: FlappingState, { id, environment }: FaultContext): Promise<void> {
+async function flap(
+  state: FlappingState,
+  { id, environment, signal: interrupted }: FaultContext,
+): Promise<void> {
   const { signal } = state.end;
   const cuts = Cuts.of(environment);
-  for (await pauseFor(state.cutMs, signal); !signal.aborted; await pauseFor(state.cutMs, signal)) {
+  await pauseFor(state.cutMs, signal);
+  // On a busy machine the probes may take all of the fault's time, so it goes on until it has healed once.
+  do {
     await cuts.set(id, []);
     const { before } = cuts.past;
-    await pauseFor(state.healedMs, signal);
+    await pauseFor(state.healedMs, state.heals === 0 ? interrupted : signal);
     await cuts.set(id, state.links);
     state.between = combine(state.between ?? new Map(), combine(cuts.past.before, before, -1), 1);
     state.heals += 1;
-  }
+    await pauseFor(state.cutMs, signal);
+  } while (!signal.aborted);
 }
