@@ -1,0 +1,41 @@
+import { Journal } from './journal.ts';
+import { LEASE_MS, ok, type Answer, type Config, type Handlers, type Operation } from './protocol.ts';
+
+/** Allows for a clock that runs faster than the client's. */
+const EXPIRY_MS = LEASE_MS * 2;
+const TICK_MS = 100;
+
+/** Locks with leases, on one node. */
+export function startLock({ dataDir, bug }: Config): Handlers {
+  const journal = new Journal<Operation<string>>(dataDir, 'locks', {
+    keepTornRecord: bug === 'append-after-torn-record',
+  });
+  const locks = new Map<string, { owner: string; expiresAt: number }>();
+  // Counted in ticks, so that no jump of any clock shortens a lease.
+  let elapsedMs = 0;
+  setInterval(() => (elapsedMs += TICK_MS), TICK_MS);
+  const now = (): number => (bug === 'expiry-on-wall-clock' ? Date.now() : elapsedMs);
+
+  function apply({ f, key, value }: Operation<string>): void {
+    if (f === 'acquire') locks.set(key, { owner: value, expiresAt: now() + EXPIRY_MS });
+    else locks.delete(key);
+  }
+
+  // No clock tells reliably how long the node was down, so each lease starts again.
+  if (bug !== 'log-not-replayed') journal.recovered.forEach(apply);
+
+  return {
+    invoke(operation: Operation<string>): Answer {
+      const lock = locks.get(operation.key);
+      const acquires = operation.f === 'acquire';
+      const isAllowed = acquires
+        ? lock === undefined || lock.expiresAt < now()
+        : lock?.owner === operation.value;
+      if (isAllowed) {
+        journal.append([operation]);
+        apply(operation);
+      }
+      return acquires ? ok(isAllowed) : ok();
+    },
+  };
+}

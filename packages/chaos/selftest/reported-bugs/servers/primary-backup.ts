@@ -1,0 +1,103 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { Condition } from './condition.ts';
+import { Journal } from './journal.ts';
+import { fail, info, ok, type Answer, type Config, type Handlers, type Operation } from './protocol.ts';
+import { Peer } from './rpc.ts';
+
+const GROUP_COMMIT_MS = 10;
+const FULL_COPY_LAG = 200;
+
+type Item = Operation<number>;
+
+interface Batch {
+  items: Item[];
+  isFullCopy: boolean;
+  end: number;
+}
+
+const read = (items: readonly Item[], key: string): Answer =>
+  ok(items.filter((item) => item.key === key).map(({ value }) => value));
+
+function startPrimary({ bug }: Config, journal: Journal<Item>): Handlers {
+  const items = journal.recovered;
+  const changed = new Condition();
+  let durable = items.length;
+  let replicated = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const available = (): number => (bug === 'replicated-before-durable' ? items.length : durable);
+
+  function flush(): void {
+    timer = undefined;
+    journal.append(items.slice(durable));
+    durable = items.length;
+    changed.notify();
+  }
+
+  return {
+    async invoke(item: Item): Promise<Answer> {
+      if (item.f === 'read') return read(items.slice(0, Math.min(durable, replicated)), item.key);
+      items.push(item);
+      timer ??= setTimeout(flush, GROUP_COMMIT_MS);
+      changed.notify();
+      if (await changed.until(() => items.lastIndexOf(item) < Math.min(durable, replicated))) return ok();
+      if (bug !== 'rollback-after-timeout') return info('no backup confirmed');
+      items.splice(items.lastIndexOf(item), 1);
+      journal.replace(items);
+      durable = items.length;
+      return fail('rolled back');
+    },
+    /** The offset also confirms that the backup has stored everything before it. */
+    async pull(offset: number): Promise<Batch> {
+      replicated = Math.max(replicated, offset);
+      changed.notify();
+      await changed.until(() => available() > offset, 300);
+      const end = Math.max(offset, available());
+      if (end - offset < FULL_COPY_LAG) return { items: items.slice(offset, end), isFullCopy: false, end };
+      // A full copy is expensive, so it should include the open group commit.
+      await changed.until(() => durable === items.length, 300);
+      return {
+        items: items.slice(0, available()),
+        isFullCopy: true,
+        end: bug === 'full-copy-offset-stale' ? end : available(),
+      };
+    },
+  };
+}
+
+function startBackup({ addresses, bug }: Config, journal: Journal<Item>): Handlers {
+  const primary = new Peer(addresses[0]!, 1800);
+  let items = journal.recovered;
+
+  async function follow(): Promise<void> {
+    let wasStreaming = false;
+    for (;;) {
+      const batch = await primary.call<Batch>('pull', items.length);
+      if (batch === undefined) {
+        if (wasStreaming && bug === 'replication-not-resumed') return;
+        await sleep(100);
+        continue;
+      }
+      wasStreaming = true;
+      if (batch.isFullCopy) {
+        journal.replace(batch.items);
+        items = batch.items;
+      } else {
+        journal.append(batch.items);
+        items.push(...batch.items);
+      }
+      if (items.length !== batch.end) throw new Error('the replication offsets differ');
+    }
+  }
+
+  void follow();
+  return {
+    invoke: (item: Item) => (item.f === 'read' ? read(items, item.key) : primary.forward('invoke', item)),
+  };
+}
+
+/** Logs with a fixed primary, which waits for one backup. Reads are local and may be stale. */
+export function startPrimaryBackup(config: Config): Handlers {
+  const journal = new Journal<Item>(config.dataDir, 'log');
+  return config.index === 0 ? startPrimary(config, journal) : startBackup(config, journal);
+}

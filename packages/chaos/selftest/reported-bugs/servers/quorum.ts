@@ -1,0 +1,89 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { Journal } from './journal.ts';
+import { fail, info, ok, type Answer, type Config, type Handlers, type Operation } from './protocol.ts';
+import { Peer } from './rpc.ts';
+
+interface Version {
+  order: number;
+  value: number | null;
+}
+interface Register {
+  key: string;
+  promised: number;
+  version: Version;
+}
+
+/** A prepare request, or with `version` an accept request. */
+interface Request {
+  key: string;
+  ballot: number;
+  version?: Version;
+}
+interface Reply extends Register {
+  granted: boolean;
+}
+
+/** Linearizable registers without a leader: each operation is a round of Paxos on its key. */
+export function startQuorum({ index, addresses, dataDir, bug }: Config): Handlers {
+  const journal = new Journal<Register>(dataDir, 'registers', {
+    skipAppendSync: bug === 'acceptor-not-synced',
+  });
+  const registers = new Map(journal.recovered.map((register) => [register.key, register]));
+  const peers = addresses.filter((_, other) => other !== index).map((address) => new Peer(address));
+  const size = addresses.length;
+  const usesClock = bug === 'versions-by-wall-clock';
+  const get = (key: string): Register =>
+    registers.get(key) ?? { key, promised: 0, version: { order: 0, value: null } };
+  const newer = (a: Version, b: Version): Version => (b.order >= a.order ? b : a);
+  const allGranted = (replies: Reply[]): boolean => replies.every(({ granted }) => granted);
+  const succeeded = (replies: Reply[]): boolean => replies.length > size / 2 && allGranted(replies);
+
+  function vote({ key, ballot, version }: Request): Reply {
+    const old = get(key);
+    if (ballot < old.promised) return { ...old, granted: false };
+    const register = { key, promised: ballot, version: newer(old.version, version ?? old.version) };
+    journal.append([register]);
+    registers.set(key, register);
+    return { ...register, granted: true };
+  }
+
+  async function ask(request: Request): Promise<Reply[]> {
+    // The own promise is durable first, so that no ballot is used again after a restart.
+    const replies = [vote(request)];
+    if (!allGranted(replies)) return replies;
+    let open = peers.length;
+    return await new Promise((resolve) => {
+      for (const peer of peers)
+        void peer.call<Reply>('vote', request).then((reply) => {
+          if (reply) replies.push(reply);
+          if (--open === 0 || replies.length > size / 2) resolve([...replies]);
+        });
+    });
+  }
+
+  async function invoke({ f, key, value }: Operation): Promise<Answer> {
+    const deadline = performance.now() + 900;
+    let seen = 0;
+    for (let attempt = 0; attempt < 6 && performance.now() < deadline; attempt++) {
+      if (attempt > 0) await sleep(Math.random() * 10 * 2 ** attempt);
+      const ballot = (Math.floor(Math.max(seen, get(key).promised) / size) + 1) * size + index;
+      const promises = await ask({ key, ballot });
+      seen = Math.max(...promises.map(({ promised }) => promised));
+      if (!succeeded(promises)) continue;
+      const current = promises.map(({ version }) => version).reduce(newer);
+      const [expected, next] = (f === 'cas' ? value : [current.value, value]) as [number | null, number];
+      const writes = f !== 'read' && expected === current.value;
+      const version: Version = { order: ballot, value: writes ? next : current.value };
+      if (usesClock) version.order = writes ? Date.now() : current.order;
+      const accepts = await ask({ key, ballot, version });
+      if (succeeded(accepts) || (bug === 'success-without-quorum' && writes && allGranted(accepts)))
+        return f === 'write' ? ok() : ok(f === 'cas' ? writes : current.value);
+      // Another round may adopt the value, so a retry could apply it twice.
+      if (writes && accepts.some(({ granted }) => granted)) return info('accepted by a minority');
+    }
+    return fail('no quorum');
+  }
+
+  return { vote, invoke };
+}
