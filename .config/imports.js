@@ -96,6 +96,7 @@ export const LAYERS = {
     'runner/compat',
     ['runner/nemesis', 'runner/workloads'],
     ['runner/checkers', 'runner/generators', 'runner/clients'],
+    'runner/compat/stored',
     ['runner/environment', 'runner/history'],
     'util',
     ['errors.ts', 'version.ts'],

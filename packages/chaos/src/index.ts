@@ -80,7 +80,7 @@ export { seaworthyServer, type SeaworthyServerOptions } from './seaworthy/system
 export { httpStatus } from './seaworthy/system/status.ts';
 export { naiveSystem } from './seaworthy/naive/naive-system.ts';
 
-export { plannedNemesis, type PlannedNemesisOptions } from './runner/nemesis/planned-nemesis.ts';
+export { plannedNemesis, type PlannedNemesisOptions } from './runner/compat/planned-nemesis.ts';
 export {
   FAULT_GROUPS,
   FAULT_KINDS,
@@ -90,7 +90,7 @@ export {
   type PlannedFault,
   type PlanOptions,
   type Target,
-} from './runner/nemesis/schedule.ts';
+} from './runner/compat/schedule.ts';
 export type { OneWay } from './runner/nemesis/grudge.ts';
 
 export type {

@@ -73,6 +73,7 @@ const fields = {
   sshIdentity: file,
   sshConfig: file,
   testCount: whole(1, 1_000_000),
+  jobs: whole(1, 64),
   stopAtFirstViolation: z.boolean(),
   junit: file,
   markdown: file,

@@ -43,12 +43,15 @@ export async function runCommand(
   };
   const {
     testCount: count = 1,
+    jobs = 1,
     junit,
     markdown,
     seed: first = Number(test?.seed ?? randomInt(0, 2 ** 32)),
   } = settings;
   // Mistakes are reported before anything is printed or written.
   experimentOf(first);
+  if (jobs > 1 && (test?.ssh ?? settings.ssh) !== undefined)
+    refuseSettings(settings, ['jobs'], 'two runs cannot share machines');
 
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   const { signal } = interrupt;
@@ -61,12 +64,13 @@ export async function runCommand(
     });
   try {
     const { verdict, runs } = await repeatTest(
-      { count, seed: first, signal, junit, markdown },
+      { count, jobs, seed: first, signal, junit, markdown },
       async (seed, number) => {
         const experiment = experimentOf(seed);
         output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${experiment.seed}.\n`);
         const outcome = await run(announced(isExample ? needingFaults(experiment) : experiment, output), {
-          output,
+          // The progress lines of several runs would overwrite each other.
+          ...(Math.min(jobs, count) === 1 && { output }),
           stopAtFirstViolation: settings.stopAtFirstViolation ?? false,
           command: (environment) => commandOf(repeating(settings, experiment, environment), testFile),
         });
@@ -75,7 +79,8 @@ export async function runCommand(
       },
     );
     if (count > 1) output.write(`${verdict.toUpperCase()} after ${runs.length} of ${count} runs.\n`);
-    const failed = verdict === 'invalid' ? runs.at(-1) : undefined;
+    const failed = runs.find(({ results }) => results.verdict === 'invalid');
+    if (failed !== undefined) await new RunFolder(failed.folder.path).becomeLatest();
     if (failed !== undefined && settings.shrink === true) {
       const again = (plan: FaultPlan): Promise<RunOutcome> =>
         run(experimentOf(plan.seed, plan), { stopAtFirstViolation: true });
@@ -113,7 +118,7 @@ async function chooseRunner(
 }
 
 /** The settings that concern a series of runs, not a single one. */
-const OF_SERIES = ['testCount', 'junit', 'markdown', 'shrink', 'shrinkRuns'] as const;
+const OF_SERIES = ['testCount', 'jobs', 'junit', 'markdown', 'shrink', 'shrinkRuns'] as const;
 /** The settings that a stored plan replaces. */
 const OF_PLAN = ['seed', 'timeLimit', 'nemesis', 'interval', 'overlap'] as const;
 
@@ -129,7 +134,8 @@ async function planOf(settings: RunSettings): Promise<FaultPlan | undefined> {
 }
 
 function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Experiment): Experiment {
-  if (nodes.join() === experiment.nodes.join()) return { ...experiment, seed, timeLimitSeconds };
+  if (nodes.join() === experiment.nodes.join())
+    return { ...experiment, seed, timeLimitSeconds, isOpenEnded: false };
   const found = experiment.nodes.join(', ');
   throw new ChaosError(
     'bad_arguments',

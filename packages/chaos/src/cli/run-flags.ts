@@ -65,7 +65,7 @@ export function addRun(program: Command): Command {
     )
     .option(
       '--time-limit <duration>',
-      'duration of the faults, such as 60, 2m or 6h (default: 30, without --nemesis for each node; of Seaworthy: 120)',
+      'duration of the faults, such as 60, 2m or 6h (default: until the goals of the run are met)',
     )
     .option('--interval <duration>', 'about how long a fault, and the gap after it, lasts (default: 3)')
     .option('--overlap <number>', "most faults at once (default: 1; of Seaworthy's default faults: 2)")
@@ -78,6 +78,7 @@ export function addRun(program: Command): Command {
       '--test-count <number>',
       'number of runs, with consecutive seeds; ends at an invalid one (default: 1)',
     )
+    .option('--jobs <number>', 'number of those runs that go on side by side (default: 1)')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
     .option('--shrink', 'after an invalid run, find the fewest faults that still show a violation')

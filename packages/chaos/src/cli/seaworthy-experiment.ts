@@ -10,7 +10,7 @@ import { createSshEnvironment } from '../runner/environment/ssh/ssh-environment.
 import type { SystemUnderTest } from '../runner/environment/system.ts';
 import { ChaosError } from '../errors.ts';
 import type { FaultPlan } from '../runner/nemesis/fault-plan.ts';
-import { faultsNamed } from '../runner/nemesis/faults/index.ts';
+import { faultsNamed, SINGLE } from '../runner/nemesis/faults/index.ts';
 import { nemesis } from '../runner/nemesis/make-nemesis.ts';
 import type { Nemesis } from '../runner/nemesis/nemesis.ts';
 import type { Experiment } from '../runner/run/experiment.ts';
@@ -84,6 +84,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
         }),
     seed,
     timeLimitSeconds: timeLimit,
+    isOpenEnded: settings.timeLimit === undefined && operators === null,
     concurrency: settings.concurrency ?? 3 * count,
     ratePerSecond: rate,
     ...definedOf({ keys, minOperations, waive }),
@@ -122,7 +123,7 @@ function usesSingleKeys({ workload = 'kv' }: RunSettings): boolean {
 }
 
 function nemesisOf(settings: RunSettings, seed: number, plan: FaultPlan | undefined): Nemesis {
-  const { system = 'seaworthy', operators = false, overlap, interval, timeLimit = TIME_LIMIT } = settings;
+  const { system = 'seaworthy', operators = false, overlap, interval } = settings;
   const faults = faultsOf(settings);
   // The operators have certificates only for the initial nodes.
   const except = operators ? ['membership'] : [];
@@ -130,7 +131,15 @@ function nemesisOf(settings: RunSettings, seed: number, plan: FaultPlan | undefi
     throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
   const make = system === 'seaworthy' && !operators ? seaworthyNemesis : nemesis;
   const intervalMs = interval && 1000 * interval;
-  return make({ faults, except, overlap, intervalMs, seed, timeLimitSeconds: timeLimit, plan });
+  // Operators would not begin their work during an outage.
+  return make({
+    faults: faults ?? (operators ? [SINGLE] : undefined),
+    except,
+    overlap,
+    intervalMs,
+    seed,
+    plan,
+  });
 }
 
 /** Null without `--operators`. */

@@ -49,8 +49,8 @@ async function resultsOf(checker: Checker, events: readonly OperationEvent[]): P
   return concludeRun({
     tally: check.tally,
     checks: await check.finish(),
-    keysHistory: [],
-    hasRaftLogs: false,
+    history: [],
+    runCheckers: [],
     clocks: [],
     runErrors: [],
     requirements: { nemeses: [], minOperations: 0 },

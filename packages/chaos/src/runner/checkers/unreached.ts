@@ -1,5 +1,6 @@
+import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
-import { killsNodes, type FaultRecord, type HistoryEvent } from '../history/event.ts';
+import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 
 const REFUSED = /ECONNREFUSED|connection refused/i;
 /** A refusal comes at once. An operation that took longer may have made an earlier attempt that reached a node. */
@@ -17,9 +18,9 @@ export class Unreached {
 
   observe(event: HistoryEvent): void {
     if (event.process !== 'nemesis') return;
-    const { id, kind, nodes, status } = event.value as FaultRecord;
+    const { id, nodes, status } = event.value as FaultRecord;
     if (event.f === 'stop') this.#kills.delete(id);
-    if (event.f === 'start' && killsNodes(kind) && status !== 'skipped')
+    if (event.f === 'start' && hasEffect(event.value, 'stops') && status !== 'skipped')
       this.#kills.set(id, { nodes, since: event.time });
   }
 

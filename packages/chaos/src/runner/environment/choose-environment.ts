@@ -70,6 +70,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     name: true,
     electionTimeoutMs: true,
     runtime: true,
+    clocks: true,
     command: true,
     container: true,
     status: true,

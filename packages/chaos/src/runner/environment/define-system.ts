@@ -82,6 +82,8 @@ export interface SystemDescription<Port extends string = string> extends RoleDef
   readonly needsOwnAddress?: boolean;
   /** `node` for a Node.js program, whose clocks can be set more freely. Default `native`. */
   readonly runtime?: 'node' | 'native';
+  /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
+  readonly clocks?: 'wall' | 'wall-and-monotonic';
   /** How long the system takes to notice a failure; it sizes clock skews. Default 1000. */
   readonly electionTimeoutMs?: number;
 }
@@ -121,6 +123,7 @@ const schema = roleSchema.extend({
   requires: z.record(z.string(), z.string()).default({}),
   needsOwnAddress: z.boolean().optional(),
   runtime: z.enum(['node', 'native']).default('native'),
+  clocks: z.enum(['wall', 'wall-and-monotonic']).optional(),
   electionTimeoutMs: z.number().positive().default(1000),
 });
 
@@ -156,6 +159,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   return {
     name,
     runtime,
+    ...definedOf({ clocks: parsed.clocks }),
     electionTimeoutMs,
     leadership,
     hasStatus,

@@ -50,8 +50,8 @@ export interface ClockReading {
   readonly monotonicOffsetMs: number;
   /** The reading is this uncertain, in milliseconds (half of the round trip). */
   readonly uncertaintyMs: number;
-  /** Set if the node did not report its time: the offset is then the last one that libfaketime read in its processes. */
-  readonly source?: 'libfaketime';
+  /** Set if the node did not report its time: the offset is then the last one that its processes took up from here. */
+  readonly source?: 'libfaketime' | 'the preloaded module';
 }
 
 /** Whether a kind of fault can be injected here. */
@@ -190,6 +190,8 @@ export interface Environment {
   readonly traffic?: TrafficControl;
   /** @internal Added by the runner, with the facility `clients`. */
   readonly clientLinks?: ClientLinks;
+  /** @internal Why a disk could not be mounted again after a power loss. Known once the nodes run. */
+  readonly powerLossObstacle?: string | undefined;
   /** Why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
   readonly doubts?: readonly string[];
   /** The deadline of `start`, if it needs longer than other calls. */

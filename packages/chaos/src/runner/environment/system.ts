@@ -149,6 +149,8 @@ export interface SystemUnderTest {
   readonly electionTimeoutMs: number;
   /** `node`: a program for Node.js, whose clocks a preloaded module can set. `native`: anything else. */
   readonly runtime: 'node' | 'native';
+  /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
+  readonly clocks?: 'wall' | 'wall-and-monotonic';
   /** The command that starts a node as a process of this computer. Throws {@link ChaosError} if it is not there. */
   command(context: NodeContext): NodeCommand;
   /** Missing if it cannot run in a container. */

@@ -1,6 +1,7 @@
 // The events of a history, as `history.jsonl` stores them. A client process records an `invoke`, and later an `ok`, a
 // `fail` or an `info` for the same operation. The nemesis records faults and notes between them. The order of the
 // indices is the order in which the runner saw the events.
+import type { Effect, Reach } from './effects.ts';
 import type { KeysAnswer, KeysRequest } from './keys.ts';
 import type { Json } from './operation.ts';
 import type { Phase, RunEnd, RunStart } from './run-notes.ts';
@@ -90,6 +91,9 @@ export interface FaultRecord {
   readonly id: string;
   /** Such as `partition-leader`, `kill`, `clock-jump`. */
   readonly kind: string;
+  /** What it did. Default: what its kind suggests. */
+  readonly effects?: readonly Effect[];
+  readonly reach?: Reach;
   readonly nodes: readonly string[];
   /** For people: "n2 separated from all others". */
   readonly description: string;
@@ -126,9 +130,4 @@ export interface NoteRecord {
   readonly nodes?: readonly string[];
   /** Of the phase `end`. */
   readonly end?: RunEnd;
-}
-
-/** Whether a kind of fault ends the processes of its nodes, and starts them again at its own end. */
-export function killsNodes(kind: string): boolean {
-  return /^(?:kill|power-loss)(?:-minority|-majority|-all|:.+)?$/.test(kind);
 }

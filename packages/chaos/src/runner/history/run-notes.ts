@@ -1,6 +1,7 @@
 // The runner describes a run in the first and the last note of its history, so that the history alone gives the verdict.
 import type { HistoryEvent, NoteRecord } from './event.ts';
 import type { Json } from './operation.ts';
+import type { ReasonCode } from './reason.ts';
 
 /** What a valid run needs besides a history that satisfies its model. A test may waive each by its name. */
 export const RULES = ['durability', 'convergence', 'liveness', 'crashes', 'exposure'] as const;
@@ -17,6 +18,10 @@ export interface RunStart {
   /** The functions that change nothing. */
   readonly reads: readonly string[];
   readonly nodes: readonly string[];
+  /** The nodes that faults do not aim at. */
+  readonly spared?: readonly string[];
+  /** How many nodes may fail while the system still takes writes, if the test says so. */
+  readonly tolerates?: number;
   readonly leadership: 'elected' | 'fixed' | 'none';
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
@@ -32,6 +37,7 @@ export interface RunEnd {
   readonly minOperations: number;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
+  readonly troubleCodes?: readonly ReasonCode[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
   readonly ending?: FinalState;

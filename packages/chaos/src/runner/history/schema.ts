@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { KEYS_FUNCTIONS } from './event.ts';
+import { REASON_CODES } from './reason.ts';
 import { PHASES, RULES } from './run-notes.ts';
 
 const index = z.number().int().nonnegative();
@@ -34,6 +35,7 @@ const workloadEvent = operationEvent.extend({
 const faultRecord = z.looseObject({
   id: z.string(),
   kind: z.string(),
+  effects: z.array(z.string()).optional(),
   nodes: z.array(z.string()),
   description: z.string(),
   status: z.enum(['installed', 'skipped', 'indeterminate']),
@@ -55,6 +57,8 @@ const runStart = z.looseObject({
   reads: texts,
   nodes: texts,
   leadership: z.enum(['elected', 'fixed', 'none']),
+  spared: texts.optional(),
+  tolerates: index.optional(),
   recoveryMs: z.coerce.number(),
   waived: z.array(z.enum(RULES)),
 });
@@ -64,6 +68,7 @@ const runEnd = z.looseObject({
   nemeses: texts,
   minOperations: z.coerce.number(),
   troubles: texts,
+  troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
   wasStopped: z.boolean(),
   ending: finalState.optional(),
 });

@@ -28,11 +28,13 @@ const RATE_DELAY_MS = 200;
 
 /** What clock faults share: they set a node's clocks, and measure by its own readings how far they moved against the host's. */
 export const CLOCK_FAULT = {
+  effects: ['moves-clocks'],
   occupies: ['clock'],
   facilities: ['clock'],
   unsupported: async (environment) =>
     lacking(environment, 'clock-wall') ?? (await whyUnreadable(environment)),
   adapt: (plan, environment): ClockPlan =>
+    environment.system.clocks === 'wall-and-monotonic' &&
     lacking(environment, 'clock-monotonic') === undefined
       ? plan
       : { ...plan, setting: { ...plan.setting, clocks: 'wall' } },
@@ -147,8 +149,8 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   }
   if (!isAsRequested) return doubt(`expected a skew of ${format(expected)}, found ${format(reached)}`);
   const evidence =
-    reached.source === 'libfaketime'
-      ? `a process of ${node} took up an offset of ${format(reached)} from libfaketime${caveat}`
+    reached.source !== undefined
+      ? `a process of ${node} took up an offset of ${format(reached)} from ${reached.source}${caveat}`
       : `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
   return { status: 'installed', evidence, measured };
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import { planByRank } from '../compat/ranked-planner.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { defineFault, type FaultDefinition } from './define-fault.ts';
-import { schedule } from './planner.ts';
 import { play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -20,7 +20,7 @@ function throws(): void {
 /** Injects the fault twice. */
 async function inject(changes: object): Promise<{ records: FaultRecord[]; outcome: unknown }> {
   const faults = [defineFault({ ...MINE, ...changes })];
-  const plan = schedule(faults, { seed: 1, nodes: ['n1'], durationMs: 15_000 });
+  const plan = planByRank(faults, { seed: 1, nodes: ['n1'], durationMs: 15_000 });
   const { lines, outcome } = await play(new ScriptedEnvironment(), plan, undefined, undefined, undefined, {
     faults,
   });

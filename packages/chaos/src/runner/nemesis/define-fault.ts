@@ -4,6 +4,7 @@ import { z } from 'zod';
 
 import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
 import { functionSchema, parseDefinition } from '../../util/parse-definition.ts';
+import { EFFECTS } from '../history/effects.ts';
 import type { Fault, FaultContext, FaultState, PlanContext, TargetPlan } from './fault.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 
@@ -40,6 +41,7 @@ const schema = z.strictObject({
     .string()
     .regex(/^#([\da-f]{3}){1,2}$/i, 'expected a colour such as #c8401f')
     .optional(),
+  effects: z.array(z.enum(EFFECTS)).optional(),
   minNodes: z.number().int().positive().optional(),
   facilities: z.array(z.enum(['disk', 'cpu', 'clock'])).optional(),
   occupies: z.array(z.string()).optional(),

@@ -5,6 +5,7 @@ import type { Leadership } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
 import { FailoverWatch } from './failover.ts';
 import type { FaultContext } from './fault.ts';
+import { faultsNamed } from './faults/index.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { laterTurn } from './turns.ts';
 
@@ -40,9 +41,10 @@ function cluster(leadership: Leadership, failoverMs: number, isLeaderKnown = tru
   /** Plays a fault that is planned for 3 s; returns how long it lasted. */
   return async (kind: string, node: string) => {
     const begin = clock.nowMs;
-    const hold = watch.expect({ kind, nodes: [node] });
+    const { effects = [], reach = 'node' } = faultsNamed([kind])[0] ?? {};
+    const hold = watch.expect({ kind, reach, nodes: [node] });
     clock.nowMs += 3000;
-    const measured = await hold?.(context as unknown as FaultContext);
+    const measured = await hold?.(context as unknown as FaultContext, effects);
     return { lastedMs: clock.nowMs - begin, ...measured };
   };
 }
@@ -51,7 +53,7 @@ describe.each(['elected', 'none'] as const)('a fault in a system whose leadershi
   it('is held until another node has taken over, and has had time to take writes', async () => {
     expect(await cluster(leadership, 10_000)('partition-one', 'n1')).toEqual({
       lastedMs: 12_000,
-      failoverMs: 10_000,
+      ...(leadership === 'elected' && { failoverMs: 10_000 }),
     });
   });
 

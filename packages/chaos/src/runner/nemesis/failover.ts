@@ -1,19 +1,10 @@
+import { removesNodes, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { FaultContext } from './fault.ts';
 import type { Measured } from './injection.ts';
 import type { NemesisContext } from './nemesis.ts';
 import { findRoles, peersOf } from './nodes.ts';
 
-/** The faults that take nodes away from the others, which should then go on without them. */
-const KINDS = [
-  'partition-leader',
-  'partition-one',
-  'partition-halves',
-  'kill',
-  'pause',
-  'kill-minority',
-  'pause-minority',
-];
 /** A fault is held for at most so many election timeouts of the system; fewer if it is not known to have elections. */
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 /** The new leader needs time to take writes that conflict with those of the old one. */
@@ -24,10 +15,10 @@ const TWO_LEADERS_MS = 12_000;
 const FIRST_WRITE_MS = 8000;
 const POLL_MS = 250;
 
-type Victims = Pick<FaultRecord, 'kind' | 'nodes'>;
+type Victims = Pick<FaultRecord, 'kind' | 'nodes' | 'reach'>;
 
 /** Holds a fault beyond its planned end; returns what it measured. */
-export type Hold = (context: FaultContext) => Promise<Measured>;
+export type Hold = (context: FaultContext, effects: readonly Effect[]) => Promise<Measured>;
 
 /**
  * Makes faults last long enough for a failover. A fault that has taken the leader away is held until another node leads
@@ -44,26 +35,30 @@ export class FailoverWatch {
   }
 
   /** Called just before a fault begins. Undefined if no failover is to be expected of it. */
-  expect({ kind, nodes }: Victims): Hold | undefined {
+  expect({ kind, nodes, reach }: Victims): Hold | undefined {
     const { environment, recorder, leader } = this.#run;
     const { leadership = 'elected', electionTimeoutMs } = environment.system;
     const mayFailOver =
       leadership !== 'fixed' &&
-      nodes.some((node) => peersOf(environment, node).some((peer) => !nodes.includes(peer)));
-    if (!mayFailOver || !KINDS.includes(kind) || this.#seen.has(kind)) return undefined;
+      nodes.some((node) => {
+        const peers = peersOf(environment, node);
+        return 2 * peers.filter((peer) => nodes.includes(peer)).length <= peers.length;
+      });
+    if (!mayFailOver || this.#seen.has(kind)) return undefined;
     // One slow answer to `status` leaves the leader unknown, and the victim may then be the leader all the same.
     const known = leader();
-    const hitsLeader = kind === 'partition-leader' || nodes.includes(known ?? '');
+    const hitsLeader = reach === 'leader' || nodes.includes(known ?? '');
     if (leadership === 'elected' && !hitsLeader && known !== undefined) return undefined;
     const begin = recorder.now();
     const elapsedMs = (): number => (recorder.now() - begin) / 1e6;
     const patienceMs = Math.min(PATIENCE[leadership] * electionTimeoutMs, PATIENCE.mostMs);
-    return async (context): Promise<Measured> => {
+    return async (context, effects): Promise<Measured> => {
+      if (!removesNodes(effects)) return {};
       // A write that began as the fault did may still have got through.
       const isReplaced = (): Promise<boolean> => this.#isReplaced(nodes, begin + 1e9);
       if (await isReplaced()) {
         if (leadership === 'elected' && hitsLeader) this.#seen.add(kind);
-        if (leadership === 'elected' && kind.startsWith('partition')) await this.#awaitOneLeader(context);
+        if (leadership === 'elected' && effects.includes('isolates')) await this.#awaitOneLeader(context);
         if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
         return {};
       }
@@ -71,11 +66,10 @@ export class FailoverWatch {
         await context.wait(POLL_MS);
         if (!(await isReplaced())) continue;
         const failoverMs = Math.round(elapsedMs());
-        const isFailover = leadership === 'none' || hitsLeader;
-        if (isFailover) this.#seen.add(kind);
+        if (leadership === 'none' || hitsLeader) this.#seen.add(kind);
         await context.wait(AFTER_FAILOVER_MS);
         if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
-        return isFailover ? { failoverMs } : {};
+        return leadership === 'elected' && hitsLeader ? { failoverMs } : {};
       }
       this.#isInVain = true;
       return {};

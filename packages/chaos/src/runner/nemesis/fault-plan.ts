@@ -9,12 +9,18 @@ export interface ScheduledFault {
   readonly stopMs: number;
   /** The name of the fault, and what its `plan` returned. */
   readonly action: { readonly kind: string };
+  /** The goal of the run that it serves. */
+  readonly goal?: string | undefined;
+  /** Set if the run can be valid although it has no effect, or although the system needs an operator after it. */
+  readonly isOptional?: boolean | undefined;
 }
 
 /** A kind of fault that a plan does not have. */
 export interface LeftOutFault {
   readonly kind: string;
   readonly reason: string;
+  /** Set if a longer run would have it. */
+  readonly lacksTime?: boolean;
 }
 
 /** The contents of `plan.json`: the faults of a run, and what is needed to inject them again. */
@@ -33,6 +39,8 @@ const faultSchema = z
     startMs: z.number().nonnegative(),
     stopMs: z.number(),
     action: z.looseObject({ kind: z.string() }),
+    goal: z.string().optional(),
+    isOptional: z.boolean().optional(),
   })
   .refine(({ startMs, stopMs }) => stopMs > startMs, 'expected stopMs after startMs');
 

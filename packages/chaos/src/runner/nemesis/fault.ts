@@ -2,6 +2,7 @@
 // during it. A fault counts toward a verdict only if its `evidence` shows that the system felt it.
 import type { Environment, Facility } from '../environment/environment.ts';
 import type { Random } from '../../util/random.ts';
+import type { Effect, Reach } from '../history/effects.ts';
 import type { Evidence } from './injection.ts';
 
 /** The target of a fault, resolved at injection time. `draw`, in [0, 1), picks among the eligible nodes. */
@@ -48,6 +49,12 @@ export interface FaultState {
 /** A kind of fault. `Plan` is what the seed decides before the run; it must be JSON. */
 export interface Fault<Plan extends object = object, State extends FaultState = FaultState> {
   readonly name: string;
+  /** What it does to its nodes. Default: what the calls of the environment in `start` show. */
+  readonly effects?: readonly Effect[];
+  /** @internal Default `node`. */
+  readonly reach?: Reach;
+  /** @internal How much longer than a usual fault it is planned for. */
+  readonly extraMs?: number;
   /** Its colour in the report, such as `#c8401f`. */
   readonly colour?: string;
   /** Default 1. */

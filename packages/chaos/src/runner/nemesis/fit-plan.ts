@@ -1,28 +1,76 @@
 import type { Environment } from '../environment/environment.ts';
 import { findUnsupported } from './call-fault.ts';
-import type { ScheduledFault } from './fault-plan.ts';
+import type { LeftOutFault, ScheduledFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
-import { findUnplanned, hasNodesFor, schedule, type PlannerOptions } from './planner.ts';
+import { hasNodesFor, type TimetableOptions } from './timetable.ts';
+
+/** Which of these faults to inject when; the same options give the same schedule. */
+export type Planner = (faults: readonly Fault[], options: TimetableOptions) => ScheduledFault[];
 
 export interface FittedPlan {
   readonly faults: readonly ScheduledFault[];
-  /** The kinds that the plan does not have, each with the reason. */
-  readonly missing: ReadonlyMap<string, string>;
+  /** The kinds that the plan does not have. */
+  readonly missing: readonly LeftOutFault[];
 }
 
-/** Schedules those of the faults that the environment and its system support; they get the time of the others. */
+/**
+ * Schedules those of the faults that the environment and its system support; they get the time of the others. `durationFor`
+ * may replace the duration once those faults are known.
+ */
 export async function fitPlan(
+  planner: Planner,
   among: readonly Fault[],
   environment: Environment,
-  options: PlannerOptions,
-  callTimeoutMs: number | undefined,
-): Promise<FittedPlan> {
-  const possible = among.filter((fault) => hasNodesFor(fault, options));
-  const unfit = await findUnsupported(possible, environment, callTimeoutMs);
+  given: TimetableOptions & { readonly callTimeoutMs?: number | undefined },
+  durationFor: (faults: readonly Fault[]) => number = () => given.durationMs,
+): Promise<FittedPlan & { readonly durationMs: number }> {
+  const possible = among.filter((fault) => hasNodesFor(fault, given));
+  const unfit = await findUnsupported(possible, environment, given.callTimeoutMs);
   const fitting = among.filter(({ name }) => !unfit.has(name));
-  const faults = schedule(fitting, options).map(({ action, ...times }) => {
+  const options = { ...given, durationMs: durationFor(fitting) };
+  const faults = planner(fitting, options).map((fault) => {
+    const { action } = fault;
     const adapted = fitting.find(({ name }) => name === action.kind)?.adapt?.(action, environment);
-    return { ...times, action: { ...(adapted ?? action), kind: action.kind } };
+    return { ...fault, action: { ...(adapted ?? action), kind: action.kind } };
   });
-  return { faults, missing: new Map([...unfit, ...findUnplanned(fitting, options)]) };
+  const unsupported = [...unfit].map(([kind, reason]) => ({ kind, reason }));
+  return {
+    faults,
+    missing: [...unsupported, ...findUnplanned(planner, fitting, options)],
+    durationMs: options.durationMs,
+  };
+}
+
+/** The `faults` that do not fit into the duration, and the duration in which they would. */
+export function lackingTime(
+  planner: Planner,
+  faults: readonly Fault[],
+  options: TimetableOptions,
+): { readonly kinds: readonly string[]; readonly neededMs: number } {
+  const possible = faults.filter((fault) => hasNodesFor(fault, options));
+  const missingIn = (durationMs: number): readonly string[] => {
+    const planned = new Set(planner(faults, { ...options, durationMs }).map(({ action }) => action.kind));
+    return possible.map(({ name }) => name).filter((name) => !planned.has(name));
+  };
+  const kinds = missingIn(options.durationMs);
+  let neededMs = options.durationMs;
+  for (let missing = kinds; missing.length > 0; missing = missingIn(neededMs))
+    neededMs += 1_000 * Math.ceil(options.stretch ?? 1);
+  return { kinds, neededMs };
+}
+
+/** The `faults` that the schedule does not have. */
+export function findUnplanned(
+  planner: Planner,
+  faults: readonly Fault[],
+  options: TimetableOptions,
+): LeftOutFault[] {
+  const late = lackingTime(planner, faults, options);
+  const nodes = options.hasOtherNodes === true ? 'nodes that suffer faults' : 'nodes';
+  return faults.flatMap(({ name: kind, minNodes = 1 }): LeftOutFault[] => {
+    if (!hasNodesFor({ minNodes }, options))
+      return [{ kind, reason: `it needs at least ${minNodes} ${nodes}` }];
+    const reason = `the time limit is too short; use ${Math.ceil(late.neededMs / 1000)} s`;
+    return late.kinds.includes(kind) ? [{ kind, reason, lacksTime: true }] : [];
+  });
 }

@@ -3,51 +3,50 @@ import { ChaosError } from '../../errors.ts';
 import { FailoverWatch } from './failover.ts';
 import type { Fault } from './fault.ts';
 import type { FittedPlan } from './fit-plan.ts';
-import type { Nemesis, RunParameters } from './nemesis.ts';
+import { OVERTIME_MS, type Nemesis, type RunParameters } from './nemesis.ts';
 import { preflight } from './preflight.ts';
 import { runNemesis } from './run-nemesis.ts';
 
-/** The longest that late and repeated faults prolong a run. */
-const OVERTIME_MS = 180_000;
-
 export interface RunPlan extends FittedPlan {
-  /** Set if the kinds in `missing` were not requested, so that the run can be valid without them. */
-  readonly isDefault: boolean;
+  /** The kinds that stem from a group or the default, so that the run can be valid without those that do not fit. */
+  readonly implied: readonly string[];
+  readonly durationMs?: number;
 }
 
 export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
   readonly repeats: number;
-  /** Whether overlapping faults prefer different nodes. */
-  readonly spreads: boolean;
-  /** Whether a fault that takes the leader away is held until another node has taken over. */
-  readonly awaitsFailover: boolean;
-  /** Whether the fault after a kill waits until the nodes answer again. Default false. */
-  readonly awaitsRestart?: boolean;
+  /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
+  readonly reacts: boolean;
   /** Called once for each environment. `run` is missing if the nemesis is used outside `runExperiment`. */
   plan(environment: Environment, run: RunParameters | undefined): Promise<RunPlan>;
 }
 
 /** The kinds that must take effect. */
-export function requiredKinds({ faults, missing, isDefault }: RunPlan): string[] {
-  return [...new Set([...faults.map(({ action }) => action.kind), ...(isDefault ? [] : missing.keys())])];
+export function requiredKinds({ faults, missing, implied }: RunPlan): string[] {
+  const required = faults.filter(({ isOptional }) => isOptional !== true);
+  // A run in which no fault took effect is never valid.
+  const planned = (required.length > 0 ? required : faults).map(({ action }) => action.kind);
+  return [
+    ...new Set([...planned, ...missing.map(({ kind }) => kind).filter((kind) => !implied.includes(kind))]),
+  ];
 }
 
 /** A nemesis that plans once the nodes run, and then follows that plan. */
 export function followPlan(source: PlanSource): Nemesis {
-  const { names, facilities = [], faults, repeats, spreads, awaitsFailover, awaitsRestart = false } = source;
-  const runs = new WeakMap<Environment, { plan: Promise<RunPlan>; callTimeoutMs: number | undefined }>();
+  const { names, facilities = [], faults, repeats, reacts } = source;
+  const runs = new WeakMap<Environment, { plan: Promise<RunPlan>; run: RunParameters | undefined }>();
   const planFor = (environment: Environment, run?: RunParameters): Promise<RunPlan> => {
     const known = run === undefined ? runs.get(environment) : undefined;
     const plan = known?.plan ?? source.plan(environment, run);
-    if (known === undefined) runs.set(environment, { plan, callTimeoutMs: run?.callTimeoutMs });
+    if (known === undefined) runs.set(environment, { plan, run });
     return plan;
   };
   return {
     names,
     facilities,
-    overtimeMs: OVERTIME_MS,
+    overtimeMs: OVERTIME_MS.limited,
     preflight: (environment) =>
       preflight(
         faults.filter(({ name }) => names.includes(name)),
@@ -55,8 +54,12 @@ export function followPlan(source: PlanSource): Nemesis {
       ),
     planIn: async (environment, run) => {
       const plan = await planFor(environment, run);
-      const leftOut = plan.isDefault ? [...plan.missing].map(([kind, reason]) => ({ kind, reason })) : [];
-      const { seed, timeLimitSeconds } = run;
+      const leftOut = plan.missing.filter(({ kind }) => plan.implied.includes(kind));
+      const { seed, isOpenEnded = false } = run;
+      const timeLimitSeconds = Math.max(
+        run.timeLimitSeconds,
+        isOpenEnded ? (plan.durationMs ?? 0) / 1000 : 0,
+      );
       // A run that follows the plan names services, and not their replicas.
       const nodes = [...new Set(environment.nodes.map(({ id, service = id }) => service))];
       return { seed, nodes, timeLimitSeconds, faults: plan.faults, leftOut };
@@ -69,13 +72,15 @@ export function followPlan(source: PlanSource): Nemesis {
         sink.startFault(record);
         sink.stopFault(record);
       };
-      const { faults: planned, missing, isDefault } = await planFor(environment);
-      if (isDefault && planned.length === 0)
+      const { faults: planned, missing, implied } = await planFor(environment);
+      const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
+      if (implied.length > 0 && planned.length === 0)
         throw new ChaosError(
           'fault_unsupported',
           'no fault fits the time limit and this environment; the shortest needs about 8 s',
         );
-      if (!isDefault) for (const [kind, reason] of missing) skip(`unplanned-${kind}`, kind, reason);
+      for (const { kind, reason } of missing)
+        if (!implied.includes(kind)) skip(`unplanned-${kind}`, kind, reason);
       for (const { id, action } of planned.filter(({ startMs }) => startMs >= timeLimitMs))
         skip(id, action.kind, 'it was planned for after the time limit');
       const plan = planned
@@ -89,12 +94,14 @@ export function followPlan(source: PlanSource): Nemesis {
         elapsedMs,
         signal,
         repeats,
-        spreads,
-        awaitsRestart,
-        failover: awaitsFailover ? new FailoverWatch(context) : undefined,
+        implied,
+        feedback: context.feedback,
+        spreads: reacts,
+        awaitsRestart: reacts,
+        failover: reacts ? new FailoverWatch(context) : undefined,
         beforeFault: context.beforeFault,
-        untilMs: timeLimitMs + OVERTIME_MS,
-        callTimeoutMs: runs.get(environment)?.callTimeoutMs,
+        untilMs: timeLimitMs + OVERTIME_MS[isOpenEnded ? 'openEnded' : 'limited'],
+        callTimeoutMs,
       });
     },
   };

@@ -1,5 +1,5 @@
 import type { FaultPlan, ScheduledFault } from './fault-plan.ts';
-import { TAIL_MS } from './planner.ts';
+import { TAIL_MS } from './timetable.ts';
 
 /** A run without faults lasts no longer than this. */
 const WITHOUT_FAULTS_SECONDS = 30;

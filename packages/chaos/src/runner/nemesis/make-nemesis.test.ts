@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import type { Environment } from '../environment/environment.ts';
 import type { FaultPlan } from './fault-plan.ts';
 import type { Target } from './fault.ts';
-import { makeNemesis, nemesis, type NemesisOptions } from './make-nemesis.ts';
-import { FAULT_KINDS } from './schedule.ts';
+import { nemesis, type NemesisOptions } from './make-nemesis.ts';
+import { FAULT_KINDS } from '../compat/schedule.ts';
+import type { RunParameters } from './nemesis.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { ScriptedMembers } from './scripted-members.test.support.ts';
 
@@ -13,10 +14,10 @@ async function planOf(
   environment: Environment = new ScriptedEnvironment(),
   timeLimitSeconds = 90,
   seed = 1,
-  first: 'nodes' | 'kinds' = 'kinds',
+  more: Partial<RunParameters> = {},
 ): Promise<FaultPlan & { required: readonly string[] }> {
-  const made = makeNemesis(options, first);
-  const plan = (await made.planIn?.(environment, { seed, timeLimitSeconds })) as FaultPlan;
+  const made = nemesis(options);
+  const plan = (await made.planIn?.(environment, { seed, timeLimitSeconds, ...more })) as FaultPlan;
   return { ...plan, required: (await made.namesIn?.(environment)) ?? [] };
 }
 
@@ -33,11 +34,15 @@ function together({ faults }: FaultPlan): string[][] {
   );
 }
 
+const OPEN = { isOpenEnded: true };
+
 describe('nemesis()', () => {
   const victims = ({ faults }: FaultPlan, kind: string, leastMs = 0): unknown[] =>
     faults
       .filter(({ action, startMs, stopMs }) => action.kind === kind && stopMs - startMs >= leastMs)
-      .map(({ action }) => (action as { target?: Target }).target?.node);
+      .map(({ action }) => (action as { target?: Target }).target)
+      .filter((target) => target?.prefer === 'anybody')
+      .map((target) => target?.node);
   const threeNodes = (leadership: 'elected' | 'none'): Environment => {
     const environment = new ScriptedEnvironment();
     environment.nodes = ['n1', 'n2', 'n3'].map(addressOf);
@@ -45,9 +50,52 @@ describe('nemesis()', () => {
     return environment;
   };
 
-  it.each([1, 2, 3])('isolates the leader early by default: seed %i', async (seed) => {
-    const { faults } = await planOf({}, threeNodes('elected'), 120, seed, 'nodes');
-    expect(faults[1]?.action.kind).toBe('partition-leader');
+  it.each(['elected', 'none'] as const)(
+    'aims a short run at the primary if the leadership is %s',
+    async (leadership) => {
+      const target = leadership === 'none' ? { node: 'n1' } : { prefer: 'leader' };
+      for (let seed = 1; seed <= 20; seed++) {
+        const { faults } = await planOf(
+          { faults: ['partition-halves', 'kill'] },
+          threeNodes(leadership),
+          15,
+          seed,
+        );
+        expect(faults.map(({ action }) => action)).toMatchObject([
+          { kind: 'kill', target },
+          { kind: 'partition-halves', target },
+        ]);
+      }
+    },
+  );
+
+  it('goes from mild to harsh, and needs less than three minutes for three nodes', async () => {
+    const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
+    expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
+      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){5}kill-majority kill-all$/,
+    );
+    expect(timeLimitSeconds).toBeLessThan(180);
+  });
+
+  it('plans a fault by its effects, whatever its name', async () => {
+    const planNamed = async (name: string): Promise<string> => {
+      const own = {
+        name,
+        effects: ['stops'],
+        start: () => null,
+        evidence: () => 'seen',
+        stop: () => null,
+      } as const;
+      return JSON.stringify((await planOf({ faults: [own] })).faults).replaceAll(`"${name}"`, '');
+    };
+    expect(await planNamed('crash')).toBe(await planNamed('kill'));
+    expect(await planNamed('crash')).toContain('kill: the leader');
+  });
+
+  it('takes a group for the kinds that fit, unless none does', async () => {
+    const { required } = await planOf({ faults: ['partition', 'network'] }, threeNodes('none'));
+    expect(required).toEqual(expect.arrayContaining(['partition-one', 'latency']));
+    expect(required).not.toContain('partition-leader');
   });
 
   it.each([1, 2, 3])('lets named faults visit the nodes in turn: seed %i', async (seed) => {
@@ -57,44 +105,49 @@ describe('nemesis()', () => {
   });
 
   it.each([1, 2, 3])('kills and isolates every node by default: seed %i', async (seed) => {
-    const plan = await planOf({}, threeNodes('elected'), 90, seed, 'nodes');
+    const plan = await planOf({}, threeNodes('elected'), 90, seed, OPEN);
     for (const kind of ['partition-one', 'kill'])
       expect(victims(plan, kind).slice(0, 3).sort()).toEqual(plan.nodes);
   });
 
   it.each([1, 2, 3])('isolates every node for long if it cannot tell the leader: seed %i', async (seed) => {
-    const plan = await planOf({}, threeNodes('none'), 90, seed, 'nodes');
-    expect(victims(plan, 'partition-one', 13_500).sort()).toEqual(plan.nodes);
+    const plan = await planOf({}, threeNodes('none'), 90, seed, OPEN);
+    expect(victims(plan, 'partition-one', 12_000).sort()).toEqual(plan.nodes);
     expect(victims(plan, 'kill').slice(0, 3).sort()).toEqual(plan.nodes);
-    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(88_000);
+    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(
+      1000 * plan.timeLimitSeconds - 2000,
+    );
   });
 
-  it.each([1, 2, 3])('has all of FAULT_KINDS, latency and overlaps in 90 s: seed %i', async (seed) => {
-    const plan = await planOf({ overlap: 2 }, shaping(), 90, seed);
+  it.each([1, 2, 3])('has all of FAULT_KINDS, latency and overlaps: seed %i', async (seed) => {
+    const plan = await planOf({ faults: ['single'], overlap: 2 }, shaping(), 90, seed, OPEN);
     expect([...kindsOf(plan)]).toEqual(expect.arrayContaining([...FAULT_KINDS, 'latency']));
     expect(together(plan).filter((kinds) => kinds.length === 2).length).toBeGreaterThanOrEqual(4);
     for (const { startMs, stopMs } of plan.faults) expect(stopMs - startMs).toBeGreaterThan(2300);
-    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(88_000);
+    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(
+      1000 * plan.timeLimitSeconds - 2000,
+    );
   });
 
-  it('has every default kind, and time to spare, in 120 s', async () => {
-    for (let seed = 1; seed <= 300; seed++) {
-      const plan = await planOf({ overlap: 2 }, shaping(), 120, seed);
-      expect(plan.leftOut).toEqual([]);
-      expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(108_000);
-    }
+  it('has every single fault if it has no time limit', async () => {
+    for (let seed = 1; seed <= 30; seed++)
+      expect((await planOf({ faults: ['single'], overlap: 2 }, shaping(), 30, seed, OPEN)).leftOut).toEqual(
+        [],
+      );
   });
 
-  it('has both kinds of clock jump in 90 s without the means for latency', async () => {
-    const { faults } = await planOf({}, new ScriptedMembers());
-    expect(faults.filter(({ action }) => action.kind === 'clock-jump')).toHaveLength(2);
+  it('moves monotonic clocks only for a system that asks for it', async () => {
+    const environment = new ScriptedEnvironment();
+    expect(JSON.stringify(await planOf({ faults: ['clock'] }, environment))).not.toContain('monotonic');
+    environment.system = { ...environment.system, clocks: 'wall-and-monotonic' };
+    expect(JSON.stringify(await planOf({ faults: ['clock'] }, environment))).toContain('monotonic');
   });
 
   it('leaves out by default what does not fit, says why, and requires the rest', async () => {
     const environment = new ScriptedEnvironment();
     environment.nodes = ['n1', 'n2'].map(addressOf);
     environment.system = { ...environment.system, leadership: 'none' };
-    const plan = await planOf({}, environment, 20);
+    const plan = await planOf({ faults: ['single'] }, environment, 20);
     expect(Object.fromEntries(plan.leftOut.map(({ kind, reason }) => [kind, reason]))).toMatchObject({
       'partition-leader':
         "scripted has no leader that the runner knows of; the system's `status` can name one",
@@ -111,9 +164,13 @@ describe('nemesis()', () => {
     expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);
   });
 
-  it('sets up disks and clocks, and kills all nodes, only on request', () => {
-    expect(nemesis().facilities).toEqual([]);
-    expect(nemesis().names.filter((name) => /all|disk|power|cpu|flip|truncate/.test(name))).toEqual([]);
+  it('sets up disks and clocks, and kills all nodes, but not for the single faults', () => {
+    expect(nemesis().facilities?.toSorted()).toEqual(['clock', 'disk']);
+    expect(nemesis({ except: ['kill'] }).names.join()).not.toMatch(/kill|power|lagging|restarts/);
+    expect(nemesis({ faults: ['single'] }).facilities).toEqual([]);
+    expect(
+      nemesis({ faults: ['single'] }).names.filter((name) => /all|disk|power|cpu|flip|truncate/.test(name)),
+    ).toEqual([]);
     expect(nemesis({ faults: ['disk', 'clock'] }).facilities?.toSorted()).toEqual(['clock', 'disk']);
     expect(nemesis({ faults: ['clock'], except: ['clock-drift'] }).names).not.toContain('clock-drift');
   });
@@ -148,7 +205,7 @@ describe('nemesis()', () => {
 
   it('plans six hours, and follows a stored plan', async () => {
     const { required, ...plan } = await planOf({ overlap: 2 }, shaping(), 6 * 3600);
-    expect(plan.leftOut).toEqual([]);
+    expect(plan.leftOut.filter(({ lacksTime }) => lacksTime)).toEqual([]);
     expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(6 * 3600_000 - 20_000);
     const again = await planOf({ plan: JSON.parse(JSON.stringify(plan)) as FaultPlan }, shaping(), 1, 99);
     expect([JSON.stringify(again.faults), again.required]).toEqual([JSON.stringify(plan.faults), required]);

@@ -2,20 +2,22 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
-import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
+import { reachesMajority } from '../history/effects.ts';
+import type { ListedFault } from './define-fault.ts';
 import { parseFaultPlan, type FaultPlan } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
-import { FAULTS, faultsNamed } from './faults/index.ts';
-import { fitPlan } from './fit-plan.ts';
-import { followPlan, requiredKinds } from './follow-plan.ts';
+import { faultsNamed } from './faults/index.ts';
+import { fitPlan, type FittedPlan } from './fit-plan.ts';
+import { followPlan } from './follow-plan.ts';
 import type { Nemesis } from './nemesis.ts';
 import { targetsOf } from './nodes.ts';
-import { takeTurns } from './turns.ts';
+import { planFromGoals, timeForGoals } from './planner.ts';
+import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
 
 export interface NemesisOptions {
   /**
-   * Names of built-in faults or of their groups, and faults of your own. Each must take effect, or the run is
-   * inconclusive. Default: the built-in faults that fit the system, the environment and the time.
+   * Names of built-in faults or of their groups, and faults of your own. Each fault must take effect, or the run
+   * is inconclusive. A group, like the default, means the kinds that fit the system, the environment and the time.
    */
   readonly faults?: readonly (string | ListedFault)[] | undefined;
   /** Names of built-in faults or groups to leave out. */
@@ -36,8 +38,6 @@ export interface NemesisOptions {
 }
 
 const REPEATS = 2;
-/** With these, a default run of 90 s has every fault that `planFaults` has, and latency. */
-const DEFAULT_PRIORITY = ['partition-one', 'clock-drift', 'latency'];
 const USUAL_INTERVAL_MS = 3000;
 
 const schema = z.strictObject({
@@ -52,32 +52,23 @@ const schema = z.strictObject({
 
 /** Makes a nemesis that injects these faults on a seeded schedule. Throws `bad_arguments` if an option is invalid. */
 export function nemesis(options: NemesisOptions = {}): Nemesis {
-  return makeNemesis(options, 'nodes');
+  return makeNemesis(options, { isStrict: false });
 }
 
-/** `first`: what a default plan covers first if time is short, every node or every kind of fault. */
-export function makeNemesis(options: NemesisOptions, first: 'nodes' | 'kinds'): Nemesis {
+/** `isStrict`: the system is known to feel every default fault that fits, and to recover from each by itself. */
+export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly isStrict: boolean }): Nemesis {
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
-  const isDefault = options.faults === undefined;
-  const defaults = FAULTS.filter((listing) => listing.isDefault === true).map(({ fault }) => fault);
-  const excepted = faultsNamed(except);
-  const faults = (isDefault ? defaults : readFaults(options.faults)).filter(
-    (fault) => !excepted.includes(fault),
-  );
-  // A plan that must cover every kind has no time to spare.
-  const awaitsRestart = first === 'nodes';
-  if (options.plan !== undefined)
-    return replay(parseFaultPlan('nemesis.plan', options.plan), faults, awaitsRestart);
-  // What a default run sets up must not change how the nodes store data, get processor time or read clocks.
-  const facilities = isDefault ? [] : facilitiesOf(faults);
+  const selection = selectFaults(options.faults, except);
+  const { faults, named, groups } = selection;
+  if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
+  const optional = isStrict ? [] : selection.optional.map(({ name }) => name);
   return followPlan({
     names: faults.map(({ name }) => name),
-    facilities,
+    // The group `single` must not change how the nodes store data or read clocks.
+    facilities: facilitiesOf(options.faults === undefined ? faults : [...named, ...groups.flat()]),
     faults,
     repeats: REPEATS,
-    spreads: true,
-    awaitsFailover: true,
-    awaitsRestart,
+    reacts: true,
     plan: async (environment, run) => {
       const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
       if (seed === undefined || timeLimitSeconds === undefined)
@@ -85,8 +76,7 @@ export function makeNemesis(options: NemesisOptions, first: 'nodes' | 'kinds'): 
           'bad_arguments',
           'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()',
         );
-      const { electionTimeoutMs = 500, leadership } = environment.system;
-      const hasLeader = leadership !== 'none';
+      const { electionTimeoutMs = 500, leadership = 'elected' } = environment.system;
       const planner = {
         seed,
         nodes: targetsOf(environment),
@@ -95,25 +85,50 @@ export function makeNemesis(options: NemesisOptions, first: 'nodes' | 'kinds'): 
         electionTimeoutMs,
         overlap,
         stretch: (given.intervalMs ?? Math.max(USUAL_INTERVAL_MS, 3 * electionTimeoutMs)) / USUAL_INTERVAL_MS,
-        thenPrefer: isDefault ? DEFAULT_PRIORITY : [],
-        visits: isDefault && first === 'nodes' ? ('early' as const) : ('late' as const),
-        slackMs: isDefault && first === 'kinds' ? slackIn(timeLimitSeconds * 1000) : 0,
-        hasLongIsolations: !hasLeader && given.intervalMs === undefined,
+        leadership,
+        named: [named, groups.flat()],
+        callTimeoutMs: run?.callTimeoutMs,
       };
-      const fitted = await fitPlan(faults, environment, planner, run?.callTimeoutMs);
-      return { ...fitted, faults: takeTurns(fitted.faults, { ...planner, hasLeader }), isDefault };
+      const { keepsMajority, isOpenEnded = false } = run ?? {};
+      const needed =
+        options.faults === undefined
+          ? await withoutFallbacks(faults, environment, run?.callTimeoutMs)
+          : faults;
+      const allowed = needed.map((fault) =>
+        keepsMajority !== undefined && selection.optional.includes(fault) && reachesMajority(fault)
+          ? { ...fault, unsupported: () => keepsMajority }
+          : fault,
+      );
+      const fitted = await fitPlan(
+        (some, times) => planFromGoals(some, { ...planner, ...times }),
+        allowed,
+        environment,
+        planner,
+        isOpenEnded && given.timeLimitSeconds === undefined
+          ? (some) => timeForGoals(some, planner, isStrict || options.faults !== undefined)
+          : undefined,
+      );
+      return {
+        ...fitted,
+        faults: fitted.faults.map((fault) =>
+          optional.includes(fault.action.kind) ? { ...fault, isOptional: true } : fault,
+        ),
+        implied: impliedKinds(selection, fitted),
+      };
     },
   });
 }
 
-/** Every kind fits into 100 s. Changes of members and restarts of containers take seconds longer than planned. */
-function slackIn(durationMs: number): number {
-  return Math.min(Math.max(durationMs - 100_000, 0), 20_000);
+/** A group of which no kind fits was asked for in vain, like a named fault that does not fit. */
+function impliedKinds({ faults, named, groups }: FaultSelection, { missing }: FittedPlan): string[] {
+  const inVain = groups.filter((group) =>
+    group.every(({ name }) => missing.some(({ kind }) => kind === name)),
+  );
+  return faults.filter((fault) => ![...named, ...inVain.flat()].includes(fault)).map(({ name }) => name);
 }
 
-function replay({ faults: planned }: FaultPlan, given: readonly Fault[], awaitsRestart: boolean): Nemesis {
-  const plan = { faults: planned, missing: new Map<string, string>(), isDefault: false };
-  const names = requiredKinds(plan);
+function replay({ faults: planned }: FaultPlan, given: readonly Fault[]): Nemesis {
+  const names = [...new Set(planned.map(({ action }) => action.kind))];
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
   return followPlan({
@@ -121,20 +136,17 @@ function replay({ faults: planned }: FaultPlan, given: readonly Fault[], awaitsR
     facilities: facilitiesOf(faults),
     faults,
     repeats: REPEATS,
-    spreads: true,
-    awaitsFailover: true,
-    awaitsRestart,
-    plan: () => Promise.resolve(plan),
+    reacts: true,
+    plan: (_, run) => {
+      const harsh = faults
+        .filter((fault) => run?.keepsMajority !== undefined && reachesMajority(fault))
+        .map(({ name }) => name);
+      const allowed = planned.filter(
+        ({ isOptional, action }) => isOptional !== true || !harsh.includes(action.kind),
+      );
+      return Promise.resolve({ faults: allowed, missing: [], implied: [] });
+    },
   });
-}
-
-function readFaults(given: NonNullable<NemesisOptions['faults']>): Fault[] {
-  const builtIn = faultsNamed(given.filter((each) => typeof each === 'string'));
-  const own = [...new Set(given.filter((each) => typeof each !== 'string'))];
-  const faults = [...builtIn, ...own.map((definition) => defineFault(definition as FaultDefinition))];
-  const twice = faults.find(({ name }, at) => faults.findIndex((other) => other.name === name) < at);
-  if (twice === undefined) return faults;
-  throw new ChaosError('bad_arguments', `nemesis.faults: two faults are named ${twice.name}`);
 }
 
 function facilitiesOf(faults: readonly Fault[]): NonNullable<Fault['facilities']> {

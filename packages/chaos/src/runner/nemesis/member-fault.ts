@@ -31,6 +31,7 @@ export interface MemberState extends FaultState {
 /** What all changes of members share. */
 export const MEMBER_FAULT = {
   minNodes: 3,
+  effects: ['changes-members'] as const,
   occupies: ['*'],
   isSlow: true,
   timeoutMs: 240_000,

@@ -21,6 +21,24 @@ export interface NemesisContext {
   readonly signal: AbortSignal;
   /** The time limit of the run, which {@link Nemesis.overtimeMs} does not change. */
   readonly timeLimitMs?: number;
+  /** @internal */
+  readonly feedback?: RunFeedback;
+}
+
+/** What the built-in nemesis and the run tell each other while faults are injected. */
+export interface RunFeedback {
+  /** How many nodes may fail while the system still takes writes; 0 unless the test says so. */
+  readonly tolerates: number;
+  /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
+  awaitService(signal: AbortSignal): Promise<boolean>;
+  /** The names of the goals for which the run is to go on. A run with a time limit has none. */
+  unmetGoals(): readonly string[];
+  /** Whether the run is to go on because too few operations have succeeded. */
+  lacksOperations(): boolean;
+  /** These kinds turned out not to fit the system. */
+  leaveOut(faults: FaultPlan['leftOut']): void;
+  /** The system has not come back by itself from the fault with this description. */
+  needsOperator(description: string): void;
 }
 
 /** What a nemesis needs to know about a run in order to plan it. */
@@ -29,6 +47,10 @@ export interface RunParameters {
   readonly timeLimitSeconds: number;
   /** The deadline of each call of a fault. Default 60,000. */
   readonly callTimeoutMs?: number;
+  /** @internal Set if the plan may take longer than `timeLimitSeconds`, to meet the goals of the run. */
+  readonly isOpenEnded?: boolean;
+  /** @internal Why a majority of the nodes must keep running, if it must. */
+  readonly keepsMajority?: string | undefined;
 }
 
 /** Injects faults while the clients run. */
@@ -51,3 +73,6 @@ export interface Nemesis {
   /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */
   run(context: NemesisContext): Promise<void>;
 }
+
+/** The longest that late and repeated faults prolong a run: one with a time limit, and one without. */
+export const OVERTIME_MS = { limited: 180_000, openEnded: 600_000 } as const;

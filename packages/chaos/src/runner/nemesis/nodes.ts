@@ -14,6 +14,8 @@ const POLL_MS = 250;
  */
 export async function findRoles(environment: Pick<Environment, 'nodes' | 'system' | 'listens'>): Promise<{
   leader: string | undefined;
+  /** That of `leader`. */
+  term: number;
   /** All nodes that claim to be leader. */
   leaders: readonly string[];
   /** The leaders that other nodes name, in a system with terms. */
@@ -32,6 +34,7 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   }
   return {
     leader: leader?.id,
+    term: leader?.term ?? 0,
     leaders: statuses.filter(({ status }) => status?.role === 'leader').map(({ id }) => id),
     followed: statuses.flatMap(({ id, status }) =>
       status?.leader !== undefined && status.leader !== id && status.term > 0 ? [status.leader] : [],

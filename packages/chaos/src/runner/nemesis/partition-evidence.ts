@@ -1,5 +1,7 @@
+import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { Environment, LinkTraffic, Link } from '../environment/environment.ts';
 import { keyOf } from '../environment/link-key.ts';
+import type { FaultRecord } from '../history/event.ts';
 import type { BypassFindings } from './bypass-watch.ts';
 import type { Evidence, Measured } from './injection.ts';
 
@@ -73,7 +75,9 @@ export function judgeBypasses(
     const measured = { ...evidence.measured, goesPast: true, bypassed: true };
     return { ...evidence, status: 'indeterminate', reason, measured };
   }
-  if (doubt === undefined || evidence.status !== 'installed') return evidence;
+  if (doubt === undefined) return evidence;
+  if (evidence.status !== 'installed')
+    return { ...evidence, measured: { ...evidence.measured, mayBeBypassed: true } };
   const reason = `a path round the cut cannot be ruled out: ${doubt}; ${USE_PACKET_FILTERS}`;
   return { ...evidence, status: 'indeterminate', reason };
 }
@@ -141,4 +145,14 @@ function size(bytes: number): string {
   if (bytes < 1000) return `${bytes} B`;
   const [amount, unit] = bytes < 1e6 ? [bytes / 1e3, 'kB'] : [bytes / 1e6, 'MB'];
   return `${amount.toFixed(amount < 10 ? 1 : 0)} ${unit}`;
+}
+
+/** Whether a partition showed that the nodes use no link, and no other path between them either. */
+export function showsNoTraffic({ measured = {} }: Pick<FaultRecord, 'measured'>): boolean {
+  return measured['noTraffic'] === true && !('bypassed' in measured) && !('mayBeBypassed' in measured);
+}
+
+/** A sequence cuts links too, but changes them too often for evidence about single links. */
+export function isPartition(fault: FaultRecord): boolean {
+  return hasEffect(fault, 'cuts-links') && !hasEffect(fault, 'interrupts-recovery');
 }

@@ -4,7 +4,7 @@ import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-
 import type { FaultRecord } from '../history/event.ts';
 import { PARTITION } from './partition.ts';
 import { contextOf, LEADER, one, play } from './play.test.support.ts';
-import type { PlannedFault } from './schedule.ts';
+import type { PlannedFault } from '../compat/schedule.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 useVirtualTime();

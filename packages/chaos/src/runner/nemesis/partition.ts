@@ -31,6 +31,7 @@ export interface PartitionState extends FaultState {
 /** What all partitions share. Only the nodes' own traffic can prove one, at its end. Probes can only disprove one. */
 export const PARTITION = {
   minNodes: 2,
+  effects: ['cuts-links'],
   occupies: ['links'],
   unsupported: (environment) => lacking(environment, 'partition'),
   start: async (state, context) => {

@@ -5,8 +5,9 @@ import type { FaultRecord, NoteRecord } from '../history/event.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { FaultContext } from './fault.ts';
 import { FAULTS } from './faults/index.ts';
-import { runNemesis, type FaultSink, type RunnerOptions } from './run-nemesis.ts';
-import type { FaultAction, PlannedFault } from './schedule.ts';
+import type { FaultSink } from './injector.ts';
+import { runNemesis, type RunnerOptions } from './run-nemesis.ts';
+import type { FaultAction, PlannedFault } from '../compat/schedule.ts';
 import type { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 export interface Line {

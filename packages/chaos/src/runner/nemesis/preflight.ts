@@ -2,11 +2,11 @@ import type { Environment } from '../environment/environment.ts';
 import { callFault } from './call-fault.ts';
 import type { LeftOutFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
-import { FAULTS } from './faults/index.ts';
+import { FAULTS, faultsNamed } from './faults/index.ts';
 import { lacking } from './lacking.ts';
 
-/** Outside this computer, these groups and kinds are tried out inside the nodes, which must run for that. */
-const TRIED_IN_NODES = ['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-shift'];
+/** Outside this computer, these are tried out inside the nodes, which must run for that. */
+const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-shift']);
 
 /**
  * The built-in ones among `faults` that cannot be injected, as far as that shows before the nodes start. It is for the
@@ -14,13 +14,14 @@ const TRIED_IN_NODES = ['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-
  */
 export async function preflight(faults: readonly Fault[], environment: Environment): Promise<LeftOutFault[]> {
   const asked = FAULTS.filter(
-    ({ fault, group = '' }) =>
-      faults.includes(fault) &&
-      (environment.name === 'local' || ![fault.name, group].some((name) => TRIED_IN_NODES.includes(name))),
+    ({ fault }) =>
+      faults.includes(fault) && (environment.name === 'local' || !TRIED_IN_NODES.includes(fault)),
   );
-  const found = asked.map(async ({ fault, group }) => {
+  const found = asked.map(async ({ fault }) => {
     const reason = await callFault(fault, 'unsupported', undefined, () =>
-      group === 'clock' ? lacking(environment, 'clock-wall') : fault.unsupported?.(environment),
+      fault.facilities?.includes('clock')
+        ? lacking(environment, 'clock-wall')
+        : fault.unsupported?.(environment),
     ).catch(() => undefined);
     return reason === undefined ? [] : [{ kind: fault.name, reason }];
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { LEADER, one, play } from './play.test.support.ts';
-import { planFaults, type PlannedFault } from './schedule.ts';
+import { planFaults, type PlannedFault } from '../compat/schedule.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { ScriptedMembers } from './scripted-members.test.support.ts';
 

@@ -4,10 +4,9 @@ import type { Environment, Link } from '../environment/environment.ts';
 import { needsQueue } from '../environment/controls/network/link-shape.ts';
 import type { LinkShape, ShapedTraffic, TrafficControl } from '../environment/controls/network/traffic.ts';
 import { ChaosError } from '../../errors.ts';
-import type { Fault, FaultContext, FaultState, PlanContext } from './fault.ts';
+import type { Fault, FaultContext, FaultState, PlanContext, Target } from './fault.ts';
 import { targetsOf } from './nodes.ts';
 import { nameLinks } from './partition-evidence.ts';
-import type { Target } from './schedule.ts';
 
 const LEADER_SHARE = 0.6;
 const ALL_LINKS_SHARE = 0.3;
@@ -71,6 +70,7 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
   const fault: Fault<TrafficPlan, TrafficState> = {
     name: options.name ?? kind.name,
     colour: kind.colour,
+    effects: ['degrades-links'],
     minNodes: 2,
     // Delays and rates share one queue, so their evidence could not be told apart; drops are counted separately.
     occupies: [needsQueue(kind.sample) ? 'traffic' : 'loss'],

@@ -13,11 +13,15 @@ export interface SharePlan extends TargetPlan {
 }
 
 /** The part of a fault that picks its nodes. */
-export type Victims<Plan extends object> = Pick<Fault<Plan, FaultState>, 'minNodes' | 'plan' | 'prepare'>;
+export type Victims<Plan extends object> = Pick<
+  Fault<Plan, FaultState>,
+  'reach' | 'minNodes' | 'plan' | 'prepare'
+>;
 
 /** The largest minority or the smallest majority of the nodes of one role. `happens` ends the description. */
 export function shareOfNodes(share: Share, happens: string): Victims<SharePlan> {
   return {
+    reach: share,
     minNodes: 3,
     plan: (context) => ({ target: context.target(0.5), order: shuffle(context.nodes, context.random) }),
     prepare: async ({ target, order }, context) => {
@@ -48,6 +52,7 @@ export function allNodes(happens: string, role?: string): Victims<object> {
       ? targetsOf(environment)
       : environment.nodes.filter((node) => node.role === role).map(({ id }) => id);
   return {
+    reach: role === undefined ? 'all' : 'role',
     plan: () => ({}),
     prepare: async (_, { environment }) => {
       const nodes = select(environment);

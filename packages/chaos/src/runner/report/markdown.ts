@@ -34,6 +34,7 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),
     ...all.flatMap(describeIsolation).map((finding) => `${finding.label}: ${item(finding)}`),
+    ...(results.remarks ?? []).map((remark) => code(remark)),
     ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),
     ...(untested.length === 0 ? [] : [`Untested: ${code(untested.join('; '))}`]),
     ...firstFew(crashes.map(describeCrash)).map((crash) => `Crash: ${code(crash)}`),

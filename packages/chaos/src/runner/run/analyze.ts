@@ -4,7 +4,8 @@ import { readFile } from 'node:fs/promises';
 import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
-import { TRUNCATED } from '../verdict/conclude-run.ts';
+import { readTroubles, storeTroubles } from '../compat/stored/troubles.ts';
+import { hasReason, REASON_CODES, TRUNCATED } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
@@ -60,6 +61,8 @@ const experimentRecord = z.looseObject({
   hasRaftLogs: z.boolean().optional(),
   areLogsUnchecked: z.boolean().optional(),
   troubles: z.array(text).optional(),
+  troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
+  afterOutage: text.optional(),
   command: text.optional(),
   laterNodes: z.array(text).optional(),
   ending: finalState.optional(),
@@ -101,16 +104,16 @@ export async function analyzeFolder(
   if (Object.keys(check.tally.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
   const { events, last, run } = check.tally;
-  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...(experiment.troubles ?? [])];
+  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(experiment)];
   const records = { experiment, workload, check, history, clocks };
   const results = await finishCheck(
     folder,
-    { ...records, experiment: { ...experiment, troubles: runErrors } },
+    { ...records, experiment: { ...experiment, ...storeTroubles(runErrors) } },
     experiment.areLogsUnchecked === true ? undefined : checkLogs,
   );
   if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
   // The stored results may be all that is left of the missing events.
-  if (!results.reasons.includes(TRUNCATED)) await storeResults(folder, records, results);
+  if (!hasReason(results.causes, 'truncated')) await storeResults(folder, records, results);
   return { experiment, results };
 }
 

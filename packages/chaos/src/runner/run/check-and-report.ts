@@ -1,9 +1,10 @@
+import { readTroubles } from '../compat/stored/troubles.ts';
 import { allChecks } from '../verdict/all-checks.ts';
 import { concludeRun } from '../verdict/conclude-run.ts';
-import { findFirstViolation } from '../verdict/first-violation.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../verdict/results.ts';
+import { invariantsChecker, orderedKeysChecker } from '../verdict/store-checkers.ts';
 import { findFaults } from '../verdict/timeline.ts';
 import { messageOf } from '../../errors.ts';
 import { completedOperation } from '../history/completed-operation.ts';
@@ -31,13 +32,7 @@ export async function finishCheck(
   checkLogs: CheckLogs | undefined,
 ): Promise<Results> {
   const { experiment, check, history, clocks } = records;
-  const {
-    nodes,
-    laterNodes = [],
-    minOperations = 0,
-    hasRaftLogs = true,
-    troubles: runErrors = [],
-  } = experiment;
+  const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true } = experiment;
   const { ending, stoppedAtSeconds, memory } = experiment;
   const { tally } = check;
   const checks = await check.finish();
@@ -46,21 +41,23 @@ export async function finishCheck(
   const concluded = concludeRun({
     tally,
     checks,
-    logs,
     clocks,
-    hasRaftLogs,
-    runErrors,
+    runErrors: readTroubles(experiment),
     ending,
     rules: check.finishRules(),
     requirements: { nemeses: requiredKinds(experiment, tally.nemesisEvents), minOperations },
-    keysHistory: check.hasOrderedKeys ? history : [],
+    history,
+    runCheckers: [
+      invariantsChecker({ logs, hasRaftLogs, ending }),
+      ...(check.hasOrderedKeys ? [orderedKeysChecker] : []),
+    ],
     wasStopped: stoppedAtSeconds !== undefined,
   });
-  const violations = allChecks(experiment, concluded).flatMap((one) => one.violations);
   const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
-  const first = findFirstViolation(history, violations) ?? (isStopped ? stoppedAtSeconds : undefined);
+  const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
   return {
     ...concluded,
+    remarks: [experiment.afterOutage ?? [], concluded.remarks ?? []].flat(),
     ...(first === undefined ? {} : { firstViolationSeconds: first }),
     ...(memory === undefined ? {} : { memory }),
   };

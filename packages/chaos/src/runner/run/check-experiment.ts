@@ -25,6 +25,8 @@ const KNOWN: Record<keyof Experiment, true> = {
   operationTimeoutMs: true,
   minOperations: true,
   waive: true,
+  tolerates: true,
+  isOpenEnded: true,
   keys: true,
   hasRaftLogs: true,
   quietMs: true,
@@ -63,7 +65,8 @@ export function checkExperiment(experiment: Experiment): void {
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
   if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
-  const { waive = [] } = experiment;
+  const { waive = [], tolerates = 0 } = experiment;
+  if (!Number.isInteger(tolerates) || tolerates < 0) throw wrong('tolerates', 'a number of nodes', tolerates);
   if (!Array.isArray(waive) || !waive.every((name) => RULES.some((rule) => rule === name)))
     throw wrong('waive', `a list of some of ${RULES.join(', ')}`, inspect(waive));
   if (nemesis && (typeof nemesis.run !== 'function' || !Array.isArray(nemesis.names ?? [])))

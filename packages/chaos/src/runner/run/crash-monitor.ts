@@ -1,9 +1,8 @@
+import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment, NodeExit } from '../environment/environment.ts';
-import type { NodeActions } from '../environment/system.ts';
 import type { Recorder } from '../history/recorder.ts';
 import { ExpectedExits } from './expected-exits.ts';
 import { FateWatch } from './fate-watch.ts';
-import { wrapMethods } from './guard-environment.ts';
 
 /** For each node and phase, so that a crash loop at the start cannot use up the notes of the main phase. */
 const MAX_NOTES = 10;
@@ -22,7 +21,6 @@ export class CrashMonitor {
   readonly environment: Environment;
   readonly #recorder: Recorder;
   readonly #expected: ExpectedExits;
-  readonly #fates: FateWatch | undefined;
   /** When each phase began. */
   readonly #phases: number[] = [];
   /** The number of crashes, by phase and node. */
@@ -34,12 +32,12 @@ export class CrashMonitor {
     this.#recorder = recorder;
     this.#expected = new ExpectedExits(() => recorder.now());
     const record = (exit: NodeExit): void => this.#record(exit);
+    const wrapper = EnvironmentWrapper.of(environment);
+    wrapper.intercept({ ...this.#expected.interceptors, 'environment.stop': (call) => this.#stop(call) });
     if (environment.watchExits !== undefined) environment.watchExits(record);
     else if ((environment.pool ?? environment).fate !== undefined)
-      this.#fates = new FateWatch(environment, record);
-    this.environment = wrapMethods(environment, (owner, path, key, method) => (...args) => {
-      return this.#observe(`${path}.${key}`, args, () => method.apply(owner, args));
-    });
+      wrapper.intercept(new FateWatch(environment, record).interceptors);
+    this.environment = wrapper.environment;
     recorder.subscribe((event) => {
       if (event.process !== 'nemesis') return;
       const { f, value, time } = event;
@@ -47,21 +45,6 @@ export class CrashMonitor {
       if (f === 'start') this.#expected.faultStarted(value);
       else this.#expected.faultStopped(value);
     });
-  }
-
-  #observe(name: string, args: readonly unknown[], call: () => unknown): unknown {
-    if (name === 'environment.actions') return this.#observeActions(args[0], call() as NodeActions);
-    const observed = (): unknown =>
-      name === 'environment.stop' ? this.#stop(call) : this.#expected.observe(name, args, call);
-    return this.#fates === undefined ? observed() : this.#fates.observe(name, args, observed);
-  }
-
-  #observeActions(node: unknown, actions: NodeActions): NodeActions {
-    return {
-      ...actions,
-      run: (...args) =>
-        this.#expected.observe('actions.run', [node], () => actions.run(...args)) as Promise<string>,
-    };
   }
 
   /** The nodes end one after the other, and the last may exit because the first are gone. */

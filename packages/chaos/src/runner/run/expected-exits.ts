@@ -1,6 +1,7 @@
 import type { DamagedFile } from '../environment/controls/disk/disks.ts';
+import type { Interceptors } from '../environment/environment-wrapper.ts';
 import type { NodeExit } from '../environment/environment.ts';
-import type { ClusterMember } from '../environment/system.ts';
+import type { ClusterMember, NodeActions } from '../environment/system.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { REJECTION_CODES } from '../nemesis/member-admin.ts';
 
@@ -54,41 +55,42 @@ export class ExpectedExits {
     this.#closeUndone();
   }
 
-  /** Makes a call of the environment, and notes what it does to a node. */
-  observe(name: string, args: readonly unknown[], call: () => unknown): unknown {
-    const node = String(args[0]);
-    switch (name) {
-      case 'environment.disks.fill':
-      case 'environment.disks.freeze':
-        this.#open(node, 'disk');
-        break;
-      case 'environment.disks.free':
-      case 'environment.disks.thaw':
-        return settled(call).finally(() => this.#undoDiskFault(node));
-      case 'environment.setDisk':
-        if (args[1] === null) return settled(call).finally(() => this.#undoDiskFault(node));
-        this.#open(node, 'disk');
-        break;
-      case 'environment.disks.damage':
-        return this.#damage(node, call);
-      case 'environment.pool.release':
-        this.#open(node, 'removal');
-        break;
-      case 'environment.pool.add':
-      case 'environment.pool.empty':
-        this.#wipe(node);
-        break;
-      case 'system.members.list':
-        return this.#list(call);
-      case 'system.members.remove':
-      case 'system.members.replace':
-        return this.#remove(this.#members.get(String(args[1])), call);
-      case 'actions.run': {
-        const period = this.#open(node, 'action');
-        return settled(call).finally(() => (period.to = this.#now() + GRACE_NS));
+  /** They note what the calls of the environment do to a node. */
+  readonly interceptors: Interceptors = {
+    'environment.disks.fill': (call, node) => this.#impairDisk(node, call),
+    'environment.disks.freeze': (call, node) => this.#impairDisk(node, call),
+    'environment.disks.free': (call, node) => this.#repairDisk(node, call),
+    'environment.disks.thaw': (call, node) => this.#repairDisk(node, call),
+    'environment.setDisk': (call, node, fault) =>
+      fault === null ? this.#repairDisk(node, call) : this.#impairDisk(node, call),
+    'environment.disks.damage': (call, node) => this.#damage(node, call),
+    'environment.pool.release': (call, node) => {
+      this.#open(node, 'removal');
+      call();
+    },
+    'environment.pool.add': (call, node) => this.#wipe(node, call),
+    'environment.pool.empty': (call, node) => this.#wipe(node, call),
+    'environment.actions': (call, node) => this.#observeActions(node, call()),
+    'system.members.list': (call) => this.#list(call),
+    'system.members.remove': (call, _urls, member) => this.#remove(this.#members.get(member), call),
+    'system.members.replace': (call, _urls, member) => this.#remove(this.#members.get(member), call),
+  };
+
+  #observeActions(node: string, actions: NodeActions): NodeActions {
+    const run: NodeActions['run'] = async (...args) => {
+      const period = this.#open(node, 'action');
+      try {
+        return await actions.run(...args);
+      } finally {
+        period.to = this.#now() + GRACE_NS;
       }
-    }
-    return call();
+    };
+    return { ...actions, run };
+  }
+
+  async #impairDisk(node: string, call: () => Promise<void>): Promise<void> {
+    this.#open(node, 'disk');
+    await call();
   }
 
   #open(node: string, cause: Period['cause']): Period {
@@ -104,9 +106,13 @@ export class ExpectedExits {
   }
 
   /** A node may still be shutting down when its disk works again; the fault waits for that. */
-  #undoDiskFault(node: string): void {
-    for (const period of this.#ongoing(node, 'disk')) period.endsWithFault = true;
-    this.#closeUndone();
+  async #repairDisk(node: string, call: () => Promise<void>): Promise<void> {
+    try {
+      await call();
+    } finally {
+      for (const period of this.#ongoing(node, 'disk')) period.endsWithFault = true;
+      this.#closeUndone();
+    }
   }
 
   #closeUndone(): void {
@@ -117,8 +123,8 @@ export class ExpectedExits {
   }
 
   /** A node may read the damaged data at any later time, unless the damage is undone. */
-  async #damage(node: string, call: () => unknown): Promise<DamagedFile> {
-    const damaged = (await call()) as DamagedFile;
+  async #damage(node: string, call: () => Promise<DamagedFile>): Promise<DamagedFile> {
+    const damaged = await call();
     const period = this.#open(node, 'damage');
     const repair = async (): Promise<boolean> => {
       const isRepaired = await damaged.repair();
@@ -129,19 +135,20 @@ export class ExpectedExits {
   }
 
   /** A node without data is neither damaged nor the member that it was. */
-  #wipe(node: string): void {
+  #wipe<Result>(node: string, call: () => Result): Result {
     for (const period of this.#ongoing(node, 'damage', 'removal')) period.to = this.#now();
     for (const [id, name] of this.#members) if (name === node) this.#members.set(id, undefined);
+    return call();
   }
 
-  async #list(call: () => unknown): Promise<readonly ClusterMember[]> {
-    const members = (await call()) as readonly ClusterMember[];
+  async #list(call: () => Promise<readonly ClusterMember[]>): Promise<readonly ClusterMember[]> {
+    const members = await call();
     for (const { id, name } of members) if (!this.#members.has(id)) this.#members.set(id, name);
     return members;
   }
 
   /** A request that fails without a rejection may still have removed the member. */
-  async #remove(node: string | undefined, call: () => unknown): Promise<unknown> {
+  async #remove(node: string | undefined, call: () => Promise<void>): Promise<void> {
     const period = node === undefined ? undefined : this.#open(node, 'removal');
     try {
       return await call();
@@ -151,8 +158,4 @@ export class ExpectedExits {
       throw error;
     }
   }
-}
-
-async function settled(call: () => unknown): Promise<unknown> {
-  return await call();
 }

@@ -30,6 +30,10 @@ export interface Experiment extends OlderExperimentFields {
   readonly seed: number;
   /** How long faults are injected; set-up and final reads come on top. */
   readonly timeLimitSeconds: number;
+  /** @internal Set if the run goes on beyond `timeLimitSeconds` until its goals are met. */
+  readonly isOpenEnded?: boolean;
+  /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
+  readonly tolerates?: number;
   /** Client processes. */
   readonly concurrency: number;
   /** Operations per second, all processes together. */

@@ -1,4 +1,5 @@
 import { askStatus } from '../environment/ask-status.ts';
+import type { Interceptors } from '../environment/environment-wrapper.ts';
 import type { Environment, NodeExit } from '../environment/environment.ts';
 import { describeExit } from '../environment/process/exits/exit-reporter.ts';
 import { readLastLines } from '../environment/process/exits/log-tail.ts';
@@ -8,8 +9,6 @@ import { fateOf } from './await-nodes.ts';
 
 const POLL_MS = 500;
 const RESPONSE_TIMEOUT_MS = 1000;
-const ENDING = ['environment.kill', 'environment.pool.empty'];
-const STARTING = ['environment.restart', 'environment.replace', 'environment.pool.add'];
 
 /** One start of a node, until it is seen to end or the runner ends it. */
 interface Start {
@@ -31,13 +30,16 @@ export class FateWatch {
     this.#report = report;
   }
 
-  /** Makes a call of the environment. If the call would hide an exit, the node is checked first. */
-  observe(name: string, args: readonly unknown[], call: () => unknown): unknown {
-    if (name === 'environment.start') return this.#start(call);
-    if (name === 'environment.stop') return this.#stop(call);
-    if (![...ENDING, ...STARTING].includes(name)) return call();
-    return this.#change(String(args[0]), STARTING.includes(name), call);
-  }
+  /** If a call would hide an exit, the node is checked first. */
+  readonly interceptors: Interceptors = {
+    'environment.start': (call) => this.#start(call),
+    'environment.stop': (call) => this.#stop(call),
+    'environment.kill': (call, node) => this.#change(node, false, call),
+    'environment.pool.empty': (call, node) => this.#change(node, false, call),
+    'environment.restart': (call, node) => this.#change(node, true, call),
+    'environment.replace': (call, node) => this.#change(node, true, call),
+    'environment.pool.add': (call, node) => this.#change(node, true, call),
+  };
 
   async #start(call: () => unknown): Promise<void> {
     await call();
@@ -52,7 +54,7 @@ export class FateWatch {
     await call();
   }
 
-  async #change(node: string, starts: boolean, call: () => unknown): Promise<unknown> {
+  async #change<Result>(node: string, starts: boolean, call: () => Promise<Result>): Promise<Result> {
     await this.#check(node, true);
     this.#starts.delete(node);
     this.#crashed.delete(node);

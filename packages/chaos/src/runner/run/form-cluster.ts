@@ -3,7 +3,6 @@ import { withDeadline } from '../../util/deadline.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { endpointOf, peerPortsOf } from '../environment/endpoint.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
-import { extendEnvironment } from '../environment/extend-environment.ts';
 import { wordsOf } from '../environment/node-actions.ts';
 import type { RunningNode } from '../environment/system.ts';
 import { awaitStart } from './await-start.ts';
@@ -17,9 +16,11 @@ export async function formCluster(
   const { system } = environment;
   if (system.form === undefined) return;
   // A node may not answer `status` until it belongs to a cluster.
-  await awaitStart(extendEnvironment(environment, { system: { ...system, hasStatus: false } }), withinMs, [
-    signal,
-  ]);
+  await awaitStart(
+    Object.create(environment, { system: { value: { ...system, hasStatus: false } } }) as Environment,
+    withinMs,
+    [signal],
+  );
   const nodes = environment.nodes.map((node) => runningNode(environment, node));
   let deadline: AbortSignal | undefined;
   try {

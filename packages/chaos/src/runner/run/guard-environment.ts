@@ -1,78 +1,71 @@
 import { inspect } from 'node:util';
 
+import { EnvironmentWrapper, type MethodName } from '../environment/environment-wrapper.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { NodeStatus } from '../environment/system.ts';
 import type { CallGuard } from './call-guard.ts';
 
-/** Methods that return their result at once, and `form`, which has the deadline of the start. */
-const UNGUARDED = new Set([
-  'capability',
-  'logFile',
-  'waits',
-  'release',
-  'peerAddress',
-  'command',
-  'actions',
-  'watchExits',
-  'form',
-]);
-/** Methods of an environment that change the cluster: a run in which one of them hung is inconclusive. */
-const CHANGES = new Set([
-  ...['start', 'kill', 'restart', 'replace', 'pause', 'resume', 'cut', 'stop'],
-  ...['setClock', 'resetClock', 'setDisk', 'add', 'empty'],
-  ...['shape', 'unshape', 'limit', 'lift', 'shift'],
-  ...['sync', 'powerCycle', 'fill', 'free', 'freeze', 'thaw', 'damage'],
-]);
-const QUERIES = new Set([
-  ...['probe', 'witness', 'bypasses', 'readClock', 'fate', 'processes', 'listens'],
-  ...['status', 'look', 'list', 'remove', 'digest'],
-]);
-const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'disks', 'cpu', 'monotonic']);
-
-type Method = (...args: unknown[]) => unknown;
+/**
+ * A `change` that hangs makes the run inconclusive. A `query` may time out now and then, as may any other method that returns
+ * a promise. `form` has the deadline of the start.
+ */
+const METHODS: Readonly<Record<string, string>> = {
+  'environment.start': 'change',
+  'environment.kill': 'change',
+  'environment.restart': 'change',
+  'environment.replace': 'change',
+  'environment.pause': 'change',
+  'environment.resume': 'change',
+  'environment.cut': 'change',
+  'environment.stop': 'change',
+  'environment.setClock': 'change',
+  'environment.resetClock': 'change',
+  'environment.setDisk': 'change',
+  'environment.pool.add': 'change',
+  'environment.pool.empty': 'change',
+  'environment.traffic.shape': 'change',
+  'environment.traffic.unshape': 'change',
+  'environment.cpu.limit': 'change',
+  'environment.cpu.lift': 'change',
+  'environment.monotonic.shift': 'change',
+  'environment.disks.sync': 'change',
+  'environment.disks.powerCycle': 'change',
+  'environment.disks.fill': 'change',
+  'environment.disks.free': 'change',
+  'environment.disks.freeze': 'change',
+  'environment.disks.thaw': 'change',
+  'environment.disks.damage': 'change',
+  'environment.probe': 'query',
+  'environment.witness': 'query',
+  'environment.bypasses': 'query',
+  'environment.readClock': 'query',
+  'environment.fate': 'query',
+  'environment.pool.fate': 'query',
+  'environment.processes': 'query',
+  'environment.listens': 'query',
+  'system.status': 'query',
+  'system.members.list': 'query',
+  'system.members.remove': 'query',
+  'system.members.replace': 'query',
+  'system.members.digest': 'query',
+  'system.form': 'unguarded',
+} satisfies Partial<Record<MethodName, 'change' | 'query' | 'unguarded'>>;
 
 /** The same environment, in which every asynchronous method, also of its system and its pool, has a deadline. */
 export function guardEnvironment(environment: Environment, guard: CallGuard, timeoutMs: number): Environment {
-  return wrapMethods(environment, (owner, path, key, method) => {
-    const name = `${path}.${key}()`;
-    if (UNGUARDED.has(key)) return method.bind(owner);
-    const ownMs = name === 'environment.start()' ? (environment.startTimeoutMs ?? 0) : 0;
-    return (...args) => {
-      const signal = args.find((arg) => arg instanceof AbortSignal);
-      const limits = {
-        timeoutMs: Math.max(timeoutMs, ownMs),
-        signal,
-        isQuery: path.startsWith('system') || !CHANGES.has(key),
-      };
-      if (CHANGES.has(key) || QUERIES.has(key)) {
-        const answer = guard.call(name, limits, () => method.apply(owner, args));
-        return name === 'system.status()' ? answer.then((found) => readStatus(found, guard)) : answer;
-      }
-      // A test's own environment may have more methods for its own nemesis.
-      const result = method.apply(owner, args);
-      return result instanceof Promise ? guard.call(name, limits, () => result) : result;
-    };
+  const wrapper = EnvironmentWrapper.of(environment);
+  wrapper.interceptAll((name, call, args) => {
+    const kind = METHODS[name];
+    if (kind === 'unguarded') return call();
+    const ownMs = name === 'environment.start' ? (environment.startTimeoutMs ?? 0) : 0;
+    const signal = args.find((arg) => arg instanceof AbortSignal);
+    const limits = { timeoutMs: Math.max(timeoutMs, ownMs), signal, isQuery: kind !== 'change' };
+    if (kind !== undefined) return guard.call(`${name}()`, limits, call);
+    const result = call();
+    return result instanceof Promise ? guard.call(`${name}()`, limits, () => result) : result;
   });
-}
-
-/** The same environment with other methods, also in its parts. `path` names the owner, such as `environment.pool`. */
-export function wrapMethods(
-  environment: Environment,
-  wrap: (owner: object, path: string, key: string, method: Method) => Method,
-): Environment {
-  const wrapObject = <Owner extends object>(owner: Owner, path: string): Owner =>
-    // The target is a copy, as a proxy must return the very properties of a frozen one.
-    new Proxy(Object.setPrototypeOf({ ...owner }, Object.getPrototypeOf(owner) as object) as Owner, {
-      get: (_, key): unknown => {
-        const value: unknown = Reflect.get(owner, key);
-        if (typeof key !== 'string' || key === 'constructor') return value;
-        if (typeof value === 'function') return wrap(owner, path, key, value as Method);
-        if (!PARTS.has(key) || typeof value !== 'object' || value === null) return value;
-        return wrapObject(value, key === 'system' ? key : `${path}.${key}`);
-      },
-      set: (_, key, value) => Reflect.set(owner, key, value),
-    });
-  return wrapObject(environment, 'environment');
+  wrapper.intercept({ 'system.status': async (call) => readStatus(await call(), guard) });
+  return wrapper.environment;
 }
 
 /** Checks what the `status` of a system returned. A missing term is 0; one that JSON carries as a string is a number. */

@@ -1,3 +1,4 @@
+import { readTroubles } from '../compat/stored/troubles.ts';
 import { concludeRun } from '../verdict/conclude-run.ts';
 import type { CheckLimits } from '../verdict/guarded-check.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
@@ -6,6 +7,7 @@ import { ChaosError } from '../../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import { noteOf } from '../history/run-notes.ts';
+import { invariantsChecker } from '../verdict/store-checkers.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 
 export interface JudgeOverrides extends CheckLimits {
@@ -15,7 +17,7 @@ export interface JudgeOverrides extends CheckLimits {
 
 /**
  * The verdict of a run from its history alone, whose first note must describe it. Only the nodes' logs and the events
- * of `keys.jsonl` go unchecked. `history` is iterated twice. Throws `bad_arguments` if
+ * of `keys.jsonl` go unchecked. `history` is iterated several times. Throws `bad_arguments` if
  * the run had checkers of its own.
  */
 export async function judgeHistory(
@@ -33,17 +35,17 @@ export async function judgeHistory(
   const check = HistoryCheck.of(workload, limits);
   for (const event of history) check.observe(event);
   const { tally } = check;
-  const { nemeses = [], minOperations = 0, troubles = [], ending, wasStopped = false } = tally.end ?? {};
+  const { nemeses = [], minOperations = 0, ending, wasStopped = false } = tally.end ?? {};
   return concludeRun({
     checks: await check.finish(),
     rules: check.finishRules(),
     tally,
     clocks: [],
-    hasRaftLogs: false,
-    runErrors: troubles,
+    runErrors: readTroubles(tally.end),
     ending,
     requirements: { nemeses, minOperations },
-    keysHistory: [],
+    history,
+    runCheckers: [invariantsChecker({ ending })],
     wasStopped,
   });
 }

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { checkRun } from '../../seaworthy/system/check-run.ts';
-import { TRUNCATED } from '../verdict/conclude-run.ts';
+import { TRUNCATED } from '../history/reason.ts';
 import type { Results } from '../verdict/results.ts';
 import { linearizable } from '../checkers/linearizable.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -107,7 +107,7 @@ describe('the live run, analyze, checkRun and check', () => {
     await rewrite(outcome, edit);
     const stored = await readFile(outcome.folder.file('results'), 'utf8');
     const [analyzed, ...others] = await judgeAgain(outcome);
-    expect(analyzed?.reasons).toContain(TRUNCATED);
+    expect(analyzed?.reasons).toContain(TRUNCATED.message);
     for (const one of [analyzed, ...others]) expect(one?.verdict).not.toBe('valid');
     expect(await readFile(outcome.folder.file('results'), 'utf8')).toBe(stored);
   });

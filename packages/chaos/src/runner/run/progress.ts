@@ -27,6 +27,8 @@ export interface ProgressOptions {
 
 /** A periodic status line of the run. */
 export class Progress {
+  /** The plan of an open-ended run may raise it. */
+  timeLimitSeconds: number;
   readonly #options: ProgressOptions;
   readonly #counts = { ok: 0, fail: 0, info: 0 };
   readonly #faults = new Map<string, FaultRecord>();
@@ -39,6 +41,7 @@ export class Progress {
 
   constructor(options: ProgressOptions) {
     this.#options = options;
+    this.timeLimitSeconds = options.timeLimitSeconds;
     this.#unsubscribe = options.recorder.subscribe((event) => this.#onEvent(event));
   }
 
@@ -72,7 +75,8 @@ export class Progress {
 
   /** The line as of now. */
   line(): string {
-    const { recorder, timeLimitSeconds } = this.#options;
+    const { recorder } = this.#options;
+    const { timeLimitSeconds } = this;
     const now = recorder.now();
     const { ok, fail, info } = this.#counts;
     const done = ok + fail + info;

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Verdict } from '../verdict/results.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { FinishedRun } from '../report/finished-run.ts';
@@ -11,6 +12,8 @@ import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
 export interface RepeatOptions {
   /** How many runs, at most. Default 1. */
   readonly count?: number | undefined;
+  /** How many runs go on side by side. Default 1. */
+  readonly jobs?: number | undefined;
   /** The seed of the first run; each further run has the next one. */
   readonly seed: number;
   /** When aborted, no further run begins. */
@@ -35,30 +38,38 @@ export async function repeatTest(
   options: RepeatOptions,
   run: (seed: number, number: number) => Promise<FinishedRun>,
 ): Promise<RepeatOutcome> {
-  const known = { count: true, seed: true, signal: true, junit: true, markdown: true } as const;
+  const known = { count: true, jobs: true, seed: true, signal: true, junit: true, markdown: true } as const;
   warnOfUnknownOptions('repeatTest', options, known);
-  const { count = 1, seed, signal, junit, markdown } = options;
-  if (!Number.isSafeInteger(count) || count < 1)
-    throw new ChaosError('bad_arguments', `count: expected a whole number above 0, found ${count}`);
+  const { count = 1, jobs = 1, seed, signal, junit, markdown } = options;
+  for (const [name, value] of Object.entries({ count, jobs }))
+    if (!Number.isSafeInteger(value) || value < 1)
+      throw new ChaosError('bad_arguments', `${name}: expected a whole number above 0, found ${value}`);
   if (!Number.isSafeInteger(seed))
     throw new ChaosError('bad_arguments', `seed: expected a whole number, found ${seed}`);
   const runs: FinishedRun[] = [];
-  const isInvalid = (): boolean => runs.at(-1)?.results.verdict === 'invalid';
+  const isInvalid = (): boolean => runs.some(({ results }) => results.verdict === 'invalid');
   const unfinished = (): string | undefined =>
     runs.length === count || isInvalid() ? undefined : `only ${runs.length} of ${count} runs have finished`;
   // The files are written early: a wrong path is found at once, and a killed job leaves no result that passes.
   await write(markdown, '');
   let error: string | undefined;
-  try {
-    while (unfinished() !== undefined && signal?.aborted !== true) {
-      await write(junit, renderJunit(runs, unfinished()));
-      const next = runs.length === 0 ? seed : (seed + runs.length) % 2 ** 32;
-      const { folder, experiment, results } = await run(next, runs.length + 1);
-      runs.push({ folder, experiment, results });
+  let begun = 0;
+  let writing = Promise.resolve();
+  const work = async (): Promise<void> => {
+    try {
+      while (begun < count && !isInvalid() && error === undefined && signal?.aborted !== true) {
+        const at = begun++;
+        await (writing = writing.then(() => write(junit, renderJunit(runs, unfinished()))));
+        const { folder, experiment, results } = await run(at === 0 ? seed : (seed + at) % 2 ** 32, at + 1);
+        runs.push({ folder, experiment, results });
+      }
+    } catch (thrown) {
+      error ??= messageOf(thrown);
+      throw thrown;
     }
-  } catch (thrown) {
-    error = messageOf(thrown);
-    throw thrown;
+  };
+  try {
+    await settleAll(Array.from({ length: Math.min(jobs, count) }, work));
   } finally {
     await write(junit, renderJunit(runs, error ?? unfinished()));
     await write(markdown, renderMarkdown(runs, error ?? unfinished()));

@@ -3,6 +3,8 @@
 // results and the report. `analyze.ts` repeats those last steps from the folder alone.
 import { randomBytes } from 'node:crypto';
 
+import { definedOf } from '../../util/defined-of.ts';
+import { storeTroubles } from '../compat/stored/troubles.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
@@ -64,7 +66,7 @@ const CALL_TIMEOUT_MS = 60_000;
 export async function executeExperiment(
   experiment: Experiment,
   options: RunOptions,
-  { observer, checkLogs }: RunExtensions = {},
+  extensions: RunExtensions = {},
 ): Promise<RunOutcome> {
   warnOfUnknownOptions('runExperiment', options, {
     store: true,
@@ -77,6 +79,22 @@ export async function executeExperiment(
   });
   checkRunOptions(options);
   checkExperiment(experiment);
+  const outcome = await runOnce(experiment, options, extensions);
+  const { verdict, causes } = outcome.results;
+  const outage = causes?.find(({ code }) => code === 'needs_operator');
+  if (outage === undefined || verdict === 'invalid' || options.signal?.aborted === true) return outcome;
+  // The earlier faults have no verdict without final reads, which only a new cluster can answer.
+  const afterOutage = `In a first run (${outcome.folder.path}), ${outage.message}. It may wait for an operator by design, so this run keeps a majority running. To demand a recovery, name kill-all.`;
+  options.output?.write(`${afterOutage}\n`);
+  return await runOnce(experiment, options, extensions, afterOutage);
+}
+
+async function runOnce(
+  experiment: Experiment,
+  options: RunOptions,
+  { observer, checkLogs }: RunExtensions,
+  afterOutage?: string,
+): Promise<RunOutcome> {
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
   // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
@@ -122,6 +140,7 @@ export async function executeExperiment(
       observer,
       check,
       stopAtFirstViolation,
+      needsOperator: afterOutage !== undefined,
       minOperations: minOperationsOf(experiment, groups),
     },
   );
@@ -138,7 +157,8 @@ export async function executeExperiment(
   } finally {
     await run.tearDown();
   }
-  const { runErrors, finalState: ending, nemeses, minOperations, stoppedAtSeconds, leftOut } = run;
+  const { runErrors, finalState: ending, minOperations, stoppedAtSeconds } = run;
+  const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const logCheck = checkLogs ?? made.system.checkLogs;
   const final: ExperimentRecord = {
@@ -146,7 +166,9 @@ export async function executeExperiment(
     ...(logCheck === undefined && { areLogsUnchecked: true }),
     nemeses,
     minOperations,
-    ...(runErrors.length === 0 ? {} : { troubles: runErrors }),
+    ...(runErrors.length === 0 ? {} : storeTroubles(runErrors)),
+    timeLimitSeconds,
+    ...definedOf({ afterOutage }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
     ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),

@@ -1,19 +1,18 @@
-import { once, setMaxListeners } from 'node:events';
+import { setMaxListeners } from 'node:events';
 
-import { INTERRUPTED, DOUBTFUL_START } from '../verdict/conclude-run.ts';
+import { definedOf } from '../../util/defined-of.ts';
+import { storeTroubles } from '../compat/stored/troubles.ts';
+import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
+import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, finalChecksOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
-import { extendEnvironment } from '../environment/extend-environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
-import type { HistoryEvent, NoteRecord } from '../history/event.ts';
+import type { NoteRecord } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
 import type { Phase, Rule, RunStart } from '../history/run-notes.ts';
-import type { FaultPlan } from '../nemesis/fault-plan.ts';
-import { LACKS_TIME } from '../nemesis/planner.ts';
-import { byReason } from '../report/by-reason.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { DEFAULT_READS, type Workload } from '../workloads/workload.ts';
@@ -28,10 +27,10 @@ import type { Experiment } from './experiment.ts';
 import { formCluster } from './form-cluster.ts';
 import { LiveCheck } from './live-check.ts';
 import { MemoryMonitor } from './memory-monitor.ts';
+import { NemesisDriver } from './nemesis-driver.ts';
 import type { Groups } from './plan-groups.ts';
 import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
-import { warnOfUnprovedFaults } from './unproved-faults.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
@@ -55,6 +54,8 @@ export interface RunDependencies {
   readonly guard: CallGuard;
   readonly check: HistoryCheck;
   readonly stopAtFirstViolation: boolean;
+  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
+  readonly needsOperator: boolean;
   /** How many operations must succeed, unless the generator decides how many there are. */
   readonly minOperations: number;
   readonly folder: RunFolder;
@@ -73,13 +74,12 @@ export class Run {
   readonly monitor: ClusterMonitor;
   readonly memory = new MemoryMonitor();
   /** Problems of the run itself, which make it inconclusive. */
-  readonly runErrors: string[] = [];
+  readonly runErrors: Reason[] = [];
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
-  /** The kinds of faults that must take effect. */
-  nemeses: readonly string[];
-  leftOut: FaultPlan['leftOut'] = [];
+  readonly faults: NemesisDriver;
+  readonly #needsOperator: boolean;
   readonly #experiment: Experiment;
   readonly #workload: Workload;
   readonly #minOperations: number;
@@ -93,16 +93,15 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stopsAtViolation: boolean;
-  /** Aborted once a checker has found a violation during the main phase. */
-  readonly #violated = new AbortController();
   /** Aborted by the caller, or by a mistake of a client or a checker. */
   readonly #interrupted: AbortSignal;
+  /** Aborted by an interruption, or when the rest of the run could not change its verdict. */
+  readonly #decided = new AbortController();
+  #isViolated = false;
   readonly #over = new AbortController();
   readonly #folder: RunFolder;
   readonly #observer: RunObserver | undefined;
   readonly #neverUp = new Set<string>();
-  /** The kinds of faults of which the user was told that they cannot be injected. */
-  readonly #announced = new Set<string>();
   #isPerformed = false;
   #stopObserver = (): Promise<void> => Promise.resolve();
 
@@ -115,7 +114,7 @@ export class Run {
     this.#startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
     this.#folder = folder;
     this.#observer = parts.observer;
-    this.nemeses = experiment.nemesis?.names ?? [];
+    this.#needsOperator = parts.needsOperator;
     this.#minOperations = parts.minOperations;
     this.#workload = groups[0].workload;
     const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
@@ -123,9 +122,8 @@ export class Run {
     const { environment } = new CrashMonitor({ environment: parts.environment, recorder: this.recorder });
     const hasLinks = experiment.nemesis?.facilities?.includes('clients') === true;
     this.#network = new ClientNetwork(environment, hasLinks);
-    this.#environment = hasLinks
-      ? extendEnvironment(environment, { clientLinks: this.#network.links })
-      : environment;
+    if (hasLinks) EnvironmentWrapper.of(environment).extend({ clientLinks: this.#network.links });
+    this.#environment = environment;
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stopsAtViolation = parts.stopAtFirstViolation;
@@ -136,7 +134,16 @@ export class Run {
       leader: environment.system.leadership === 'none' ? undefined : () => this.monitor.leader,
       timeLimitSeconds,
     });
-    this.recorder.subscribe((event) => this.#announceSkipped(event));
+    this.faults = new NemesisDriver(experiment, {
+      ...parts,
+      environment,
+      recorder: this.recorder,
+      tally: parts.check.tally,
+      progress: this.#progress,
+      recoveryMs: this.#startTimeoutMs,
+      idleMs: 5 * operationTimeoutMs,
+      minOperations: () => this.minOperations,
+    });
     this.#clients = new WorkloadRunner({
       groups,
       connector: this.#network.attach(connectorOf(experiment, operationTimeoutMs, folder.path)),
@@ -151,7 +158,9 @@ export class Run {
     }
     this.#interrupted = stop.signal;
     // Every client listens to it.
-    setMaxListeners(0, this.#interrupted);
+    setMaxListeners(0, this.#interrupted, this.#decided.signal);
+    if (stop.signal.aborted) this.#decided.abort();
+    stop.signal.addEventListener('abort', () => this.#decided.abort(stop.signal.reason));
   }
 
   /** How many operations must succeed. The rate does not tell that if the generator has ended or waited. */
@@ -162,11 +171,14 @@ export class Run {
   async perform(): Promise<void> {
     this.#progress.start();
     await this.#setUp();
-    await this.#mainPhase();
-    if (this.stoppedAtSeconds === undefined) {
+    const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
+    try {
+      await this.#mainPhase();
       await this.#awaitRecovery();
       await this.#finalReads();
       await this.#checkConvergence();
+    } finally {
+      clearInterval(checking);
     }
     this.memory.sample(this.recorder.now());
     // The history of a faulty client is never checked, not even by `analyze`: its folder stays incomplete.
@@ -181,7 +193,7 @@ export class Run {
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
     const steps = [
-      () => this.#clients.close().catch((error: unknown) => void this.runErrors.push(messageOf(error))),
+      () => this.#clients.close().catch((error: unknown) => this.#report('run_failed', messageOf(error))),
       () => this.monitor.stop(),
       () => this.#network.close(),
       () => this.#stopObserver(),
@@ -208,19 +220,24 @@ export class Run {
 
   #noteEnd(): void {
     const { doubts = [] } = this.#environment;
-    this.runErrors.push(...this.#guard.problems, ...doubts.map((sentence) => `${DOUBTFUL_START}${sentence}`));
+    this.#report('run_failed', ...this.#guard.problems);
+    this.#report(
+      'doubtful_start',
+      ...doubts.map((doubt) => `a violation may be due to the set-up: ${doubt}`),
+    );
     const { misuse } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)
       .map(({ reason }) => messageOf(reason));
-    const { nemeses, minOperations, finalState } = this;
+    const { minOperations, finalState } = this;
     const isComplete = this.#isPerformed || mistakes.length > 0;
+    this.#report('run_failed', ...mistakes, ...(isComplete ? [] : ['the run failed']));
     this.#phase('end', 'the nodes have stopped', {
       end: {
         events: this.#check.tally.events.main,
-        nemeses,
+        nemeses: this.faults.required,
         minOperations,
-        troubles: [...this.runErrors, ...mistakes, ...(isComplete ? [] : ['the run failed'])],
+        ...storeTroubles(this.runErrors),
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
       },
@@ -228,7 +245,8 @@ export class Run {
   }
 
   #describe(): RunStart {
-    const { nodes, waive = [] } = this.#experiment;
+    const { nodes, waive = [], tolerates } = this.#experiment;
+    const spared = this.#environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
     const { name, reads = DEFAULT_READS } = this.#workload;
     const options = builtInOptions(this.#workload);
     return {
@@ -236,10 +254,16 @@ export class Run {
       ...(options === undefined ? {} : { options }),
       reads,
       nodes,
+      ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
+      ...definedOf({ tolerates }),
       leadership: this.#environment.system.leadership ?? 'elected',
       recoveryMs: this.#startTimeoutMs,
       waived: [...new Set(waive)],
     };
+  }
+
+  #report(code: ReasonCode, ...messages: readonly string[]): void {
+    this.runErrors.push(...messages.map((message) => ({ code, message })));
   }
 
   #waives(rule: Rule): boolean {
@@ -250,20 +274,16 @@ export class Run {
     const limits = { timeoutMs: this.#callTimeoutMs };
     for (const { name, run } of finalChecksOf(this.#experiment))
       try {
-        this.runErrors.push(...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
+        this.#report('run_failed', ...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
       } catch (error) {
-        this.runErrors.push(`the experiment's ${name} failed: ${messageOf(error)}`);
+        this.#report('run_failed', `the experiment's ${name} failed: ${messageOf(error)}`);
       }
   }
 
   async #setUp(): Promise<void> {
-    const { nemesis, seed, timeLimitSeconds } = this.#experiment;
     const environment = this.#environment;
-    const limits = { timeoutMs: this.#callTimeoutMs };
     this.#phase('set-up', 'starting the nodes', { run: this.#describe() });
-    this.#announceUnsupported(
-      await this.#guard.call('nemesis.preflight()', limits, () => nemesis?.preflight?.(environment)),
-    );
+    await this.faults.preflight();
     await environment.start();
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);
@@ -290,21 +310,14 @@ export class Run {
       );
     for (const { node, why } of absent) {
       this.#neverUp.add(node);
-      this.runErrors.push(`${node} never came up: ${why}`);
+      this.#report('not_recovered', `${node} never came up: ${why}`);
       this.#progress.print(`${node} never came up: ${why}.`);
     }
     const running = environment.nodes.length - this.#neverUp.size;
     const leads = leader === undefined ? '' : `; ${leader.node} is the leader in term ${leader.term}`;
     this.#progress.print(`${running} nodes are running${leads}.`);
-    const parameters = { seed, timeLimitSeconds, callTimeoutMs: this.#callTimeoutMs };
-    const plan = await this.#guard.call('nemesis.planIn()', limits, () =>
-      nemesis?.planIn?.(environment, parameters),
-    );
+    const plan = await this.faults.plan(this.#needsOperator);
     if (plan !== undefined) await this.#folder.writeJson('plan', plan);
-    this.leftOut = plan?.leftOut ?? [];
-    this.#announceUnsupported(this.leftOut.filter(({ reason }) => !reason.startsWith(LACKS_TIME)));
-    const names = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
-    this.nemeses = names ?? this.nemeses;
     await this.#clients.open(this.#network.nodes, this.#interrupted);
     // A power loss must not take what the set-up wrote.
     await environment.disks?.sync();
@@ -312,23 +325,21 @@ export class Run {
 
   async #mainPhase(): Promise<void> {
     if (this.#interrupted.aborted) return;
-    const { timeLimitSeconds, quietMs = 3000, nemesis } = this.#experiment;
+    const { quietMs = 3000 } = this.#experiment;
     this.#phase('main', 'operations and faults');
     const end = new AbortController();
-    const faults = new AbortController();
-    const endAll = (): void => {
-      end.abort();
-      faults.abort();
-    };
-    this.#interrupted.addEventListener('abort', endAll, { once: true });
-    const timer = setTimeout(() => faults.abort(), timeLimitSeconds * 1000 + (nemesis?.overtimeMs ?? 0));
-    if (this.#stopsAtViolation) this.#violated.signal.addEventListener('abort', endAll, { once: true });
-    const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
+    const endAll = (): void => end.abort();
+    this.#decided.signal.addEventListener('abort', endAll, { once: true });
     const work = this.#clients.mainPhase({ stopGenerating: end.signal, abortPending: this.#interrupted });
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
     try {
-      await Promise.all([this.#runNemesis(faults.signal), pauseFor(timeLimitSeconds * 1000, end.signal)]);
+      const hooks = {
+        leader: () => this.monitor.leader?.node,
+        beforeFault: () => this.#clients.expectFault(),
+      };
+      this.runErrors.push(...(await this.faults.run(hooks, end.signal)));
+      if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
       if (!end.signal.aborted) {
         this.#phase('quiet', 'all faults are repaired', {
           nodes: this.#environment.nodes.map(({ id }) => id),
@@ -337,9 +348,6 @@ export class Run {
         if (!this.#waives('liveness')) await this.#awaitWrites(work, end.signal);
       }
     } finally {
-      clearTimeout(timer);
-      clearInterval(checking);
-      this.#interrupted.removeEventListener('abort', endAll);
       end.abort();
       await work;
     }
@@ -350,55 +358,17 @@ export class Run {
     await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, signal);
   }
 
-  #announceUnsupported(faults: FaultPlan['leftOut'] = []): void {
-    for (const { kinds, reason } of byReason(faults.filter(({ kind }) => !this.#announced.has(kind))))
-      this.#progress.print(`Cannot inject ${kinds}: ${reason}.`);
-    for (const { kind } of faults) this.#announced.add(kind);
-  }
-
-  /** A skipped fault may cost a long run its verdict, so the user learns of it while there is time to start again. */
-  #announceSkipped(event: HistoryEvent): void {
-    if (event.process !== 'nemesis' || event.f !== 'stop' || !('status' in event.value)) return;
-    const { kind, status, reason = 'no reason given' } = event.value;
-    if (status === 'skipped' && !this.#announced.has(kind))
-      this.#progress.print(`Skipped ${kind}: ${reason}`);
-  }
-
   #checkSoFar(): void {
     const now = this.recorder.now();
     this.memory.sample(now);
     const isAsked = this.#stopsAtViolation || this.#experiment.timeLimitSeconds >= LONG_RUN_SECONDS;
-    if (!isAsked || this.#violated.signal.aborted) return this.#liveCheck.flush();
+    if (!isAsked || this.#isViolated) return this.#liveCheck.flush();
     if (!this.#liveCheck.isViolated()) return;
     if (this.#stopsAtViolation) this.stoppedAtSeconds = Math.round(now / 1e6) / 1e3;
     const next = this.#stopsAtViolation ? 'repairing all faults and stopping' : 'the run goes on';
     this.#progress.print(`A violation was found; ${next}.`);
-    this.#violated.abort();
-  }
-
-  /** If the nemesis fails, the run is inconclusive, but its history is still checked. */
-  async #runNemesis(signal: AbortSignal): Promise<void> {
-    const { nemesis, timeLimitSeconds } = this.#experiment;
-    const start = this.recorder.now();
-    const context = {
-      environment: this.#environment,
-      recorder: this.recorder,
-      leader: () => this.monitor.leader?.node,
-      writers: (since: number) => this.#check.tally.liveness.writersSince(since),
-      beforeFault: () => this.#clients.expectFault(),
-      elapsedMs: () => (this.recorder.now() - start) / 1e6,
-      timeLimitMs: timeLimitSeconds * 1000,
-      signal,
-    };
-    const isOver = once(signal, 'abort');
-    const running = (async () => await nemesis?.run(context))();
-    try {
-      await Promise.race([running, isOver]);
-      await new CallGuard().call('nemesis.run()', { timeoutMs: this.#callTimeoutMs }, () => running);
-    } catch (error) {
-      this.runErrors.push(`the nemesis failed: ${messageOf(error)}`);
-    }
-    warnOfUnprovedFaults(this.#check.tally.nemesisEvents);
+    this.#isViolated = true;
+    if (this.#stopsAtViolation) this.#decided.abort();
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
@@ -408,30 +378,36 @@ export class Run {
     for (const { node, why } of await awaitNodes(
       this.#environment,
       this.#startTimeoutMs,
-      this.#interrupted,
+      this.#decided.signal,
       awaited,
     ))
-      this.runErrors.push(`${node} is down after all faults were repaired: ${why}`);
+      this.#report('not_recovered', `${node} is down after all faults were repaired: ${why}`);
   }
 
   async #finalReads(): Promise<void> {
-    if (this.#interrupted.aborted) return;
+    if (this.#decided.signal.aborted) return;
     this.#phase('final reads', 'final reads of all keys');
     const { nodes } = this.#network;
     const compares = nodes.length > 1 && !this.#waives('convergence');
     const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;
-    const unread = await this.#clients.finalReads(this.#interrupted, compared);
-    if (unread > 0 && !this.#interrupted.aborted)
-      this.runErrors.push(`${unread} keys could not be read at the end, after all faults were repaired`);
-    if (!(await this.#clients.drain(this.#interrupted)))
-      this.runErrors.push('leases did not end, or a watch did not catch up, after all faults were repaired');
+    const unread = await this.#clients.finalReads(this.#decided.signal, compared);
+    if (unread > 0 && !this.#decided.signal.aborted)
+      this.#report(
+        'not_recovered',
+        `${unread} keys could not be read at the end, after all faults were repaired`,
+      );
+    if (!(await this.#clients.drain(this.#decided.signal)))
+      this.#report(
+        'not_recovered',
+        'leases did not end, or a watch did not catch up, after all faults were repaired',
+      );
   }
 
   async #checkConvergence(): Promise<void> {
-    if (this.#interrupted.aborted) return;
+    if (this.#decided.signal.aborted) return;
     // The history keeps this name; `displayText` shows it as "convergence".
     this.#phase('last look', 'comparing the data of all nodes');
-    this.finalState = await awaitConvergence(this.#environment, this.#interrupted);
+    this.finalState = await awaitConvergence(this.#environment, this.#decided.signal);
   }
 
   #phase(phase: Phase, description: string, facts: Pick<NoteRecord, 'run' | 'nodes' | 'end'> = {}): void {

@@ -1,3 +1,4 @@
+import { withError } from '../environment/process/exits/log-tail.ts';
 import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
@@ -20,6 +21,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
     ...reasons(results),
+    ...(results.remarks ?? []).map((remark) => `  ! ${remark}`),
     ...crashes(results),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...labelled('Checked', checked(results)),
@@ -28,6 +30,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...leaders(experiment, results),
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
     ...firstFew(withoutEffect(faults.windows), MAX_ITEMS - 1).map((line) => `  - ${line}`),
+    ...survival(results),
     ...exposure(experiment, results),
     ...recoveries(results),
     ...memory(experiment, results),
@@ -90,7 +93,10 @@ function crashes({ crashes: all = [] }: Results): string[] {
   if (first === undefined) return [];
   const nodes = [...new Set(all.map(({ node }) => node))].join(', ');
   const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
-  return labelled('Crashes', [head, ...first.log.slice(-MAX_ITEMS).map((line) => `| ${line.slice(0, 160)}`)]);
+  return labelled('Crashes', [
+    head,
+    ...withError(first.log, MAX_ITEMS).map((line) => `| ${line.slice(0, 160)}`),
+  ]);
 }
 
 function checked(results: Results): string[] {
@@ -143,6 +149,16 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
   ];
 }
 
+function survival({ survival: classes = [] }: Results): string[] {
+  const width = Math.max(...classes.map(({ name }) => name.length));
+  const lines = classes.map(({ name, data, ok, operations }) => {
+    const share =
+      operations === 0 ? 'no operations' : `${Math.floor((100 * ok) / operations)} % of operations ok`;
+    return `${name.padEnd(width)}  data ${data}, ${share}`;
+  });
+  return labelled('Under', lines);
+}
+
 function exposure({ leftOut = [] }: ExperimentRecord, results: Results): string[] {
   const { exercised = [], notExercised = [] } = results.exposure ?? {};
   const kinds =
@@ -151,7 +167,7 @@ function exposure({ leftOut = [] }: ExperimentRecord, results: Results): string[
   if (results.exposure === undefined && untested.length === 0) return [];
   return [
     ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),
-    `Untested:   ${untested.join('; ') || 'nothing that the run planned'}`,
+    ...labelled('Untested', untested.length === 0 ? ['nothing that the run planned'] : untested),
   ];
 }
 

@@ -5,11 +5,12 @@ import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
 import type { Connector } from '../clients/connector.ts';
+import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, describeClientError } from '../../errors.ts';
 import { isWait, type GeneratorContext } from '../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../history/completed-operation.ts';
-import { killsNodes, type FaultRecord, type OperationEvent } from '../history/event.ts';
+import type { FaultRecord, OperationEvent } from '../history/event.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
 import { isReadOnlyTransaction } from '../history/writes.ts';
@@ -223,10 +224,10 @@ export class WorkloadRunner {
     this.#changeFaults({});
     this.#options.recorder.subscribe((event) => {
       if (event.process !== 'nemesis' || event.f === 'note') return;
-      const { id, kind, status } = event.value as FaultRecord;
+      const { id, status } = event.value as FaultRecord;
       let { begun, kills } = this.#faults;
       if (event.f === 'stop') {
-        if (active.delete(id) && killsNodes(kind)) kills++;
+        if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
       } else if (status !== 'skipped' && !active.has(id)) {
         active.add(id);
         begun++;

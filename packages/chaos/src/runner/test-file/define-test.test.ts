@@ -120,6 +120,7 @@ describe('a test', () => {
       callTimeoutMs: true,
       isolation: true,
       waive: true,
+      tolerates: true,
     };
     const listed = ManualPage.read('reference/chaos-test-file.md').section('Fields').names();
     expect(listed).toEqual(Object.keys(fields).sort());

@@ -1,7 +1,7 @@
 // The nodes of a test with their roles, and which of them have clients and suffer faults.
 import { ChaosError } from '../../errors.ts';
+import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment } from '../environment/environment.ts';
-import { extendEnvironment } from '../environment/extend-environment.ts';
 import { roleOfFault } from '../nemesis/faults/index.ts';
 import { numberedNodes } from '../run/settings.ts';
 import type { ParsedTest } from './test-definition.ts';
@@ -53,7 +53,7 @@ export function readRoles(test: ParsedTest): Roles {
 /** The same environment, whose nodes carry their roles. */
 export function withRoles(environment: Environment, { byNode, withClients, withFaults }: Roles): Environment {
   if (byNode.size === 0) return environment;
-  return extendEnvironment(environment, {
+  return EnvironmentWrapper.of(environment).extend({
     get nodes() {
       return environment.nodes.map((node) => {
         const name = node.service ?? node.id;

@@ -50,7 +50,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly ssh?: SshOptions;
   /** Where the nodes run without `compose` and `ssh`. Default `auto`. */
   readonly env?: EnvironmentChoice;
-  /** How long faults are injected. Default: 6 s for each kind, at least 30 s; without `nemesis`, 40 s for each node. */
+  /** How long faults are injected. Default: until the goals of the run are met. */
   readonly timeLimit?: Duration;
   /** About how long a fault, and the gap after it, lasts. Default 3 s. */
   readonly interval?: Duration;
@@ -68,6 +68,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. */
   readonly waive?: readonly Rule[];
+  /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
+  readonly tolerates?: number;
   /** The size of a node's disk under disk faults, in MiB. */
   readonly diskSize?: number;
   /** The timeout of an operation. Default 2000. */
@@ -93,6 +95,7 @@ const schema = z
     ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
     isolation: isolationLevel,
     env: z.enum(ENVIRONMENT_CHOICES),
+    tolerates: whole(0, 8),
     operationTimeoutMs: milliseconds,
     startTimeoutMs: milliseconds,
     callTimeoutMs: milliseconds,

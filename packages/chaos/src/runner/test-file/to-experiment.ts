@@ -9,7 +9,6 @@ import { ChaosError } from '../../errors.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
-import { THOROUGH_MS_PER_NODE } from '../nemesis/planner.ts';
 import { checkExperiment } from '../run/check-experiment.ts';
 import type { Experiment } from '../run/experiment.ts';
 import { atIsolation } from '../run/recorded-workload.ts';
@@ -34,17 +33,18 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const { nodes } = roles;
   const ofRoles = described?.forRoles?.(roles.byNode);
   const system = described && roles.byNode.size > 0 ? { ...described, ...ofRoles } : described;
-  // The default faults need this long to kill and to isolate every node, and named ones to occur once each.
-  const neededSeconds =
-    test.nemesis === undefined
-      ? (THOROUGH_MS_PER_NODE / 1000) * roles.withFaults.length
-      : Math.max(30, 6 * (faults.names?.length ?? 0));
+  // The number of operations that must succeed follows from this time, and not from what the goals add to it.
+  const leastSeconds = Math.max(
+    30,
+    test.nemesis === undefined ? 40 * roles.withFaults.length : 6 * (faults.names?.length ?? 0),
+  );
   const experiment: Experiment = {
     name: test.name ?? `${system?.name ?? 'compose'}-${workload.name}`.replace(/^\W|[^\w.-]/g, '_'),
     makeEnvironment: async (options) => withRoles(await environmentOf(test, system, roles)(options), roles),
     client: clientOf(test, faults),
     nemesis: faults,
-    timeLimitSeconds: test.timeLimit ?? neededSeconds,
+    timeLimitSeconds: test.timeLimit ?? leastSeconds,
+    isOpenEnded: test.timeLimit === undefined,
     concurrency: test.concurrency ?? 3 * Math.max(roles.withClients.length, roles.withFaults.length),
     ratePerSecond: test.rate ?? 100,
     hasRaftLogs: false,
@@ -56,6 +56,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
       minOperations,
       operationTimeoutMs,
       waive: test.waive,
+      tolerates: test.tolerates,
       startTimeoutMs: test.startTimeoutMs,
       callTimeoutMs: test.callTimeoutMs,
     }),

@@ -1,5 +1,6 @@
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { ChaosError } from '../../errors.ts';
+import { readTroubles } from '../compat/stored/troubles.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
 import { warn } from '../../util/unknown-names.ts';
@@ -9,8 +10,9 @@ import { concludeRun, type RunFacts } from './conclude-run.ts';
 import { HistoryCheck } from './history-check.ts';
 import { checkerOfModel, type LinearizabilityOptions, type ModelName } from './linearizability.ts';
 import type { Results } from './results.ts';
+import { invariantsChecker, orderedKeysChecker, type NodeFindings } from './store-checkers.ts';
 
-export interface RecordedRun extends RunFacts {
+export interface RecordedRun extends RunFacts, NodeFindings {
   readonly history: readonly HistoryEvent[];
   readonly model: ModelName;
 }
@@ -38,14 +40,15 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
     );
     for (const event of history) check.observe(event);
     const { tally } = check;
+    const { ending = tally.end?.ending } = recorded;
     return concludeRun({
       ...recorded,
       tally,
       checks: check.finishNow(),
       rules: check.finishRules(),
-      runErrors: [...new Set([...recorded.runErrors, ...(tally.end?.troubles ?? [])])],
-      ending: recorded.ending ?? tally.end?.ending,
-      keysHistory: history,
+      runErrors: [...recorded.runErrors, ...readTroubles(tally.end)],
+      ending,
+      runCheckers: [invariantsChecker({ ...recorded, ending }), orderedKeysChecker],
       wasStopped: tally.end?.wasStopped ?? false,
     });
   } catch (error) {

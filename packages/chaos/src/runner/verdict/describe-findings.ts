@@ -22,7 +22,7 @@ export function describeEdges({ cycle = [] }: CheckerViolation): string[] {
 export function explainReasons(reasons: readonly string[], checks: readonly CheckerResult[]): Finding[] {
   const cycles = checks.flatMap(({ violations }) => violations.filter(({ cycle }) => cycle !== undefined));
   return reasons.map((line) => {
-    const violation = cycles.find((one) => line.endsWith(describeViolation(one)));
+    const violation = cycles.find((one) => line.includes(describeViolation(one)));
     return { line, details: violation === undefined ? [] : describeEdges(violation) };
   });
 }

@@ -31,7 +31,7 @@ function doubts(...faults: readonly (Partial<Window> & { kind: string })[]): str
     results,
     { nemeses: faults.map(({ kind }) => kind), minOperations: 0 },
     () => undefined,
-  );
+  ).map(({ message }) => message);
 }
 
 describe('the efficacy of faults', () => {

@@ -1,6 +1,10 @@
+import { expandNames, isOfName } from '../compat/required-names.ts';
+import { aimsAtLeader } from '../compat/stored/fault-names.ts';
+import type { FaultRecord } from '../history/event.ts';
+import type { Reason, ReasonCode } from '../history/reason.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
-import { FAULT_GROUPS, FAULT_KINDS } from '../nemesis/schedule.ts';
 import { nearestName } from '../../util/unknown-names.ts';
+import { isPartition, showsNoTraffic } from '../nemesis/partition-evidence.ts';
 import type { Results } from './results.ts';
 
 /** The minimum of faults and operations that makes a run conclusive. */
@@ -11,28 +15,40 @@ export interface RunRequirements {
   readonly minOperations: number;
 }
 
+type Facts = Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>;
 type Windows = Results['faults']['windows'];
-
-/** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
-const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 
 /**
  * Why a run without anomalies is still inconclusive: a cluster that felt no fault, or was hardly used, may
  * have any bug. Empty if the run is conclusive.
  */
 export function findInconclusiveReasons(
-  {
-    operations,
-    faults,
-    reigns: leaderTerms,
-    elections,
-  }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
+  facts: Facts,
   { nemeses, minOperations }: RunRequirements,
+  mostCommonError: (f: string) => string | undefined,
+): Reason[] {
+  const required = expandNames(nemeses);
+  const as = (code: ReasonCode, messages: readonly string[]): Reason[] =>
+    messages.map((message) => ({ code, message }));
+  return [
+    ...as('too_few_operations', findLackingOperations(facts, minOperations, mostCommonError)),
+    ...as('fault_without_effect', findLackingFaults(facts, required)),
+    ...as('partition_without_effect', findVainPartitions(facts, required)),
+  ];
+}
+
+/** Watch polls succeed even if the cluster makes no progress. */
+export function countSucceeded({ ok, byFunction }: Results['operations']): number {
+  return ok - (byFunction['watch']?.ok ?? 0);
+}
+
+function findLackingOperations(
+  { operations }: Facts,
+  minOperations: number,
   mostCommonError: (f: string) => string | undefined,
 ): string[] {
   const reasons: string[] = [];
-  // Watch polls succeed even if the cluster makes no progress.
-  const succeeded = operations.ok - (operations.byFunction['watch']?.ok ?? 0);
+  const succeeded = countSucceeded(operations);
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)
     reasons.push(
@@ -45,17 +61,30 @@ export function findInconclusiveReasons(
       `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}`,
     );
   }
-  if (nemeses.length > 0 && faults.installed === 0)
+  return reasons;
+}
+
+function findLackingFaults({ faults }: Facts, required: ReadonlySet<string>): string[] {
+  const reasons: string[] = [];
+  if (required.size > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
-  const required = new Set(
-    nemeses.flatMap((name): readonly string[] => (name === 'membership' ? FAULT_GROUPS.membership : [name])),
-  );
   for (const name of required) {
     const why = whyNoEffect(name, faults.windows, required);
     if (why !== undefined) reasons.push(`the requested fault ${name} never took effect: ${why}`);
   }
+  return reasons;
+}
+
+function findVainPartitions(
+  { faults, reigns: leaderTerms, elections }: Facts,
+  required: ReadonlySet<string>,
+): string[] {
+  const reasons: string[] = [];
+  // The nemesis leaves out the partitions that nobody named, if the nodes never talk to each other.
+  const isLeftOut = (fault: FaultRecord): boolean =>
+    fault.effects !== undefined && !required.has(fault.kind) && showsNoTraffic(fault);
   const partitions = faults.windows.filter(
-    ({ kind, status }) => /partition/.test(kind) && status !== 'skipped',
+    (fault) => isPartition(fault) && fault.status !== 'skipped' && !isLeftOut(fault),
   );
   if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['goesPast'] === true))
     reasons.push(
@@ -82,11 +111,14 @@ export function findInconclusiveReasons(
 
 /** Whether a fault took the leader away for so long that another one must have been elected. */
 function needsElection(fault: Windows[number], windows: Windows): boolean {
-  const { kind, status, measured = {}, from, to } = fault;
-  // A fault that is a value, and so has `undoMs`, brings its own evidence; for a custom nemesis only the name tells.
-  const hitsLeader = 'undoMs' in measured ? kind === 'partition-leader' : kind.includes('leader');
+  const { status, measured = {}, from, to } = fault;
   // A system without failover keeps its primary, however well that is cut off.
-  if (!hitsLeader || status !== 'installed' || measured['keepsRole'] === true || 'successor' in measured)
+  if (
+    !aimsAtLeader(fault) ||
+    status !== 'installed' ||
+    measured['keepsRole'] === true ||
+    'successor' in measured
+  )
     return false;
   // Another fault may have left the other nodes without a majority.
   return !windows.some(
@@ -109,11 +141,4 @@ function whyNoEffect(name: string, windows: Windows, required: ReadonlySet<strin
   if (builtIn.includes(name)) return 'it was never injected';
   const nearest = nearestName(name, [...recorded, ...builtIn]);
   return `no fault of this kind was recorded (the nearest known one is ${JSON.stringify(nearest)})`;
-}
-
-function isOfName(kind: string, name: string, required: ReadonlySet<string>): boolean {
-  if (kind === name || (name === 'operators' && OPERATOR_TASKS.includes(kind))) return true;
-  // `partition-one-way` is a kind of its own, not a case of `partition-one`; so is any kind that is required itself.
-  const areBuiltIn = [kind, name].every((each) => FAULT_KINDS.some((known) => known === each));
-  return !areBuiltIn && !required.has(kind) && kind.startsWith(`${name}-`);
 }

@@ -6,6 +6,7 @@ import type { Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
 import { HistoryTally } from './history-tally.ts';
 import type { CheckReport } from './results.ts';
+import { isRuleViolated } from './rules/judge-rules.ts';
 
 /** Checkers get events in batches, because the deadline of each call costs a thread. */
 const BATCH = 1000;
@@ -62,7 +63,10 @@ export class HistoryCheck {
 
   isViolated(): boolean {
     this.flush();
-    return [...this.#checks, ...this.#besideChecks].some((check) => check.isViolated());
+    return (
+      [...this.#checks, ...this.#besideChecks, ...this.#rules()].some((check) => check.isViolated()) ||
+      isRuleViolated(this.tally)
+    );
   }
 
   async finish(): Promise<CheckReport[]> {

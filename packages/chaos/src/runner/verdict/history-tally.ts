@@ -9,6 +9,7 @@ import { noteOf, phaseOf, type Phase, type RunEnd, type RunStart } from '../hist
 import { isWrite } from '../history/writes.ts';
 import { DEFAULT_READS } from '../workloads/workload.ts';
 import type { Counts, Results } from './results.ts';
+import { Availability } from './rules/availability.ts';
 import { Comparison } from './rules/comparison.ts';
 import { Liveness, type WriteOutcome } from './rules/liveness.ts';
 import { NodeService } from './rules/node-service.ts';
@@ -23,6 +24,7 @@ export class HistoryTally {
   /** Faults and notes. */
   readonly nemesisEvents: NemesisEvent[] = [];
   readonly liveness = new Liveness();
+  readonly availability = new Availability();
   readonly service = new NodeService();
   readonly comparison = new Comparison();
   /** The phases that have begun. */
@@ -53,7 +55,10 @@ export class HistoryTally {
     this.events.all++;
     if (!isCheckedApart(event)) this.events.main++;
     if (event.process === 'nemesis') return this.#observeNemesis(event);
-    if (event.type === 'invoke') return void this.#open.set(event.process, event);
+    if (event.type === 'invoke') {
+      this.#open.set(event.process, event);
+      return this.availability.invoke(event);
+    }
     const invocation = this.#open.get(event.process) ?? event;
     this.#open.delete(event.process);
     if (invocation.comparison !== undefined)
@@ -96,7 +101,11 @@ export class HistoryTally {
   #observeNemesis(event: NemesisEvent): void {
     this.nemesisEvents.push(event);
     const { id, status } = event.value as FaultRecord;
-    if (event.f === 'start' && status !== 'skipped') this.service.noteFault();
+    if (event.f === 'start' && status !== 'skipped') {
+      this.service.noteFault();
+      this.availability.startFault(event.value as FaultRecord, event.time);
+    }
+    if (event.f === 'stop') this.availability.stopFault(event.value as FaultRecord, event.time);
     if (event.f === 'stop' && status !== 'skipped') {
       this.#healed.set(id, event.time);
       this.liveness.healedAt = event.time;
@@ -115,6 +124,7 @@ export class HistoryTally {
     const writes = isWrite(invocation, this.run?.reads ?? DEFAULT_READS);
     const outcome = this.#outcomeOf(event);
     this.#hasWrites ||= writes;
+    this.availability.complete(invocation, event, writes);
     this.hasFinal ||= event.final === true;
     if (invocation.node !== undefined && this.phases.has('main'))
       this.service.add(invocation.node, writes ? 'write' : 'read', event.type === 'ok');

@@ -1,6 +1,7 @@
 import type { CheckerResult } from '../checkers/checker.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
+import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
 import type { KeysResults } from '../workloads/ordered-keys/checker/check-keys.ts';
 
@@ -88,11 +89,28 @@ export interface Exposure {
   readonly notExercised: readonly string[];
 }
 
+export interface Survival {
+  /** The class, such as `partitions`. */
+  readonly name: string;
+  readonly faults: number;
+  /** `violated` if a violation came next to such a fault. In a run that is not valid, the other classes are `undecided`. */
+  readonly data: 'safe' | 'violated' | 'undecided';
+  /** The operations that began during these faults, and how many of them succeeded. */
+  readonly operations: number;
+  readonly ok: number;
+}
+
 /** The contents of `results.json`. Times are nanoseconds since the start of the run unless said otherwise. */
 export interface Results {
   readonly verdict: Verdict;
   /** Why, in plain words; one line each. */
   readonly reasons: readonly string[];
+  /** The same, each with its code. Missing in the results of older releases. */
+  readonly causes?: readonly Reason[];
+  /** What stands beside the verdict without changing it, such as a long outage. */
+  readonly remarks?: readonly string[];
+  /** How the system fared under each class of fault that took effect. */
+  readonly survival?: readonly Survival[];
   /** The results of the workload's checkers. Missing in the results of older releases. */
   readonly checks?: readonly CheckReport[];
   /** The results of the rules that hold for every workload. This and the next three are missing for runs of older releases. */
@@ -183,6 +201,9 @@ export interface ExperimentRecord {
   readonly areLogsUnchecked?: boolean;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles?: readonly string[];
+  readonly troubleCodes?: readonly ReasonCode[];
+  /** Set if the run repeats one from whose outage the system did not recover by itself: what happened there. */
+  readonly afterOutage?: string;
   /** The shell command that runs it again, where that is known. */
   readonly command?: string;
   /** Nodes that were added during the run. */

@@ -1,3 +1,4 @@
+import { readTroubles } from '../../runner/compat/stored/troubles.ts';
 import type { HistoryEvent } from '../../runner/history/event.ts';
 import { checkRecordedRun } from '../../runner/verdict/check-run.ts';
 import type { RunRequirements } from '../../runner/verdict/efficacy.ts';
@@ -26,6 +27,7 @@ export interface RunCheckInput {
  * judged by the checkers of that one, and any other by `model`.
  */
 export function checkRun(input: RunCheckInput, options: LinearizabilityOptions = {}): Results {
-  const { demands: requirements, troubles: runErrors } = input;
+  const { demands: requirements } = input;
+  const runErrors = readTroubles(input);
   return checkRecordedRun({ ...input, logs: findInLogs(input.logs), requirements, runErrors }, options);
 }

@@ -1,10 +1,11 @@
+import { SINGLE } from '../../runner/nemesis/faults/index.ts';
 import { makeNemesis, type NemesisOptions } from '../../runner/nemesis/make-nemesis.ts';
 import type { Nemesis } from '../../runner/nemesis/nemesis.ts';
 
 /** The nemesis of Seaworthy's own runs: unless faults are named, two of them overlap. */
 export function seaworthyNemesis(options: NemesisOptions = {}): Nemesis {
   return makeNemesis(
-    { ...options, overlap: options.overlap ?? (options.faults === undefined ? 2 : 1) },
-    'kinds',
+    { ...options, overlap: options.overlap ?? ((options.faults ?? [SINGLE]).includes(SINGLE) ? 2 : 1) },
+    { isStrict: true },
   );
 }

@@ -64,6 +64,7 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
     name: 'seaworthy-server',
     electionTimeoutMs,
     runtime: 'node',
+    clocks: 'wall-and-monotonic',
     command: (context) => ({
       argv: [process.execPath, options.program ?? packagedServer(), ...flags(context)],
       env: { ...clearedSettings(), ...env },

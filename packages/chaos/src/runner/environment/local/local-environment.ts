@@ -13,6 +13,7 @@ import {
   checkClockSetting,
   CLOCK_SHIM,
   HOST_CLOCK,
+  readShimmedClock,
   shimSetting,
 } from '../controls/clock/clock-control.ts';
 import { NativeClocks, type ClockAccess } from '../controls/clock/native-clocks.ts';
@@ -281,7 +282,8 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    return await (this.#nativeClocks?.read(node) ?? askClock(this.system, this.network.address(node)));
+    return await (this.#nativeClocks?.read(node) ??
+      readShimmedClock(askClock(this.system, this.network.address(node)), this.node(node).clockFile));
   }
 
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {

@@ -11,9 +11,12 @@ export function disksOf({ environment }: FaultContext): Disks {
 }
 
 /** What all disk faults have in common. Each may end or restart a process, so none overlaps with a kill or a pause. */
-export function diskFault(need: 'device' | 'files'): Pick<Fault, 'facilities' | 'occupies' | 'unsupported'> {
+export function diskFault(
+  need: 'device' | 'files',
+): Pick<Fault, 'effects' | 'facilities' | 'occupies' | 'unsupported'> {
   return {
     facilities: need === 'device' ? ['disk'] : [],
+    effects: ['impairs-disk'],
     occupies: ['disk', 'process'],
     unsupported: async ({ disks }: Environment) =>
       disks === undefined ? NO_DISKS : await disks.unavailable(need),

@@ -12,6 +12,9 @@ export interface PowerCutState extends FaultState {
 /** A power loss on the nodes of a fault: all of it but the choice of these nodes. */
 export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'adapt' | 'prepare'> = {
   ...diskFault('device'),
+  effects: ['stops', 'loses-unsynced-data'],
+  unsupported: (environment) =>
+    environment.powerLossObstacle ?? diskFault('device').unsupported?.(environment),
   start,
   evidence,
   stop: async ({ nodes }, context) => {

@@ -24,6 +24,7 @@ interface Delay {
 
 const LINK_FAULT = {
   facilities: ['clients'],
+  effects: [],
   occupies: ['clients'],
   unsupported: ({ clientLinks }) =>
     clientLinks === undefined ? 'the clients do not connect through the runner' : undefined,

@@ -13,7 +13,8 @@ export const clockJump: Fault<ClockPlan, ClockState> = {
     const { random, electionTimeoutMs, preset } = context;
     const clocks =
       (preset?.['clocks'] as Clocks | undefined) ?? (random.fraction() < 0.5 ? 'wall' : 'wall-and-monotonic');
-    const offsetMs = Math.round(jump(clocks, electionTimeoutMs, random));
+    const offsetMs =
+      (preset?.['offsetMs'] as number | undefined) ?? Math.round(jump(clocks, electionTimeoutMs, random));
     return { target: context.target(0.5), setting: { offsetMs, rate: 1, clocks } };
   },
 };

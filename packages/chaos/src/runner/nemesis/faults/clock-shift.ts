@@ -25,6 +25,7 @@ const SHIFTS_SECONDS = [60, 3600, 86_400, 25 * 86_400, 50 * 86_400];
 export const clockShift: Fault<ShiftPlan, ShiftState> = {
   name: 'clock-shift',
   colour: '#7a5cc7',
+  effects: ['moves-clocks', 'restarts'],
   occupies: ['clock', 'process'],
   unsupported: async ({ monotonic, nodes }) => {
     if (monotonic === undefined) return NO_CONTROL;

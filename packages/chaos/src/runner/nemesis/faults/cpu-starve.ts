@@ -23,6 +23,7 @@ export const cpuStarve: Fault<StarvePlan, StarveState> = {
   colour: '#b5651d',
   facilities: ['cpu'],
   // The quota holds the processes that exist, so none may be started meanwhile.
+  effects: [],
   occupies: ['cpu', 'process'],
   unsupported: async ({ cpu, nodes }) => {
     if (cpu === undefined) return NO_CONTROL;

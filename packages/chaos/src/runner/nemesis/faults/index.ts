@@ -28,6 +28,14 @@ import { partitionOneWay } from './partition-one-way.ts';
 import { partitionOne } from './partition-one.ts';
 import { pause } from './pause.ts';
 import { powerLoss } from './power-loss.ts';
+import {
+  sequenceClock,
+  sequenceLagging,
+  sequenceLeaders,
+  sequenceMessages,
+  sequencePowerLosses,
+  sequenceRestarts,
+} from './sequences.ts';
 import { powerLossAll, powerLossOn, powerLossOnRole } from './several-power-losses.ts';
 import { killAll, onRole, onShare } from './several-processes.ts';
 import { truncate } from './truncate.ts';
@@ -36,34 +44,41 @@ interface Listing {
   readonly fault: Fault;
   /** A name for this fault together with others. */
   readonly group?: string;
-  /** Whether a run that names no faults may have it. Never set for one that loses data or needs a special set-up. */
-  readonly isDefault?: boolean;
+  /** Set for the single faults of a run that names none. They need no special set-up, and form the group `single`. */
+  readonly isSingle?: boolean;
+  /** Set for the harsher faults of such a run: the single faults that it combines. It is left out with any of them. */
+  readonly builtOn?: readonly Fault[];
+  /** Such a run has it only if it cannot have this harsher fault. */
+  readonly fallbackFor?: Fault;
 }
+
+const powerLossMajority = powerLossOn('majority');
+const defaultLatency = latency();
 
 /** The built-in faults. Plans depend on their order, so a new one goes to the end. */
 export const FAULTS: readonly Listing[] = [
-  { fault: partitionHalves, group: 'partition', isDefault: true },
-  { fault: partitionOne, group: 'partition', isDefault: true },
-  { fault: partitionLeader, group: 'partition', isDefault: true },
-  { fault: partitionMajoritiesRing, group: 'partition', isDefault: true },
-  { fault: partitionOneWay, group: 'partition', isDefault: true },
-  { fault: kill, isDefault: true },
-  { fault: pause, isDefault: true },
-  { fault: clockJump, group: 'clock', isDefault: true },
-  { fault: clockDrift, group: 'clock', isDefault: true },
-  { fault: memberAdd, group: 'membership', isDefault: true },
-  { fault: memberRemove, group: 'membership', isDefault: true },
-  { fault: memberReplace, group: 'membership', isDefault: true },
-  { fault: memberEmpty, group: 'membership', isDefault: true },
-  { fault: partitionBridge, group: 'partition', isDefault: true },
-  { fault: partitionFlapping, group: 'partition', isDefault: true },
-  { fault: killAll },
-  { fault: latency(), group: 'network', isDefault: true },
-  { fault: jitter(), group: 'network', isDefault: true },
-  { fault: loss(), group: 'network', isDefault: true },
-  { fault: narrow(), group: 'network', isDefault: true },
+  { fault: partitionHalves, group: 'partition', isSingle: true },
+  { fault: partitionOne, group: 'partition', isSingle: true },
+  { fault: partitionLeader, group: 'partition', isSingle: true },
+  { fault: partitionMajoritiesRing, group: 'partition', isSingle: true },
+  { fault: partitionOneWay, group: 'partition', isSingle: true },
+  { fault: kill, isSingle: true },
+  { fault: pause, isSingle: true },
+  { fault: clockJump, group: 'clock', isSingle: true },
+  { fault: clockDrift, group: 'clock', isSingle: true },
+  { fault: memberAdd, group: 'membership', isSingle: true },
+  { fault: memberRemove, group: 'membership', isSingle: true },
+  { fault: memberReplace, group: 'membership', isSingle: true },
+  { fault: memberEmpty, group: 'membership', isSingle: true },
+  { fault: partitionBridge, group: 'partition', isSingle: true },
+  { fault: partitionFlapping, group: 'partition', isSingle: true },
+  { fault: killAll, builtOn: [kill], fallbackFor: powerLossAll },
+  { fault: defaultLatency, group: 'network', isSingle: true },
+  { fault: jitter(), group: 'network', isSingle: true },
+  { fault: loss(), group: 'network', isSingle: true },
+  { fault: narrow(), group: 'network', isSingle: true },
   { fault: powerLoss, group: 'disk' },
-  { fault: powerLossAll, group: 'disk' },
+  { fault: powerLossAll, group: 'disk', builtOn: [kill] },
   { fault: diskFull, group: 'disk' },
   { fault: diskSlow, group: 'disk' },
   { fault: diskFreeze, group: 'disk' },
@@ -72,18 +87,28 @@ export const FAULTS: readonly Listing[] = [
   { fault: cpuStarve },
   { fault: clockShift },
   { fault: onShare('kill', 'minority') },
-  { fault: onShare('kill', 'majority') },
+  { fault: onShare('kill', 'majority'), builtOn: [kill], fallbackFor: powerLossMajority },
   { fault: onShare('pause', 'minority') },
   { fault: onShare('pause', 'majority') },
   { fault: powerLossOn('minority') },
-  { fault: powerLossOn('majority') },
+  { fault: powerLossMajority, builtOn: [kill, powerLoss] },
   { fault: clientPartition },
   { fault: clientLatency },
+  { fault: sequenceLagging, group: 'sequence', builtOn: [partitionLeader, kill] },
+  { fault: sequenceLeaders, group: 'sequence', builtOn: [partitionLeader] },
+  { fault: sequenceRestarts, group: 'sequence', builtOn: [kill], fallbackFor: sequencePowerLosses },
+  { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss] },
+  { fault: sequenceMessages, group: 'sequence', builtOn: [partitionOneWay, kill, defaultLatency] },
+  { fault: sequenceClock, group: 'sequence', builtOn: [partitionLeader, clockJump] },
 ];
+
+/** The name of the single faults together, which were the default of 0.2.0. */
+export const SINGLE = 'single';
 
 /** The names of all built-in faults and of their groups. */
 export const NEMESIS_NAMES: readonly string[] = [
   ...new Set([...FAULTS.map(({ fault }) => fault.name), ...FAULTS.flatMap(({ group }) => group ?? [])]),
+  SINGLE,
 ];
 
 /** The built-in faults that names of faults and of groups stand for. Throws `bad_arguments` for an unknown name. */
@@ -93,8 +118,8 @@ export function faultsNamed(names: readonly string[]): Fault[] {
     const lines = unknown.map((name) => describeUnknown('kind of fault', String(name), NEMESIS_NAMES));
     throw new ChaosError('bad_arguments', lines.join('; '));
   }
-  const named = FAULTS.filter(({ fault, group }) =>
-    names.some((name) => name === fault.name || name === group),
+  const named = FAULTS.filter(({ fault, group, isSingle }) =>
+    names.some((name) => name === fault.name || name === group || (name === SINGLE && isSingle)),
   );
   return [...named.map(({ fault }) => fault), ...[...new Set(names)].flatMap(faultOnRole)];
 }

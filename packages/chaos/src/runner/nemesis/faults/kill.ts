@@ -5,6 +5,7 @@ import { ProcessWatch, type ProcessState } from '../process-fault.ts';
 /** SIGKILL for every process of a node, and a start on the old data at the end. */
 export const kill: Fault<TargetPlan, ProcessState> = {
   name: 'kill',
+  effects: ['stops'],
   occupies: ['process'],
   unsupported: (environment) => lacking(environment, 'kill'),
   plan: (context) => ({ target: context.target(0.5) }),

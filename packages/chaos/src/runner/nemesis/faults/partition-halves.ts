@@ -1,16 +1,23 @@
-import type { Fault } from '../fault.ts';
+import type { Fault, TargetPlan } from '../fault.ts';
 import { isolate } from '../grudge.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
 import { idsOf, orderNodes, peersOf } from '../nodes.ts';
 import { shuffle } from '../shuffle.ts';
 
 /** Separates a minority of each role from the other nodes. */
-export const partitionHalves: Fault<{ readonly order: readonly string[] }, PartitionState> = {
+export const partitionHalves: Fault<
+  { readonly order: readonly string[] } & Partial<TargetPlan>,
+  PartitionState
+> = {
   ...PARTITION,
   name: 'partition-halves',
+  effects: ['cuts-links', 'isolates'],
+  reach: 'minority',
   plan: ({ nodes, random }) => ({ order: shuffle(nodes, random) }),
-  prepare: (plan, { environment }) => {
-    const order = orderNodes(plan.order, environment);
+  prepare: async (plan, context) => {
+    const { environment } = context;
+    const first = plan.target === undefined ? [] : [(await context.choose(plan.target)).node];
+    const order = orderNodes([...new Set([...first, ...plan.order])], environment);
     const firstHalves = order.filter((node) => {
       const peers = order.filter((other) => peersOf(environment, node).includes(other));
       return peers.indexOf(node) < Math.floor(peers.length / 2);

@@ -11,6 +11,8 @@ const IS_SPARED = 'the role of the leader is not among faultRoles';
 export const partitionLeader: Fault<TargetPlan, PartitionState> = {
   ...PARTITION,
   name: 'partition-leader',
+  effects: ['cuts-links', 'isolates'],
+  reach: 'leader',
   unsupported: (environment) => {
     const { system, nodes } = environment;
     if (system.leadership === 'none')

@@ -3,10 +3,11 @@ import { isolate } from '../grudge.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
 import { idsOf } from '../nodes.ts';
 
-/** Separates a node that does not lead from all others. */
+/** Separates a node from all others: a follower, unless a goal of the run asks for another. */
 export const partitionOne: Fault<TargetPlan, PartitionState> = {
   ...PARTITION,
   name: 'partition-one',
+  effects: ['cuts-links', 'isolates'],
   plan: (context) => ({ target: { ...context.target(0), prefer: 'follower' } }),
   prepare: async ({ target }, context) => {
     const { node } = await context.choose(target);

@@ -5,6 +5,7 @@ import { ProcessWatch, type ProcessState } from '../process-fault.ts';
 /** SIGSTOP for every process of a node, and SIGCONT at the end: the node neither runs nor notices that it did not. */
 export const pause: Fault<TargetPlan, ProcessState> = {
   name: 'pause',
+  effects: ['pauses'],
   occupies: ['process'],
   unsupported: (environment) => lacking(environment, 'pause'),
   plan: (context) => ({ target: context.target(0.75) }),

@@ -45,6 +45,7 @@ function atOnce<Plan extends object>(
   return {
     ...victims,
     name,
+    effects: [action === 'kill' ? 'stops' : 'pauses'],
     occupies: ['*'],
     isSlow: true,
     unsupported: (environment) => lacking(environment, action),

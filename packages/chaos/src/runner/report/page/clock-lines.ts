@@ -1,3 +1,4 @@
+import { hasEffect } from '../../compat/stored/fault-names.ts';
 import type { ClockSample } from '../../verdict/results.ts';
 import type { FaultWindow } from '../data.ts';
 
@@ -17,10 +18,14 @@ export function clockLines(
   faults: readonly FaultWindow[],
 ): readonly ClockLine[] {
   return nodes.map((node) => {
-    // During a membership fault, the process may be restarted at any time.
+    // During a change of members or a sequence, the process may be restarted at any time.
     const deaths = faults
-      .filter(({ kind, nodes: hit }) => /kill|crash|member/.test(kind) && hit.includes(node))
-      .flatMap(({ kind, from, to }) => (kind.startsWith('member') ? [from, to ?? from] : [from]));
+      .filter((fault) => fault.nodes.includes(node))
+      .flatMap((fault) => {
+        if (hasEffect(fault, 'stops')) return [fault.from];
+        const restarts = hasEffect(fault, 'restarts') || hasEffect(fault, 'changes-members');
+        return restarts ? [fault.from, fault.to ?? fault.from] : [];
+      });
     const incarnations: ClockSample[][] = [];
     let incarnation = -1;
     for (const sample of samples) {

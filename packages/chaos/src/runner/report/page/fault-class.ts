@@ -1,4 +1,7 @@
-import { faultClass, faultClasses, type FaultClass } from '@seaworthy/porcupine/page';
+import { faultClasses, type FaultClass } from '@seaworthy/porcupine/page';
+import { hasEffect } from '../../compat/stored/fault-names.ts';
+import type { Effect } from '../../history/effects.ts';
+import type { FaultRecord } from '../../history/event.ts';
 import { ownColour, type Coloured } from '../own-colour.ts';
 import type { Theme } from './theme.ts';
 
@@ -7,16 +10,25 @@ export type ChaosClass = FaultClass | 'member';
 
 export const chaosClasses: readonly ChaosClass[] = [...faultClasses.slice(0, -1), 'member', 'other'];
 
-export function chaosClass(kind: string): ChaosClass {
-  return kind.startsWith('member-') ? 'member' : faultClass(kind);
+const BY_EFFECT: readonly (readonly [Effect, ChaosClass])[] = [
+  ['changes-members', 'member'],
+  ['moves-clocks', 'clock'],
+  ['stops', 'kill'],
+  ['restarts', 'kill'],
+  ['pauses', 'pause'],
+  ['cuts-links', 'partition'],
+];
+
+export function chaosClass(fault: Pick<FaultRecord, 'kind' | 'effects'>): ChaosClass {
+  return BY_EFFECT.find(([effect]) => hasEffect(fault, effect))?.[1] ?? 'other';
 }
 
 export function faultColour(theme: Pick<Theme, 'faults'>, fault: Coloured): string {
-  return ownColour(fault) ?? theme.faults[chaosClass(fault.kind)];
+  return ownColour(fault) ?? theme.faults[chaosClass(fault)];
 }
 
 /** The CSS class that colours the marks of a fault. */
 export function faultMark(fault: Coloured): string {
   const colour = ownColour(fault);
-  return `fault-${colour === undefined ? chaosClass(fault.kind) : colour.slice(1)}`;
+  return `fault-${colour === undefined ? chaosClass(fault) : colour.slice(1)}`;
 }

@@ -26,6 +26,7 @@ export function makeHeader(model: Model): HTMLElement {
     ),
     others.length > 0 &&
       h('ul', { class: 'reasons' }, ...others.map((line) => h('li', {}, format.visible(line)))),
+    ...(results.remarks ?? []).map((remark) => h('p', { class: 'notice' }, format.visible(remark))),
     model.data.unplaced > 0 &&
       h(
         'p',

@@ -24,7 +24,7 @@ export function makeLegend({ model }: Context): HTMLElement {
   const item = (mark: string, text: string): HTMLElement =>
     h('span', {}, h('span', { class: `mark ${mark}` }), text);
   const plain = model.faults.filter((fault) => ownColour(fault) === undefined);
-  const classes = new Set(plain.map((fault) => chaosClass(fault.kind)));
+  const classes = new Set(plain.map((fault) => chaosClass(fault)));
   const kinds = new Map<string, Set<string>>();
   for (const fault of model.faults.filter((one) => ownColour(one) !== undefined))
     kinds.set(faultMark(fault), (kinds.get(faultMark(fault)) ?? new Set<string>()).add(fault.kind));

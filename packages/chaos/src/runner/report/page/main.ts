@@ -11,7 +11,7 @@ import { makeLegend } from './legend.ts';
 import { makeMinimap } from './minimap.ts';
 import { anomaliesOf, makeModel } from './model.ts';
 import { makePlots } from './plots.ts';
-import { makeTables } from './tables.ts';
+import { makeSurvival, makeTables } from './tables.ts';
 import { spanOfViolation } from './span.ts';
 import { Timeline } from './timeline.ts';
 import { makeToolbar } from './toolbar.ts';
@@ -57,6 +57,7 @@ function build(): void {
       makeLegend(context),
       keyTable(keys),
     ),
+    ...[makeSurvival(context)].filter((part) => part !== undefined),
     ...(isValid ? isolation : []),
     plots.element,
     ...makeTables(context, timeline),

@@ -1,3 +1,4 @@
+import { hasEffect, membershipOf } from '../../compat/stored/fault-names.ts';
 import type { ExperimentRecord } from '../../verdict/results.ts';
 import type { FaultWindow } from '../data.ts';
 
@@ -24,14 +25,14 @@ export function absencesOf(
     if (since !== undefined) absences.push({ from: since, to: time });
     since = undefined;
   };
-  for (const { kind, nodes, from, to, measured } of faults) {
-    if (!nodes.includes(node)) continue;
-    const leaves = kind === 'member-remove' || (kind === 'member-replace' && nodes[0] === node);
-    if (leaves) since ??= from;
-    else if (kind.startsWith('member-')) come(from);
-    if (to === null) continue;
-    if (kind === 'member-remove') come(to);
-    if (kind === 'member-add' && measured?.['stays'] === false) since ??= to;
+  for (const fault of faults) {
+    if (!fault.nodes.includes(node) || !hasEffect(fault, 'changes-members')) continue;
+    const { during, after } = membershipOf(fault, node);
+    if (during) come(fault.from);
+    else since ??= fault.from;
+    if (fault.to === null) continue;
+    if (after) come(fault.to);
+    else since ??= fault.to;
   }
   come(end);
   return absences;

@@ -33,6 +33,33 @@ function link(timeline: Timeline, from: number, to: number): HTMLElement {
   });
 }
 
+/** Undefined if no fault took effect. */
+export function makeSurvival({ model }: Context): HTMLElement | undefined {
+  const { survival = [] } = model.data.results;
+  if (survival.length === 0) return undefined;
+  return section(
+    'survival',
+    'Under each class of fault',
+    'Whether the data was safe, and how many of the operations that began during these faults succeeded.',
+    table(
+      'Classes of faults',
+      [
+        { name: 'Class', cell: (row) => row.name },
+        { name: 'Data', cell: (row) => row.data },
+        { name: 'Faults', number: true, cell: (row) => format.count(row.faults) },
+        { name: 'Operations', number: true, cell: (row) => format.count(row.operations) },
+        {
+          name: 'Succeeded',
+          number: true,
+          cell: ({ ok: succeeded, operations: all }) =>
+            all === 0 ? undefined : `${Math.floor((100 * succeeded) / all)} %`,
+        },
+      ],
+      survival,
+    ),
+  );
+}
+
 function faults({ model }: Context, timeline: Timeline): HTMLElement {
   const { windows } = model.data.results.faults;
   const recoveries = new Map(model.data.results.recoveries.map((recovery) => [recovery.faultId, recovery]));

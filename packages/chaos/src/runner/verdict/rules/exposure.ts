@@ -3,6 +3,7 @@ import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import type { HistoryTally } from '../history-tally.ts';
 import type { CheckReport, Exposure, Results } from '../results.ts';
+import { describeUnmet, findUnmetGoals } from './unmet-goals.ts';
 
 type Facts = Pick<Results, 'faults' | 'reigns'>;
 
@@ -35,16 +36,16 @@ export function describeExposure(
   const hit = new Set(installed.flatMap(({ nodes }) => nodes));
   add(hit.size || installed.length, `faults on ${plural(hit.size, 'node')}`, 'faults');
   if (installed.length > 0) {
-    const failovers =
-      run.leadership === 'none'
-        ? installed.filter(({ measured }) => measured?.['failoverMs'] !== undefined).length
-        : leaderTerms.filter(({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node).length;
-    const mayFailOver = run.nodes.length > 1 && run.leadership !== 'fixed';
-    add(failovers, plural(failovers, 'failover'), mayFailOver ? 'no failover seen' : undefined);
-    const spared = run.nodes.filter((node) => !hit.has(node));
-    lack(spared, 'no fault hit');
-    for (const kind of killsThatSparedLeaders(installed, leaderTerms))
-      exposure.notExercised.push(`no ${kind} hit the leader`);
+    const failovers = leaderTerms.filter(
+      ({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node,
+    ).length;
+    if (run.nodes.length > 1 && run.leadership === 'elected')
+      add(failovers, plural(failovers, 'failover'), 'no failover seen');
+    lack(
+      run.nodes.filter((node) => !hit.has(node)),
+      'no fault hit',
+    );
+    exposure.notExercised.push(...describeUnmet(findUnmetGoals(run, installed, leaderTerms), installed));
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
@@ -65,23 +66,6 @@ export function describeExposure(
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
-}
-
-/**
- * Which of kills and power losses took place, but never hit the leader of their time. A follower gets its data back from the
- * leader, so its death says little about durability.
- */
-export function killsThatSparedLeaders(
-  faults: readonly Pick<Facts['faults']['windows'][number], 'kind' | 'nodes' | 'from'>[],
-  leaderTerms: Facts['reigns'],
-): string[] {
-  if (leaderTerms.length === 0) return [];
-  const hitsLeader = ({ nodes, from }: (typeof faults)[number]): boolean =>
-    nodes.includes(leaderTerms.findLast((term) => term.from <= from)?.node ?? '');
-  return ['kill', 'power-loss'].flatMap((family) => {
-    const members = faults.filter(({ kind }) => kind.startsWith(family));
-    return members.length > 0 && !members.some(hitsLeader) ? [family.replace('-', ' ')] : [];
-  });
 }
 
 function plural(count: number, noun: string): string {

@@ -1,7 +1,10 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
+import { reachesMajority } from '../../history/effects.ts';
 import type { Rule } from '../../history/run-notes.ts';
 import type { HistoryTally } from '../history-tally.ts';
 import type { CheckReport, Results } from '../results.ts';
+import { findFaults } from '../timeline.ts';
+import { judgeAvailability } from './availability.ts';
 import { findCrashes, judgeCrashes } from './crashes.ts';
 import { describeExposure, judgeExposure } from './exposure.ts';
 
@@ -13,15 +16,24 @@ export function judgeRules(
   tally: HistoryTally,
   facts: Pick<Results, 'faults' | 'reigns'>,
   ofWorkload: readonly CheckReport[],
+  mayNeedOperator: boolean,
 ): Pick<Results, 'rules' | 'waived' | 'crashes' | 'exposure'> {
   const { run, liveness, comparison } = tally;
   if (run === undefined) return {};
   const crashes = findCrashes(tally.nemesisEvents);
-  const general: Partial<Record<Rule, CheckerResult | false>> = {
+  // A server that waits for an operator may refuse to start.
+  const excusedFrom = mayNeedOperator
+    ? (facts.faults.windows.findLast(reachesMajority)?.from ?? Infinity)
+    : Infinity;
+  const general: Partial<Record<Rule | 'availability', CheckerResult | false>> = {
     convergence: comparison.nodes.asked.length > 0 && comparison.result(tally.readers()),
     // A run that ended early has not waited for the recovery.
     liveness: liveness.quietUntil !== undefined && liveness.result(tally.writers()),
-    crashes: judgeCrashes(crashes),
+    availability:
+      (run.tolerates ?? 0) > 0 &&
+      !run.waived.includes('liveness') &&
+      judgeAvailability(run, tally.availability, facts.faults),
+    crashes: judgeCrashes(crashes.filter(({ time }) => time < excusedFrom)),
     exposure:
       facts.faults.installed > 0 &&
       !ofWorkload.some(({ name }) => name === 'exposure') &&
@@ -32,4 +44,14 @@ export function judgeRules(
     ...Object.entries(general).flatMap(([name, result]) => (result === false ? [] : [{ name, ...result }])),
   ].filter(({ name }) => !run.waived.some((rule) => rule === name));
   return { rules, waived: run.waived, crashes, exposure: describeExposure(run, tally, facts, rules) };
+}
+
+/** Whether the history so far violates a rule, whatever follows. */
+export function isRuleViolated(tally: HistoryTally): boolean {
+  const faults = findFaults(tally.nemesisEvents);
+  const outage = faults.windows.findLast(reachesMajority);
+  const mayNeedOperator =
+    !tally.phases.has('quiet') && tally.availability.servedAt < (outage?.to ?? Infinity);
+  const { rules = [] } = judgeRules(tally, { faults, reigns: [] }, [], mayNeedOperator);
+  return rules.some(({ verdict }) => verdict === 'invalid');
 }

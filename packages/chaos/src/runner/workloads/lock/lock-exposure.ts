@@ -1,5 +1,6 @@
+import { hasEffect } from '../../compat/stored/fault-names.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
-import { killsNodes, type FaultRecord, type HistoryEvent } from '../../history/event.ts';
+import type { FaultRecord, HistoryEvent } from '../../history/event.ts';
 import type { Json } from '../../history/operation.ts';
 import { OperationCheck, type InvokedOperation } from '../../checkers/operation-check.ts';
 
@@ -31,8 +32,8 @@ export class LockExposureCheck extends OperationCheck {
   override observe(event: HistoryEvent): void {
     super.observe(event);
     if (event.process !== 'nemesis' || event.f === 'note') return;
-    const { id, kind, status } = event.value as FaultRecord;
-    const isKill = killsNodes(kind);
+    const { id, status } = event.value as FaultRecord;
+    const isKill = hasEffect(event.value, 'stops');
     const hasBegun = event.f === 'start' && status !== 'skipped';
     const hasEnded = event.f === 'stop' && status === 'installed';
     if (hasEnded) this.#injected.add('fault').add(isKill ? 'kill' : 'fault');

@@ -2,8 +2,10 @@ import { kv, register } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { linearizable } from '../../checkers/linearizable.ts';
-import type { OperationSource } from '../../generators/generator.ts';
+import { isWait, type OperationSource } from '../../generators/generator.ts';
+import type { Json } from '../../history/operation.ts';
 import type { Completion, Invocation } from '../../history/recorder.ts';
+import { keepEvidence } from './keep-evidence.ts';
 import { makeStoreGenerator } from './make-store-generator.ts';
 import { KEY_OPTIONS, parseOptions, type KeyOptions } from '../options.ts';
 import { reserveReaders } from './reserve-readers.ts';
@@ -19,24 +21,31 @@ const INDETERMINATE_PER_KEY = 3;
 /** A register shows a lost update only if a compare-and-set races with a write, which is rare on keys drawn evenly. */
 const REPEAT_CHANCE = 0.85;
 
-export function kvWorkload(given?: KeyOptions): Workload {
+type StoreOptions = KeyOptions & {
+  /** False for a store without compare-and-set, which gets a plain write in the place of each. */
+  readonly cas?: boolean;
+};
+
+export function kvWorkload(given?: StoreOptions): Workload {
   return storeWorkload('kv', given);
 }
 
-export function registerWorkload(given?: KeyOptions): Workload {
+export function registerWorkload(given?: StoreOptions): Workload {
   return storeWorkload('register', given);
 }
 
 /** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
-function storeWorkload(name: SingleKeyWorkloadName, given?: KeyOptions): Workload {
-  const options = parseOptions(name, z.strictObject(KEY_OPTIONS), given);
+function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workload {
+  const options = parseOptions(name, z.strictObject({ ...KEY_OPTIONS, cas: z.boolean().optional() }), given);
   return {
     name,
     options,
     storeModel: name,
     generator: {
       start: ({ seed, keys, processes }) => {
-        const source = storeSource(name, { seed, ...(keys === undefined ? {} : { keys }), ...options });
+        const settings = { seed, keys: keys ?? 8, ...options };
+        const all = storeSource(name, settings);
+        const source = keepEvidence(options.cas === false ? withoutCas(all, name) : all, name, settings.keys);
         return name === 'register' ? reserveReaders(source, processes.length) : source;
       },
     },
@@ -62,5 +71,20 @@ export function storeSource(name: SingleKeyWorkloadName, options: StoreGenerator
         operation as Invocation,
         { ...operation, value: operation.result } as Completion,
       ),
+  };
+}
+
+function withoutCas(source: OperationSource, name: SingleKeyWorkloadName): OperationSource {
+  return {
+    ...source,
+    next(context) {
+      const next = source.next(context);
+      if (next === null || isWait(next) || next.f !== 'cas') return next;
+      return {
+        ...next,
+        f: name === 'kv' ? 'put' : 'write',
+        value: (next.value as readonly Json[])[1] ?? null,
+      };
+    },
   };
 }

@@ -41,7 +41,7 @@ import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
 import { nodeRoutes } from './node-routes.ts';
 import { awaitOneShotServices, describeLateExits } from './one-shot-services.ts';
-import { folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
+import { findSharedVolume, folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
 
 const ENGINE_MS = 30_000;
 const COPY_MS = 60_000;
@@ -241,6 +241,14 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   }
 
   /** The name of a service with replicas stands for the first. */
+  get powerLossObstacle(): string | undefined {
+    return findSharedVolume(
+      this.#project,
+      this.#volumes,
+      this.#running.map(({ service }) => service),
+    );
+  }
+
   serviceShell(service: string, variables: Readonly<Record<string, string>>): Shell {
     const ids = Object.keys(this.#project.model.services);
     const id = ids.find((each) => each === service || this.#project.replicaOf(each).service === service);

@@ -62,3 +62,18 @@ export async function moveToDisk(
     if (!service.volumes?.includes(mount)) (service.volumes ??= []).push(mount);
   }
 }
+
+/** Says which of the `running` services, other than the nodes, keeps a volume of a node mounted. */
+export function findSharedVolume(
+  { model }: ComposeProject,
+  byNode: ReadonlyMap<string, readonly Mount[]>,
+  running: readonly string[],
+): string | undefined {
+  const sources = [...byNode.values()].flat().flatMap(({ source }) => source ?? []);
+  const shares = (id: string): boolean =>
+    (model.services[id]?.volumes ?? []).some(
+      (mount) => typeof mount === 'object' && sources.includes(mount.source ?? ''),
+    );
+  const service = running.find((id) => !byNode.has(id) && shares(id));
+  return service && `the service ${service} keeps a volume of a node mounted`;
+}

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../../errors.ts';
@@ -106,4 +107,23 @@ export async function awaitSetting(
     return reading === undefined || showsSetting(reading, setting, sinceMs);
   };
   await poll(isSettled, { timeoutMs, intervalMs: POLL_MS });
+}
+
+/** What the node's `status` reports; if that has no clock, the setting that the shim has taken up from `file`. */
+export async function readShimmedClock(ask: Promise<ClockReading>, file: string): Promise<ClockReading> {
+  try {
+    return await ask;
+  } catch (cause) {
+    if (!(cause instanceof ChaosError && cause.code === 'fault_unsupported')) throw cause;
+    const text = await readFile(`${file}.taken`, 'utf8').catch(() => shimSetting(HOST_CLOCK, 0, 0));
+    const { offsetMs, rate, clocks, sinceMs } = JSON.parse(text) as ClockSetting & { sinceMs: number };
+    const driftMs = Math.round((rate - 1) * (Date.now() - sinceMs));
+    const monotonicOffsetMs = clocks === 'wall' ? 0 : Math.max(0, offsetMs) + driftMs;
+    return {
+      wallOffsetMs: offsetMs + driftMs,
+      monotonicOffsetMs,
+      uncertaintyMs: 0,
+      source: 'the preloaded module',
+    };
+  }
 }

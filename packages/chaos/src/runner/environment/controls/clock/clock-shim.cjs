@@ -231,7 +231,7 @@ async function* ticks(clocks, delayMs, value, options) {
 
 /** Polls the file, by the host's time; a half-written setting is read at the next poll. */
 function follow(path, intervalMs, apply, host) {
-  const { readFileSync } = require('node:fs');
+  const { readFileSync, renameSync, writeFileSync } = require('node:fs');
   let last;
   const read = () => {
     try {
@@ -239,8 +239,11 @@ function follow(path, intervalMs, apply, host) {
       if (text === last) return;
       apply(JSON.parse(text));
       last = text;
+      // The evidence for a node whose `status` reports no clock.
+      writeFileSync(`${path}.${process.pid}`, text);
+      renameSync(`${path}.${process.pid}`, `${path}.taken`);
     } catch {
-      // The file is missing or half-written.
+      // The file is missing or half-written, or its folder is read-only.
     }
   };
   read();

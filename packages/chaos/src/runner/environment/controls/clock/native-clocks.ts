@@ -54,7 +54,8 @@ export class NativeClocks {
     this.#options = options;
     this.#access = access;
     if (options.facilities?.includes('clock') !== true)
-      this.#obstacle = 'libfaketime is loaded only if a clock fault is asked for by name';
+      this.#obstacle =
+        'libfaketime is loaded only for the default faults, or if a clock fault is asked for by name';
   }
 
   capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {

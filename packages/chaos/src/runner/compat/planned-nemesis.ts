@@ -1,7 +1,8 @@
-import { FAULTS, faultsNamed } from './faults/index.ts';
-import { fitPlan } from './fit-plan.ts';
-import { followPlan, requiredKinds } from './follow-plan.ts';
-import type { Nemesis } from './nemesis.ts';
+import { FAULTS, faultsNamed } from '../nemesis/faults/index.ts';
+import { fitPlan } from '../nemesis/fit-plan.ts';
+import { followPlan, requiredKinds } from '../nemesis/follow-plan.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
+import { planByRank } from './ranked-planner.ts';
 import { FAULT_KINDS, requestOf, type PlannedFault } from './schedule.ts';
 
 export interface PlannedNemesisOptions {
@@ -17,7 +18,7 @@ export interface PlannedNemesisOptions {
 export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNemesisOptions = {}): Nemesis {
   const { repeats = 2 } = options;
   const { unplanned, defaults } = requestOf(plan);
-  const asGiven = { faults: plan, missing: unplanned, isDefault: defaults !== undefined };
+  const asGiven = { faults: plan, missing: unplanned, implied: defaults === undefined ? [] : FAULT_KINDS };
   const names = requiredKinds(asGiven);
   // A plan may be written by hand, and edited until the run begins.
   const facilities = faultsNamed(names).flatMap((fault) => fault.facilities ?? []);
@@ -25,8 +26,7 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
     names,
     faults: FAULTS.map(({ fault }) => fault),
     repeats,
-    spreads: false,
-    awaitsFailover: false,
+    reacts: false,
     // A program that is not for Node.js may not start with the library that sets its clocks; `nemesis()` can ask for that.
     facilities: [...new Set(facilities)].filter((facility) => facility !== 'clock'),
     plan: async (environment, run) => {
@@ -34,8 +34,11 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
       if (planner === undefined) return asGiven;
       const drifts = environment.capability('clock-monotonic').available;
       const kinds = FAULT_KINDS.filter((kind) => drifts || kind !== 'clock-drift');
-      const fitted = await fitPlan(faultsNamed(kinds), environment, planner, run?.callTimeoutMs);
-      return { ...fitted, isDefault: true };
+      const fitted = await fitPlan(planByRank, faultsNamed(kinds), environment, {
+        ...planner,
+        callTimeoutMs: run?.callTimeoutMs,
+      });
+      return { ...fitted, implied: FAULT_KINDS };
     },
   });
 }

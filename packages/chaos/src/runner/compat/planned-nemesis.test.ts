@@ -4,10 +4,10 @@ import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.su
 import { ChaosError } from '../../errors.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from './planned-nemesis.ts';
-import { LEADER, one, play, type Line } from './play.test.support.ts';
+import { LEADER, one, play, type Line } from '../nemesis/play.test.support.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
-import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
-import { ScriptedMembers } from './scripted-members.test.support.ts';
+import { ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { ScriptedMembers } from '../nemesis/scripted-members.test.support.ts';
 
 useVirtualTime();
 

@@ -1,15 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { faultsNamed } from './faults/index.ts';
-import { lackingTime, type PlannerOptions } from './planner.ts';
+import { faultsNamed } from '../nemesis/faults/index.ts';
+import { lackingTime } from '../nemesis/fit-plan.ts';
+import type { TimetableOptions } from '../nemesis/timetable.ts';
+import { planByRank } from './ranked-planner.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const kindsOf = (plan: readonly PlannedFault[]): FaultKind[] => plan.map(({ action }) => action.kind);
-const withoutTime = (kinds: readonly string[], options: PlannerOptions): ReturnType<typeof lackingTime> =>
+const withoutTime = (kinds: readonly string[], options: TimetableOptions): ReturnType<typeof lackingTime> =>
   lackingTime(
+    planByRank,
     kinds.flatMap((kind) => faultsNamed([kind])),
     options,
   );

@@ -3,10 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClockSetting } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
-import type { Target } from './fault.ts';
-import { faultsNamed } from './faults/index.ts';
-import type { OneWay } from './grudge.ts';
-import { findUnplanned, schedule, type PlannerOptions } from './planner.ts';
+import type { LeftOutFault } from '../nemesis/fault-plan.ts';
+import type { Target } from '../nemesis/fault.ts';
+import { faultsNamed } from '../nemesis/faults/index.ts';
+import { findUnplanned } from '../nemesis/fit-plan.ts';
+import type { OneWay } from '../nemesis/grudge.ts';
+import type { TimetableOptions } from '../nemesis/timetable.ts';
+import { planByRank } from './ranked-planner.ts';
 
 export type { Target };
 
@@ -68,9 +71,9 @@ export interface PlanOptions {
 /** What `planFaults` was asked for, beyond the faults that it planned. */
 export interface PlanRequest {
   /** The kinds that were asked for and did not fit, each with the reason. */
-  readonly unplanned: ReadonlyMap<string, string>;
+  readonly unplanned: readonly LeftOutFault[];
   /** Set if no kinds were requested and the plan was not edited: a run plans again with these for its environment. */
-  readonly defaults?: () => PlannerOptions | undefined;
+  readonly defaults?: () => TimetableOptions | undefined;
 }
 
 /** By plan, and by each of its actions, so that a plan that was copied or joined with another one still demands what did not fit. */
@@ -93,20 +96,22 @@ export function planFaults(options: PlanOptions): PlannedFault[] {
   const { seed, nodes, durationMs, electionTimeoutMs = 500, kinds } = options;
   const known = { seed, nodes, durationMs, electionTimeoutMs };
   const faults = faultsNamed([kinds === undefined ? FAULT_KINDS : kinds].flat());
-  const plan = schedule(faults, known) as PlannedFault[];
+  const plan = planByRank(faults, known) as PlannedFault[];
   if (kinds === undefined) {
-    const defaults = (): PlannerOptions | undefined =>
-      isDeepStrictEqual(plan, schedule(faults, known)) ? known : undefined;
-    requests.set(plan, { unplanned: new Map(), defaults });
+    const defaults = (): TimetableOptions | undefined =>
+      isDeepStrictEqual(plan, planByRank(faults, known)) ? known : undefined;
+    requests.set(plan, { unplanned: [], defaults });
     return plan;
   }
-  const unplanned = findUnplanned(faults, known);
-  for (const [kind, reason] of unplanned) warn(`${kind} cannot be planned: ${reason}`);
+  const unplanned = findUnplanned(planByRank, faults, known);
+  for (const { kind, reason } of unplanned) warn(`${kind} cannot be planned: ${reason}`);
   for (const key of [plan, ...plan.map(({ action }) => action)]) requests.set(key, { unplanned });
   return plan;
 }
 
 export function requestOf(plan: readonly PlannedFault[]): PlanRequest {
-  const unplanned = plan.flatMap(({ action }) => [...(requests.get(action)?.unplanned ?? [])]);
-  return requests.get(plan) ?? { unplanned: new Map(unplanned) };
+  const unplanned = plan.flatMap(({ action }) => requests.get(action)?.unplanned ?? []);
+  return (
+    requests.get(plan) ?? { unplanned: [...new Map(unplanned.map((fault) => [fault.kind, fault])).values()] }
+  );
 }

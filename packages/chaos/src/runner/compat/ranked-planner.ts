@@ -1,0 +1,72 @@
+// The planner of `planFaults`, which knows only the built-in faults. It ranks them by name, and a seed keeps its plan.
+import { SeededRandom } from '@seaworthy/core';
+
+import type { Random } from '../../util/random.ts';
+import type { ScheduledFault } from '../nemesis/fault-plan.ts';
+import type { Fault, PlanContext } from '../nemesis/fault.ts';
+import { shuffle } from '../nemesis/shuffle.ts';
+import {
+  assignTimes,
+  hasNodesFor,
+  LEAD_MS,
+  PITCH_MS,
+  slotsOf,
+  sum,
+  TAIL_MS,
+  type Draft,
+  type TimetableOptions,
+} from '../nemesis/timetable.ts';
+
+/** The faults of a full schedule, by priority: a short schedule has only the first of these. */
+const CORE: readonly { readonly kind: string; readonly preset?: PlanContext['preset'] }[] = [
+  { kind: 'partition-leader' },
+  { kind: 'clock-jump', preset: { clocks: 'wall-and-monotonic' } },
+  { kind: 'kill' },
+  { kind: 'pause' },
+  { kind: 'partition-majorities-ring' },
+  { kind: 'clock-jump', preset: { clocks: 'wall' } },
+  { kind: 'partition-one-way' },
+  { kind: 'partition-halves' },
+  { kind: 'member-empty' },
+  { kind: 'member-remove' },
+  { kind: 'member-replace' },
+  { kind: 'member-add' },
+];
+
+/** Which of these faults to inject when; the same options give the same schedule. */
+export function planByRank(among: readonly Fault[], options: TimetableOptions): ScheduledFault[] {
+  const random = new SeededRandom(options.seed);
+  const faults = among.filter((fault) => hasNodesFor(fault, options));
+  const drafts = choose(faults, slots(options.durationMs - LEAD_MS - TAIL_MS), random);
+  return assignTimes(shuffle(drafts, random), faults, options, random);
+}
+
+function slots(usableMs: number): number {
+  if (usableMs < PITCH_MS.alone) return 0;
+  const usual = Math.max(1, Math.floor(usableMs / PITCH_MS.usual));
+  const squeezed = Math.floor(usableMs / PITCH_MS.tightest);
+  return Math.max(usual, Math.min(squeezed, CORE.length));
+}
+
+function choose(faults: readonly Fault[], count: number, random: Random): Draft[] {
+  if (faults.length === 0) return [];
+  const core = CORE.flatMap(({ kind, preset }) =>
+    faults.filter(({ name }) => name === kind).map((fault) => ({ fault, preset })),
+  );
+  const others = shuffle(
+    faults.filter((fault) => !core.some((draft) => draft.fault === fault)),
+    random,
+  );
+  const all: Draft[] = [...core, ...others.map((fault) => ({ fault }))];
+  // A kind is repeated only if that displaces no other kind that would have fitted.
+  const distinct = all.filter(({ fault }, at) => all.findIndex((draft) => draft.fault === fault) === at);
+  const drafts: Draft[] = count === distinct.length ? distinct : all.slice(0, count);
+  let bag: Fault[] = [];
+  for (let used = sum(drafts.map(slotsOf)); used < count;) {
+    if (bag.length === 0) bag = shuffle(faults, random);
+    const draft = { fault: bag.shift() as Fault };
+    drafts.push(draft);
+    used += slotsOf(draft);
+  }
+  return drafts;
+}

@@ -1,0 +1,42 @@
+// Records of 0.2.0, and those that a test's own nemesis writes, may not state the effects of a fault. Only its name tells.
+import type { Effect } from '../../history/effects.ts';
+import type { FaultRecord } from '../../history/event.ts';
+
+const BY_NAME: readonly (readonly [RegExp, Effect])[] = [
+  [/^(?:kill|power-loss)(?:-minority|-majority|-all|:.+)?$/, 'stops'],
+  [/kill|crash/, 'restarts'],
+  [/^power-loss/, 'loses-unsynced-data'],
+  [/^pause/, 'pauses'],
+  [/partition/, 'cuts-links'],
+  [/^partition-(?:leader|one|halves)$/, 'isolates'],
+  [/^(?:latency|jitter|loss|narrow)$/, 'degrades-links'],
+  [/^(?:disk-|bit-flip$|truncate$)/, 'impairs-disk'],
+  [/^clock/, 'moves-clocks'],
+  [/^member-/, 'changes-members'],
+];
+
+type Named = Pick<FaultRecord, 'kind' | 'effects'>;
+
+export function effectsOf({ kind, effects }: Named): readonly Effect[] {
+  return effects ?? BY_NAME.flatMap(([pattern, effect]) => (pattern.test(kind) ? [effect] : []));
+}
+
+export function hasEffect(fault: Named, effect: Effect): boolean {
+  return effectsOf(fault).includes(effect);
+}
+
+/** Whether the fault is meant to take the leader away. */
+export function aimsAtLeader({ kind, effects, reach, measured = {} }: FaultRecord): boolean {
+  if (effects !== undefined) return reach === 'leader';
+  // A fault that is a value, and so has `undoMs`, brings its own evidence.
+  return 'undoMs' in measured ? kind === 'partition-leader' : kind.includes('leader');
+}
+
+/** Whether a node of a change of members belongs to the cluster during the fault, and after it. */
+export function membershipOf(
+  { kind, nodes, measured }: FaultRecord,
+  node: string,
+): { readonly during: boolean; readonly after: boolean } {
+  if (kind === 'member-replace' && nodes[0] === node) return { during: false, after: false };
+  return { during: kind !== 'member-remove', after: measured?.['stays'] !== false };
+}

@@ -1,0 +1,41 @@
+// What faults do, as data. The planner, the rules and the report read this, and never the name of a fault.
+
+export const EFFECTS = [
+  /** The nodes of the fault are down for as long as it lasts. */
+  'stops',
+  /** Nodes end and start again while the fault lasts. */
+  'restarts',
+  'pauses',
+  'cuts-links',
+  /** The cut links separate the nodes of the fault from all others, for as long as it lasts. */
+  'isolates',
+  'degrades-links',
+  'loses-unsynced-data',
+  'impairs-disk',
+  'moves-clocks',
+  'changes-members',
+  /** The fault has several steps, each of which comes while the system recovers from the one before. */
+  'interrupts-recovery',
+] as const;
+
+export type Effect = (typeof EFFECTS)[number];
+
+/** What a fault may take away at once. `node` and `minority` include the node of the plan's `target`. */
+export type Reach = 'leader' | 'node' | 'minority' | 'role' | 'majority' | 'all';
+
+/** Whether the other nodes must go on without those of the fault. */
+export function removesNodes(effects: readonly Effect[]): boolean {
+  return effects.includes('stops') || effects.includes('pauses') || effects.includes('isolates');
+}
+
+export function reachesMajority({ reach }: { readonly reach?: Reach | undefined }): boolean {
+  return reach === 'majority' || reach === 'all';
+}
+
+/** Whether a system that tolerates the failure of so many nodes must take writes during the fault. */
+export function isTolerated(
+  { nodes, effects }: { readonly nodes: readonly string[]; readonly effects: readonly Effect[] },
+  failures: number,
+): boolean {
+  return removesNodes(effects) && nodes.length > 0 && nodes.length <= failures;
+}

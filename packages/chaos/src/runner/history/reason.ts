@@ -1,0 +1,32 @@
+/** Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. */
+export const REASON_CODES = [
+  'violation',
+  'too_few_operations',
+  'fault_without_effect',
+  'partition_without_effect',
+  'not_recovered',
+  'needs_operator',
+  'undecided',
+  'interrupted',
+  'truncated',
+  'doubtful_start',
+  'run_failed',
+] as const;
+
+export type ReasonCode = (typeof REASON_CODES)[number];
+
+export interface Reason {
+  readonly code: ReasonCode;
+  readonly message: string;
+}
+
+export const INTERRUPTED: Reason = { code: 'interrupted', message: 'the run was interrupted' };
+
+export const TRUNCATED: Reason = {
+  code: 'truncated',
+  message: 'the history is truncated: some of its events are missing',
+};
+
+export function hasReason(reasons: readonly Reason[] | undefined, code: ReasonCode): boolean {
+  return reasons?.some((reason) => reason.code === code) === true;
+}

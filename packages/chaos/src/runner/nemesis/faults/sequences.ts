@@ -1,0 +1,137 @@
+// Bugs of consensus and of recovery need a second fault while the system recovers from the first.
+import { settleAll } from '../../environment/controls/network/settle-all.ts';
+import { CLOCK_FAULT } from '../clock-fault.ts';
+import { POWER_CUT } from '../disk/power-cut.ts';
+import type { Fault } from '../fault.ts';
+import { lacking } from '../lacking.ts';
+import { sequenceFault, type Round } from '../sequence-fault.ts';
+import type { SequenceSteps } from '../sequence-steps.ts';
+
+/** Clients get this long to write, and to read what was lost. */
+const WORK_MS = 700;
+
+/** Each leader is left with entries that no other node has, and comes back while its successor is cut off. */
+export const sequenceLeaders: Fault = sequenceFault({
+  name: 'sequence-leaders',
+  description: 'each new leader cut off as it appears',
+  effects: ['cuts-links'],
+  reach: 'minority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition'),
+  async play(steps, rounds) {
+    let absent: string[] = [];
+    for (const { delayMs } of rounds) {
+      await steps.wait(delayMs);
+      absent = [...absent, steps.leader].slice(-steps.minority);
+      await steps.isolate(absent);
+      await steps.awaitLeader(absent);
+    }
+  },
+});
+
+/** In the majority that remains, only a node that has just restarted has the latest writes. */
+export const sequenceLagging: Fault = sequenceFault({
+  name: 'sequence-lagging',
+  description: 'a node falls behind, another restarts, and the leader is cut off',
+  effects: ['cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition', 'kill'),
+  async play(steps, rounds) {
+    for (const { draw, delayMs } of rounds) {
+      const [restarted = '', ...others] = steps.followers(draw);
+      const lagging = others.slice(0, steps.minority);
+      const ahead = [steps.leader, ...others.slice(steps.minority)].slice(0, steps.minority);
+      await steps.isolate(lagging);
+      await steps.wait(WORK_MS + delayMs);
+      await steps.isolate([...lagging, ...ahead]);
+      await steps.restart(restarted);
+      await steps.isolate(ahead);
+      await steps.awaitLeader(ahead);
+      await steps.wait(WORK_MS);
+    }
+  },
+});
+
+/** A node is back before its peers have missed it, and must recover from what its last recovery has left. */
+export const sequenceRestarts: Fault = sequenceFault({
+  name: 'sequence-restarts',
+  description: 'the leader and other nodes restarted at once, again and again',
+  effects: ['restarts'],
+  reach: 'majority',
+  unsupported: (environment) => lacking(environment, 'kill'),
+  play: (steps, rounds) => restartInTurn(steps, rounds, false),
+});
+
+export const sequencePowerLosses: Fault = sequenceFault({
+  name: 'sequence-power-losses',
+  description: 'the leader and other nodes lose power and restart at once, again and again',
+  effects: ['restarts', 'loses-unsynced-data'],
+  reach: 'majority',
+  facilities: ['disk'],
+  unsupported: (environment) => POWER_CUT.unsupported?.(environment),
+  play: (steps, rounds) => restartInTurn(steps, rounds, true),
+});
+
+async function restartInTurn(
+  steps: SequenceSteps,
+  rounds: Iterable<Round>,
+  losesPower: boolean,
+): Promise<void> {
+  for (const { draw, delayMs } of rounds) {
+    await steps.restart(steps.leader, losesPower);
+    await steps.awaitLeader();
+    await steps.wait(delayMs);
+    await steps.restart(steps.followers(draw)[0] ?? steps.leader, losesPower);
+    await steps.wait(delayMs);
+  }
+}
+
+/**
+ * A node has acted on a request, and its peer never learns of it. On a fast network hardly any request is in flight when a
+ * fault begins, so the links are slow meanwhile, where that is possible.
+ */
+export const sequenceMessages: Fault = sequenceFault({
+  name: 'sequence-messages',
+  description: 'the answers of one node after another are lost, and it restarts',
+  effects: ['cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 2,
+  unsupported: (environment) => lacking(environment, 'one-way-partition', 'kill'),
+  async play(steps, rounds) {
+    await steps.delayLinks();
+    for (const { delayMs } of rounds) {
+      await steps.wait(WORK_MS);
+      await steps.mute(steps.leader);
+      await steps.wait(200 + 2 * delayMs);
+      await steps.restart(steps.leader);
+      await steps.isolate([]);
+      await steps.awaitLeader();
+    }
+  },
+});
+
+/** A leader that times its lease by the wall clock believes in it long after it was replaced. */
+export const sequenceClock: Fault = sequenceFault({
+  name: 'sequence-clock',
+  description: 'the leader cut off while its wall clock goes back',
+  effects: ['cuts-links', 'moves-clocks'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 0,
+  facilities: ['clock'],
+  unsupported: async (environment) =>
+    (environment.system.leadership ?? 'elected') !== 'elected'
+      ? `${environment.system.name} elects no leader that the runner knows of`
+      : (lacking(environment, 'partition') ?? (await CLOCK_FAULT.unsupported(environment))),
+  async play(steps, rounds) {
+    let offsetMs = 0;
+    for (const { delayMs } of rounds) {
+      const absent = [steps.leader];
+      offsetMs -= 30_000;
+      await settleAll([steps.isolate(absent), steps.setClock(steps.leader, offsetMs)]);
+      await steps.awaitLeader(absent);
+      await steps.wait(2 * WORK_MS + delayMs);
+    }
+  },
+});

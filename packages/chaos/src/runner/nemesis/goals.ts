@@ -1,0 +1,71 @@
+// What a run shall achieve. The plan, the length of a run without a time limit, and `Untested` all follow from this list.
+import type { Leadership } from '../environment/system.ts';
+import type { Effect } from '../history/effects.ts';
+import type { PlanContext } from './fault.ts';
+
+/** A fault with a certain effect has hit certain nodes. */
+export interface Goal {
+  readonly effect: Effect;
+  readonly on: 'the leader' | 'a majority' | 'all nodes' | 'any node' | { readonly node: string };
+  /** What is done to the nodes, such as `kill`. */
+  readonly what: string;
+  /** How long the fault must last, if longer than usual. */
+  readonly leastMs?: number;
+  /** The plan has one fault for each of these. */
+  readonly presets?: readonly PlanContext['preset'][];
+}
+
+/** Elections of 10 to 12 s are a common default. */
+const SLOW_ELECTION_MS = 12_000;
+
+/** Longer than the usual leases and timeouts. */
+const CLOCK_JUMP_MS = 120_000;
+
+/** The goals of a run on these nodes, the most telling first. */
+export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[] {
+  const each = nodes.map((node) => ({ node }));
+  // If the system has a primary that the runner does not know of, that is usually the first node.
+  const leader = leadership === 'none' ? (each[0] ?? 'any node') : 'the leader';
+  const kill = { effect: 'stops', what: 'kill' } as const;
+  const isolation = { effect: 'isolates', what: 'isolation' } as const;
+  const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
+  return [
+    { ...isolation, on: leader },
+    { ...kill, on: leader },
+    // Only a second recovery shows what the first has left on the disk.
+    {
+      effect: 'loses-unsynced-data',
+      what: 'power loss',
+      on: 'all nodes',
+      presets: [undefined, { isSecond: true }],
+    },
+    { ...kill, on: 'all nodes' },
+    { effect: 'pauses', what: 'pause', on: leader },
+    { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },
+    { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
+    ...each.flatMap((on) => [
+      { ...kill, on },
+      { ...isolation, on },
+    ]),
+    { ...kill, on: 'a majority' },
+    // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
+    ...(leadership === 'none' ? each : each.slice(-1)).map((on) => ({
+      ...isolation,
+      what: 'long isolation',
+      on,
+      leastMs: SLOW_ELECTION_MS,
+    })),
+    { effect: 'changes-members', what: 'change of members', on: 'any node' },
+    { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node' },
+    { effect: 'impairs-disk', what: 'disk fault', on: 'any node' },
+  ];
+}
+
+export function victimOf({ on }: Goal): string {
+  return typeof on === 'string' ? on : on.node;
+}
+
+/** Such as `kill: n2`. */
+export function nameOfGoal(goal: Goal): string {
+  return `${goal.what}: ${victimOf(goal)}`;
+}

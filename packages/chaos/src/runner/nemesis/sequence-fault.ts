@@ -1,0 +1,89 @@
+import { ChaosError } from '../../errors.ts';
+import type { Effect } from '../history/effects.ts';
+import type { Fault, FaultState, TargetPlan } from './fault.ts';
+import { awaitAnswers, peersOf, targetsOf } from './nodes.ts';
+import { SequenceSteps } from './sequence-steps.ts';
+
+/** What the seed decides for one round of a sequence. */
+export interface Round {
+  /** In [0, 1); picks among the followers. */
+  readonly draw: number;
+  /** How long the system may work before the round's decisive step; 0 in every second round. */
+  readonly delayMs: number;
+}
+
+interface SequencePlan extends TargetPlan {
+  readonly rounds: readonly Round[];
+}
+
+interface SequenceState extends FaultState, SequencePlan {
+  readonly steps: SequenceSteps;
+  isDue: boolean;
+  playing?: Promise<void>;
+}
+
+interface Sequence extends Pick<
+  Fault,
+  'name' | 'reach' | 'extraMs' | 'minNodes' | 'facilities' | 'unsupported'
+> {
+  readonly description: string;
+  readonly effects: readonly Effect[];
+  /** `rounds` ends when the fault is due to. */
+  play(steps: SequenceSteps, rounds: Iterable<Round>): Promise<void>;
+}
+
+/** The drawn rounds repeat while the fault lasts. It is held until the least number is done. */
+const ROUNDS = { drawn: 8, least: 2 };
+
+/** A fault whose steps react to the system. */
+export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceState> {
+  const { description, effects, minNodes = 1 } = sequence;
+  return {
+    extraMs: 7000,
+    ...sequence,
+    effects: [...effects, 'interrupts-recovery'],
+    occupies: ['*'],
+    colour: '#a8326e',
+    isSlow: true,
+    timeoutMs: 300_000,
+    plan: (context) => ({
+      target: context.target(1),
+      rounds: Array.from({ length: ROUNDS.drawn }, (_, round) => ({
+        draw: context.random.fraction(),
+        delayMs: round % 2 === 0 ? context.random.below(600) : 0,
+      })),
+    }),
+    prepare: async (plan, context) => {
+      const { environment } = context;
+      const targets = targetsOf(environment);
+      const { node } = await context.choose(plan.target);
+      const leader = [node, ...targets].find((one) => peersOf(environment, one).length >= minNodes);
+      if (leader === undefined)
+        throw new ChaosError('fault_unsupported', `it needs a role with at least ${minNodes} nodes`);
+      const nodes = peersOf(environment, leader);
+      return { ...plan, nodes, description, steps: new SequenceSteps(context, nodes, leader), isDue: false };
+    },
+    start: async (state, context) => {
+      context.begins();
+      await state.steps.awaitLeader();
+      state.playing = sequence.play(state.steps, roundsOf(state));
+      // `evidence` reports the failure.
+      state.playing.catch(() => undefined);
+    },
+    evidence: async (state, { signal }) => {
+      state.isDue = true;
+      await state.playing?.catch((cause: unknown) => {
+        if (!signal.aborted) throw cause;
+      });
+      return await state.steps.evidence();
+    },
+    stop: ({ steps }) => steps.undo(),
+    leftOver: (_, context) => awaitAnswers(context),
+  };
+}
+
+function* roundsOf(state: SequenceState): Iterable<Round> {
+  const { rounds, steps } = state;
+  for (let at = 0; !steps.isStuck && (at < ROUNDS.least || !state.isDue); at++)
+    yield rounds[at % rounds.length] as Round;
+}

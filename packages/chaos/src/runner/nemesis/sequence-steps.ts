@@ -1,0 +1,184 @@
+import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
+import { formatDuration } from '../../util/temporal.ts';
+import { settleAll } from '../environment/controls/network/settle-all.ts';
+import type { Link } from '../environment/environment.ts';
+import { Cuts } from './cuts.ts';
+import { disksOf } from './disk/disks-of.ts';
+import type { FaultContext } from './fault.ts';
+import { isolate, oneWay } from './grudge.ts';
+import { indeterminate, type Evidence } from './injection.ts';
+import { findRoles, idsOf, refuseIfEnded } from './nodes.ts';
+import type { Traffic } from './partition-evidence.ts';
+import { ProcessWatch } from './process-fault.ts';
+
+const POLL_MS = 30;
+/** A new leader is awaited for so many election timeouts. */
+const PATIENCE = { elections: 15, mostMs: 30_000 };
+
+/** The steps of which sequences are made, on the nodes of one role. Each is noted with its time. */
+export class SequenceSteps {
+  readonly nodes: readonly string[];
+  /** The node that was last seen to lead. In a system without a leader, the nodes take turns. */
+  leader: string;
+  /** Set once no leader came, so that further steps would hit a cluster that does nothing. */
+  isStuck = false;
+  readonly #context: FaultContext;
+  readonly #cuts: Cuts;
+  readonly #begin = performance.now();
+  readonly #log: string[] = [];
+  readonly #kills: Evidence[] = [];
+  readonly #down = new Set<string>();
+  readonly #skewed = new Set<string>();
+  #trafficBefore: Traffic | undefined;
+  #isDelaying = false;
+  #term = 0;
+
+  constructor(context: FaultContext, nodes: readonly string[], leader: string) {
+    this.#context = context;
+    this.#cuts = Cuts.of(context.environment);
+    this.nodes = nodes;
+    this.leader = leader;
+  }
+
+  /** The most nodes that a majority can do without, and at least one. */
+  get minority(): number {
+    return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
+  }
+
+  /** All but the leader, from the one that `draw` picks. */
+  followers(draw: number): string[] {
+    const all = this.nodes.filter((node) => node !== this.leader);
+    const first = Math.floor(draw * all.length);
+    return [...all.slice(first), ...all.slice(0, first)];
+  }
+
+  async wait(milliseconds: number): Promise<void> {
+    await pauseFor(milliseconds, this.#context.signal);
+    this.#context.signal.throwIfAborted();
+  }
+
+  /** Isolates each of these nodes, and in the same step reconnects all others. */
+  async isolate(nodes: readonly string[]): Promise<void> {
+    await this.#cut(nodes.flatMap((node) => isolate(idsOf(this.#context.environment), [node])));
+    this.#note(nodes.length === 0 ? 'all reconnected' : `only ${nodes.join(', ')} cut off`);
+  }
+
+  async mute(node: string): Promise<void> {
+    await this.#cut(oneWay(idsOf(this.#context.environment), node, 'mute'));
+    this.#note(`${node} cannot send`);
+  }
+
+  /** Delays all packets between the nodes by too little to cause an election. Does nothing where that is not possible. */
+  async delayLinks(): Promise<void> {
+    const {
+      id,
+      environment: { traffic, system },
+    } = this.#context;
+    const shape = { delayMs: Math.ceil(system.electionTimeoutMs / 40) };
+    if (traffic === undefined || (await traffic.unsupported(shape)) !== undefined) return;
+    this.#isDelaying = true;
+    await traffic.shape(
+      id,
+      this.nodes.flatMap((node) => oneWay(this.nodes, node, 'mute')),
+      shape,
+    );
+    this.#note(`all links delayed by ${shape.delayMs} ms`);
+  }
+
+  /** Kills a node, starts it again at once, and waits until it answers. */
+  async restart(node: string, losesPower = false): Promise<void> {
+    const { environment } = this.#context;
+    await refuseIfEnded(environment, node);
+    const watch = new ProcessWatch(environment, node, 'kill');
+    try {
+      await Promise.all([watch.lookBefore(), this.#cuts.any && this.#cuts.saveCounters()]);
+      this.#down.add(node);
+      await environment.kill(node);
+      this.#note(`${node} restarted`);
+      await watch.lookAtStart();
+      this.#kills.push(await watch.evidence());
+    } finally {
+      watch.close();
+    }
+    if (losesPower) {
+      // If this fails, `undo` must not start the node on the empty mount point.
+      this.#down.delete(node);
+      await disksOf(this.#context).powerCycle(node);
+      this.#down.add(node);
+    }
+    await environment.restart(node);
+    this.#down.delete(node);
+    if (this.#cuts.any) await this.#cuts.apply();
+    // Some servers answer only once they have found a peer, which a cut may prevent.
+    await this.#poll(this.#cuts.any ? 3 : PATIENCE.elections, async () =>
+      (await findRoles(environment)).answering.includes(node),
+    );
+  }
+
+  async setClock(node: string, offsetMs: number): Promise<void> {
+    this.#skewed.add(node);
+    await this.#context.environment.setClock(node, { offsetMs, rate: 1, clocks: 'wall' });
+    this.#note(`wall clock of ${node} off by ${formatDuration(Math.abs(offsetMs))}`);
+  }
+
+  /** Waits until a node leads that is not among `absent`. Where nothing is elected, the nodes get one election timeout. */
+  async awaitLeader(absent: readonly string[] = []): Promise<void> {
+    const { environment } = this.#context;
+    const { leadership = 'elected', electionTimeoutMs } = environment.system;
+    if (leadership !== 'elected') {
+      if (absent.length > 0) await this.wait(electionTimeoutMs);
+      this.leader = this.nodes[(this.nodes.indexOf(this.leader) + 1) % this.nodes.length] as string;
+      return;
+    }
+    const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
+    const isFound = async (): Promise<boolean> => {
+      const { leader, term } = await findRoles({ system: environment.system, nodes: present });
+      // A former leader that has just been reconnected may not know yet that it was replaced.
+      if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
+      [this.leader, this.#term] = [leader, term];
+      return true;
+    };
+    if (!this.isStuck) this.isStuck = !(await this.#poll(PATIENCE.elections, isFound));
+  }
+
+  /** The sequence counts if its kills ended processes, and its cuts lost traffic of the nodes. */
+  async evidence(): Promise<Evidence> {
+    const traffic = this.#trafficBefore && (await this.#cuts.since(this.#trafficBefore));
+    const bytesLost = [...(traffic?.values() ?? [])].reduce((total, { lost }) => total + lost, 0);
+    const restarts = this.#kills.filter(({ status }) => status === 'installed').length;
+    const seen = {
+      evidence: this.#log.join('; '),
+      measured: { steps: this.#log.length, restarts, bytesLost },
+    };
+    if (this.#log.length === 0) return indeterminate('no node was the leader');
+    if (this.#trafficBefore !== undefined && bytesLost === 0)
+      return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
+    return { ...((restarts === 0 ? this.#kills[0] : undefined) ?? { status: 'installed' }), ...seen };
+  }
+
+  async undo(): Promise<void> {
+    const { id, environment } = this.#context;
+    if (this.#cuts.any) await this.#cuts.set(id, []);
+    if (this.#isDelaying) await environment.traffic?.unshape(id);
+    await settleAll([...this.#down].map((node) => environment.restart(node)));
+    await settleAll([...this.#skewed].map((node) => environment.resetClock(node)));
+  }
+
+  async #cut(links: readonly Link[]): Promise<void> {
+    await this.#cuts.set(this.#context.id, links);
+    this.#trafficBefore ??= this.#cuts.past.before;
+  }
+
+  async #poll(elections: number, isDone: () => Promise<boolean>): Promise<boolean> {
+    const { environment, signal } = this.#context;
+    const timeoutMs = Math.min(elections * environment.system.electionTimeoutMs, PATIENCE.mostMs);
+    const result = await poll(isDone, { timeoutMs, intervalMs: POLL_MS, signal });
+    signal.throwIfAborted();
+    return result === true;
+  }
+
+  #note(step: string): void {
+    this.#log.push(`at ${formatDuration(performance.now() - this.#begin)} ${step}`);
+  }
+}

@@ -1,0 +1,166 @@
+// Gives times to the faults that a planner has chosen. Some get further faults that overlap them, and each fault decides
+// its own parameters. The result is JSON, so a run can be repeated from it, and shrunk.
+
+import { ChaosError, messageOf } from '../../errors.ts';
+import { definedOf } from '../../util/defined-of.ts';
+import type { Random } from '../../util/random.ts';
+import type { ScheduledFault } from './fault-plan.ts';
+import type { Fault, PlanContext, Target } from './fault.ts';
+import { mayOverlap, nestingDepth } from './occupancy.ts';
+import { shuffle } from './shuffle.ts';
+
+export interface TimetableOptions {
+  readonly seed: number;
+  /** The nodes that faults aim at. */
+  readonly nodes: readonly string[];
+  /** Set if the cluster has further nodes, which suffer no faults. */
+  readonly hasOtherNodes?: boolean;
+  readonly durationMs: number;
+  readonly electionTimeoutMs?: number;
+  /** The most faults at once. Default 1. */
+  readonly overlap?: number;
+  /** Multiplies the length of faults and gaps. Default 1. */
+  readonly stretch?: number;
+}
+
+/** A fault that has been chosen, and has no time yet. */
+export interface Draft {
+  readonly fault: Fault;
+  readonly preset?: PlanContext['preset'];
+  /** Replaces the target that the fault draws. */
+  readonly target?: Target | undefined;
+  /** How much longer than a usual fault it lasts. */
+  readonly extraMs?: number;
+  /** The name of the goal that it serves. */
+  readonly goal?: string;
+}
+
+/** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
+export const LEAD_MS = 1500;
+export const TAIL_MS = 2500;
+/** A fault and the gap after it. The only fault of a run needs no gap. */
+export const PITCH_MS = { usual: 5500, tightest: 4500, alone: 3000 } as const;
+const LEAST_GAP_MS = 1000;
+/** A slow fault counts as more than one, and gets more of the gaps. */
+const SLOW_WEIGHT = { slots: 1.5, gap: 4 };
+/** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
+const NESTING_MS = { before: 1100, after: 500 };
+
+export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+export const slotsOf = ({ fault }: Draft): number => (fault.isSlow === true ? SLOW_WEIGHT.slots : 1);
+
+/** Spreads the drafts over the duration, in their order. Any of `faults` may join one. */
+export function assignTimes(
+  drafts: readonly Draft[],
+  faults: readonly Fault[],
+  options: TimetableOptions,
+  random: Random,
+): ScheduledFault[] {
+  const { durationMs, overlap = 1, stretch = 1 } = options;
+  const extraOf = (some: readonly Draft[]): number => sum(some.map(({ extraMs = 0 }) => extraMs));
+  const usableMs = (durationMs - LEAD_MS - TAIL_MS - extraOf(drafts)) / stretch;
+  const nestingMs = NESTING_MS.before + NESTING_MS.after;
+  const windows = addOverlaps(drafts, faults, overlap, random).map((together) => ({
+    together,
+    faultMs: 3000 + 1200 * random.fraction() + nestingMs * (together.length - 1),
+    gapMs: 2000 + 800 * random.fraction(),
+    weight: together.some(({ fault }) => fault.isSlow === true) ? SLOW_WEIGHT.gap : 1,
+  }));
+  // Spare time stretches faults and gaps alike, by a factor of at most 1.5.
+  const scale = stretch * Math.min(usableMs / sum(windows.map(({ faultMs, gapMs }) => faultMs + gapMs)), 1.5);
+  const spareMs = (gapMs: number): number => Math.max(1, gapMs * scale - LEAST_GAP_MS);
+  const share =
+    sum(windows.map(({ gapMs }) => spareMs(gapMs))) /
+    sum(windows.map(({ gapMs, weight }) => spareMs(gapMs) * weight));
+  const plan: ScheduledFault[] = [];
+  let atMs = LEAD_MS;
+  for (const { together, faultMs, gapMs, weight } of windows) {
+    const extraMs = extraOf(together);
+    for (const [depth, draft] of together.entries()) {
+      const startMs = Math.round(atMs + depth * NESTING_MS.before * scale);
+      const stopMs = Math.round(atMs + extraMs + (faultMs - depth * NESTING_MS.after) * scale);
+      plan.push({
+        id: `f${plan.length + 1}`,
+        startMs,
+        stopMs,
+        action: decide(draft, options, random),
+        ...definedOf({ goal: draft.goal }),
+      });
+    }
+    atMs += extraMs + faultMs * scale + LEAST_GAP_MS + spareMs(gapMs) * share * weight;
+  }
+  return plan;
+}
+
+/** A fault between two nodes needs only one target, since any other node can be at the far end of the link. */
+export function hasNodesFor(
+  { minNodes = 1 }: Pick<Fault, 'minNodes'>,
+  { nodes, hasOtherNodes = false }: TimetableOptions,
+): boolean {
+  return nodes.length >= minNodes || (minNodes === 2 && hasOtherNodes);
+}
+
+/**
+ * Joins every second draft that can overlap with others, up to `overlap` faults, the outermost first. The rest stay
+ * alone, since a system that is never available shows few bugs, unless a kind that has no draft can join them.
+ */
+function addOverlaps(
+  drafts: readonly Draft[],
+  faults: readonly Fault[],
+  overlap: number,
+  random: Random,
+): Draft[][] {
+  const uses = new Map(faults.map((fault) => [fault, 0]));
+  const unplanned = new Set(faults.filter((fault) => !drafts.some((draft) => draft.fault === fault)));
+  let eligible = 0;
+  return drafts.map((draft) => {
+    const together = [draft];
+    const fits = (fault: Fault): boolean => together.every((other) => mayOverlap(fault, other.fault));
+    if (overlap === 1 || !faults.some(fits)) return together;
+    const isDue = eligible++ % 2 === 0 || (drafts.length > 2 * unplanned.size && [...unplanned].some(fits));
+    if (!isDue) return together;
+    // The least used fault first, so that few windows have many pairs.
+    const rank = (fault: Fault): number => (unplanned.has(fault) ? -1 : (uses.get(fault) ?? 0));
+    const candidates = shuffle(faults, random).sort((a, b) => rank(a) - rank(b));
+    for (const fault of candidates) if (together.length < overlap && fits(fault)) together.push({ fault });
+    for (const { fault } of together) {
+      uses.set(fault, (uses.get(fault) ?? 0) + 1);
+      unplanned.delete(fault);
+    }
+    return together.sort((a, b) => nestingDepth(a.fault) - nestingDepth(b.fault));
+  });
+}
+
+function decide(
+  { fault, preset, target: aim }: Draft,
+  options: TimetableOptions,
+  random: Random,
+): ScheduledFault['action'] {
+  const { nodes, electionTimeoutMs = 500 } = options;
+  const target: PlanContext['target'] = (leaderShare = 0.5) => ({
+    prefer: random.fraction() < leaderShare ? 'leader' : 'anybody',
+    draw: random.fraction(),
+  });
+  try {
+    const plan = fault.plan({ random, nodes, electionTimeoutMs, preset, target });
+    if ('kind' in plan) throw new TypeError('the field `kind` is reserved');
+    return {
+      kind: fault.name,
+      ...(JSON.parse(JSON.stringify(plan, onlyJson)) as object),
+      ...(aim && { target: aim }),
+    };
+  } catch (cause) {
+    throw new ChaosError('bad_test', `the fault ${fault.name}: plan() failed: ${messageOf(cause)}`, {
+      cause,
+    });
+  }
+}
+
+/** Refuses what a stored plan would silently lose. */
+function onlyJson(key: string, value: unknown): unknown {
+  const isLost = typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'function';
+  if (isLost || value instanceof Map || value instanceof Set)
+    throw new TypeError(`the field ${key} is not JSON`);
+  return value;
+}

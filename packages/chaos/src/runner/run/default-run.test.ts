@@ -1,0 +1,164 @@
+import { expect, it } from 'vitest';
+
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { Link } from '../environment/environment.ts';
+import { defineFault } from '../nemesis/define-fault.ts';
+import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
+import { workloads } from '../workloads/workloads.ts';
+import type { Experiment } from './experiment.ts';
+import { clientOf, MemoryStore, runInMemory } from './memory-store.test.support.ts';
+import type { RunOutcome } from './run-experiment.ts';
+
+useVirtualTime();
+
+/** Three nodes on one store. The first that is connected leads. */
+class Cluster extends ScriptedEnvironment {
+  override nodes = ['n1', 'n2', 'n3'].map(addressOf);
+  override bypasses = (): Promise<[]> => Promise.resolve([]);
+  readonly store = new MemoryStore('register');
+  /** Whether all nodes have been down at once. */
+  hadOutage = false;
+  onOutage = (): void => undefined;
+
+  override async kill(node: string): Promise<void> {
+    await super.kill(node);
+    this.#elect();
+    if (this.down.size < 3) return;
+    this.hadOutage = true;
+    this.onOutage();
+  }
+
+  override async restart(node: string): Promise<void> {
+    await super.restart(node);
+    this.#elect();
+  }
+
+  override async pause(node: string): Promise<void> {
+    await super.pause(node);
+    this.#elect();
+  }
+
+  override async cut(links: readonly Link[]): Promise<void> {
+    await super.cut(links);
+    this.#elect();
+  }
+
+  #elect(): void {
+    const isConnected = (id: string): boolean => this.links.filter(({ from }) => from === id).length < 2;
+    this.leader = this.nodes.find(
+      ({ id }) => !this.down.has(id) && !this.paused.has(id) && isConnected(id),
+    )?.id;
+  }
+}
+
+interface Traits {
+  readonly setUp?: (cluster: Cluster) => unknown;
+  readonly refuses?: (cluster: Cluster) => boolean;
+}
+
+function run({ setUp, refuses }: Traits, fields: Partial<Experiment> = {}): Promise<RunOutcome> {
+  let cluster: Cluster;
+  return runInMemory({
+    workload: 'register',
+    makeEnvironment: async () => {
+      cluster = new Cluster();
+      setUp?.(cluster);
+      return cluster;
+    },
+    client: clientOf((node, operation) =>
+      cluster.down.has(node) || refuses?.(cluster) ? { type: 'fail' } : cluster.store.apply(operation),
+    ),
+    nemesis: nemesis(),
+    timeLimitSeconds: 30,
+    isOpenEnded: true,
+    ratePerSecond: 10,
+    ...fields,
+  });
+}
+
+it('meets its goals, and says what the system survived', async () => {
+  const { results } = await run({});
+  expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
+  expect(results.exposure?.notExercised).toEqual([
+    'not tried: power loss, change of members, slow or lossy link, disk fault',
+  ]);
+  expect(results.survival?.slice(-2)).toMatchObject([
+    { name: 'quick sequences', faults: 5, data: 'safe' },
+    { name: 'kills of a majority', faults: 2, data: 'safe' },
+  ]);
+});
+
+it('finds a store that forgets, and suggests the waiver that spares it', async () => {
+  const forgets: Traits = { setUp: (cluster) => (cluster.onOutage = () => cluster.store.forget()) };
+  const { results } = await run(forgets);
+  expect(results.verdict).toBe('invalid');
+  expect(results.reasons.join()).toMatch(/Seen on n\d after: .*all nodes killed at once/);
+  expect(results.remarks?.join()).toContain("waive: ['durability']");
+  expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
+});
+
+it('judges a system that waits for an operator by the milder faults, unless the test names the outage', async () => {
+  const waits: Traits = { refuses: ({ hadOutage }) => hadOutage };
+  const { results } = await run(waits);
+  expect(results.reasons).toEqual([]);
+  expect(results.remarks?.join()).toContain('all nodes killed at once');
+  expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');
+  expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
+});
+
+it('remarks on an outage while one node is down, which is invalid if the test tolerates that failure', async () => {
+  const needsAll: Traits = { refuses: ({ down }) => down.size > 0 };
+  const kills = { nemesis: nemesis({ faults: ['kill'] }) };
+  const { results } = await run(needsAll, kills);
+  expect([results.verdict, results.remarks?.join()]).toEqual([
+    'valid',
+    expect.stringContaining('No write succeeded for'),
+  ]);
+  expect((await run(needsAll, { ...kills, tolerates: 1 })).results.reasons[0]).toMatch(/^availability: /);
+  expect((await run({}, { ...kills, tolerates: 1 })).results.reasons).toEqual([]);
+});
+
+it('goes on until enough operations have succeeded, unless it has a time limit', async () => {
+  const slow = { nemesis: nemesis({ faults: ['pause'] }), minOperations: 800 };
+  expect((await run({}, slow)).results.reasons).toEqual([]);
+  expect((await run({}, { ...slow, isOpenEnded: false })).results.causes).toMatchObject([
+    { code: 'too_few_operations' },
+  ]);
+});
+
+it('leaves out the partitions of nodes that never talk to each other, unless one is named', async () => {
+  const silent: Traits = { setUp: (cluster) => (cluster.sends = () => false) };
+  const { results, experiment } = await run(silent);
+  expect(results.reasons).toEqual([]);
+  expect(experiment.leftOut).toContainEqual({
+    kind: 'partition-one',
+    reason: 'the nodes sent each other nothing',
+  });
+  expect(
+    (await run(silent, { nemesis: nemesis({ faults: ['kill', 'partition-one'] }) })).results.verdict,
+  ).toBe('unknown');
+});
+
+it.each(['crash', 'partition-leader'])('takes a fault named %s for what it does', async (name) => {
+  const own = defineFault({
+    name,
+    start: ({ node }, { environment }) => environment.kill(node),
+    evidence: () => 'it was down',
+    stop: ({ node }, { environment }) => environment.restart(node),
+  });
+  const { results } = await run({}, { nemesis: nemesis({ faults: [own] }) });
+  expect(results).toMatchObject({ reasons: [], survival: [{ name: 'kills' }] });
+});
+
+it('tests a store without compare-and-set', async () => {
+  const { results } = await run(
+    {},
+    { workload: workloads.register({ cas: false }), nemesis: nemesis({ faults: ['pause'] }) },
+  );
+  expect([results.verdict, ...Object.keys(results.operations.byFunction).sort()]).toEqual([
+    'valid',
+    'read',
+    'write',
+  ]);
+});

@@ -1,0 +1,84 @@
+// What the system survived, for the summary and the report. None of it changes the verdict.
+import { formatDuration } from '../../util/temporal.ts';
+import { hasEffect } from '../compat/stored/fault-names.ts';
+import { reachesMajority, type Effect } from '../history/effects.ts';
+import type { FaultRecord } from '../history/event.ts';
+import type { HistoryTally } from './history-tally.ts';
+import type { Location } from './locate-violations.ts';
+import type { Results, Survival } from './results.ts';
+
+type Windows = Results['faults']['windows'];
+
+/** A fault is in the first class whose effect it has. */
+const CLASSES: readonly (readonly [Effect, string])[] = [
+  ['interrupts-recovery', 'quick sequences'],
+  ['changes-members', 'changes of members'],
+  ['loses-unsynced-data', 'power losses'],
+  ['impairs-disk', 'disk faults'],
+  ['moves-clocks', 'clock faults'],
+  ['stops', 'kills'],
+  ['restarts', 'kills'],
+  ['pauses', 'pauses'],
+  ['cuts-links', 'partitions'],
+  ['degrades-links', 'slow or lossy links'],
+];
+
+/** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
+const NOTABLE_OUTAGE_NS = 5e9;
+
+function classOf(fault: FaultRecord): string {
+  const [effect, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
+  return reachesMajority(fault) && effect !== 'interrupts-recovery' ? `${name} of a majority` : name;
+}
+
+/** In the order in which the classes first came. `locations`: of the violations of data. */
+export function describeSurvival(
+  { availability }: HistoryTally,
+  windows: Windows,
+  isSafe: boolean,
+  locations: readonly Location[],
+): Survival[] {
+  const installed = windows.filter(({ status }) => status === 'installed');
+  const violated = new Set(locations.flatMap(({ faults }) => faults.map(classOf)));
+  return [...new Set(installed.map(classOf))].map((name) => {
+    const services = installed.flatMap(
+      (fault) => (classOf(fault) === name && availability.byFault.get(fault.id)) || [],
+    );
+    const total = (field: 'operations' | 'ok'): number =>
+      services.reduce((all, service) => all + service[field], 0);
+    const data = isSafe ? 'safe' : violated.has(name) ? 'violated' : 'undecided';
+    return { name, faults: services.length, data, operations: total('operations'), ok: total('ok') };
+  });
+}
+
+export function remarkOnOutages({ run, availability }: HistoryTally, windows: Windows): string[] {
+  const minority = Math.floor(((run?.nodes.length ?? 0) - 1) / 2);
+  const outages = availability
+    .outages(windows, minority)
+    .filter(({ outage, isUnrecovered }) => isUnrecovered || outage >= NOTABLE_OUTAGE_NS);
+  const total = outages.reduce((all, { outage }) => all + outage, 0);
+  const [longest] = outages;
+  if (longest === undefined || total < NOTABLE_OUTAGE_NS) return [];
+  const advice =
+    run?.tolerates === undefined ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
+  return [
+    `No write succeeded for ${formatDuration(total / 1e6)} in all while only a minority of the nodes was away, at most for ${formatDuration(longest.outage / 1e6)} with ${longest.description}.${advice}`,
+  ];
+}
+
+/** A system that keeps its data in the memory of its replicas loses it by design when most of them restart. */
+export function remarkOnDurability(
+  { run }: HistoryTally,
+  windows: Windows,
+  locations: readonly Location[],
+): string[] {
+  const outage = windows.find(
+    (fault) => fault.status !== 'skipped' && reachesMajority(fault) && !hasEffect(fault, 'pauses'),
+  );
+  if (outage === undefined || locations.length === 0 || run?.waived.includes('durability') === true)
+    return [];
+  if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
+  return [
+    "The violation showed only after restarts without a running majority. If the system does not promise to survive those, give the test `waive: ['durability']`.",
+  ];
+}

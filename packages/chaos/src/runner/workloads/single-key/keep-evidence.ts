@@ -1,0 +1,85 @@
+// The keys of `kv` and `register` are overwritten so often that a lost write is usually gone before anybody reads it. So a
+// share of the operations goes to further keys, on which a loss stays visible.
+import type { GeneratorContext, OperationSource } from '../../generators/generator.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
+import type { SingleKeyWorkloadName } from '../workload.ts';
+
+const SHARE = 0.2;
+/** Of that share. Early reads find a loss before the final ones do. */
+const READ_SHARE = 0.4;
+/** Half of the reads go to so many of the latest keys. */
+const RECENT_KEYS = 20;
+const APPENDS_PER_KEY = 20;
+/** Beyond so many registers, one that has just been read is written again, so that a long run has no more final reads. */
+const MAX_REGISTERS = 2000;
+
+interface Writer {
+  /** `fresh` gives a key that was never used. */
+  next(fresh: () => string, used: readonly string[], context: GeneratorContext): Operation;
+  observe(operation: CompletedOperation): void;
+}
+
+/** Each key only grows. It is left after an append of unknown outcome, of which each multiplies the states to search. */
+function appender(): Writer {
+  let [key, left] = ['', 0];
+  const pending = new Set<number>();
+  return {
+    next(fresh, _, { process, unique }) {
+      if (left === 0 || pending.size > 1) {
+        [key, left] = [fresh(), APPENDS_PER_KEY];
+        pending.clear();
+      }
+      left--;
+      pending.add(process);
+      return { f: 'append', key, value: `+e${unique().toString(36)}` };
+    },
+    observe({ process, type }) {
+      if (pending.delete(process) && type === 'info') left = 0;
+    },
+  };
+}
+
+/** Each register is written once, or else not before a read has checked it. */
+function onceWriter(): Writer {
+  const checking = new Set<number>();
+  const checked: Operation[] = [];
+  let oldest = 0;
+  return {
+    next(fresh, used, { process }) {
+      if (used.length < MAX_REGISTERS) return { f: 'write', key: fresh(), value: 1 };
+      const write = checked.pop();
+      if (write !== undefined) return write;
+      checking.add(process);
+      return { f: 'read', key: used[oldest++ % used.length] as string };
+    },
+    observe({ process, type, key, result }) {
+      if (checking.delete(process) && type === 'ok')
+        checked.push({ f: 'write', key, value: result === 1 ? 2 : 1 });
+    },
+  };
+}
+
+/** Adds keys to `source` that keep their evidence. They are named like those of its slot number `slot`, which it must not have. */
+export function keepEvidence(
+  source: OperationSource,
+  name: SingleKeyWorkloadName,
+  slot: number,
+): OperationSource {
+  const [prefix, read, writer] = name === 'kv' ? ['k', 'get', appender()] : ['r', 'read', onceWriter()];
+  const used: string[] = [];
+  const fresh = (): string => used[used.push(`${prefix}${slot}.${used.length}`) - 1] as string;
+  return {
+    next(context) {
+      const { random } = context;
+      if (!random.chance(SHARE)) return source.next(context);
+      if (used.length === 0 || !random.chance(READ_SHARE)) return writer.next(fresh, used, context);
+      const among = random.chance(0.5) ? Math.min(RECENT_KEYS, used.length) : used.length;
+      return { f: read, key: used.at(-1 - random.below(among)) as string };
+    },
+    observe(operation) {
+      writer.observe(operation);
+      source.observe?.(operation);
+    },
+  };
+}
