@@ -91,7 +91,7 @@ it('compares a large state that keeps changing by its values, and still finds on
   });
   const cluster: Record<string, string> = {};
   for (const id of 'abc') cluster[id] = `127.0.0.1:${await freePort()}`;
-  const alarms: ReplicaEvent[] = [];
+  const alarms: Extract<ReplicaEvent, { type: 'diverged' }>[] = [];
   const onEvent = (event: ReplicaEvent): void => void (event.type === 'diverged' && alarms.push(event));
   const start = async (id: string): Promise<Replica<Jobs>> => {
     const options = { id, cluster, dataDirectory: join(directory, id), compareEveryMs: 50, onEvent };
@@ -117,7 +117,11 @@ it('compares a large state that keeps changing by its values, and still finds on
   Object.assign(c.stateMachine.jobs[9_999] ?? {}, { id: -1 });
   await until('the alarm', async () => (await takeSome(), alarms.length > 0));
   // A busy member skips a checkpoint. The other two then have no majority, and both are named until the next one.
-  for (const alarm of alarms) expect(alarm).toHaveProperty('members', expect.arrayContaining(['c']));
+  for (const { members, digests } of alarms) {
+    const compared = Object.keys(digests).sort();
+    expect(compared).toContain('c');
+    expect(members).toEqual(compared.length === 3 ? ['c'] : compared);
+  }
   await until(
     'one member to be outvoted',
     async () => (await takeSome(), /_diverged_members 1$/m.test(a.metrics())),

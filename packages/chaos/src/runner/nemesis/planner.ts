@@ -34,7 +34,7 @@ export interface GoalOptions {
 type PlannerOptions = TimetableOptions & GoalOptions;
 
 /** A run without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
-const FURTHER_KINDS = 5;
+const FURTHER_KINDS = 3;
 
 /** A usual fault lasts at least this long. */
 const SHORTEST_MS = 2000;

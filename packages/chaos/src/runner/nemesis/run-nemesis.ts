@@ -54,7 +54,8 @@ class PlanPlayer {
   /** By the id of a planned fault: how often it was tried. */
   readonly #attempts = new Map<string, number>();
   #quietUntilMs = 0;
-  #hasRecovered = true;
+  #serves = true;
+  #isAbandoned = false;
 
   constructor(options: PlayerOptions, injector: Injector) {
     this.#options = options;
@@ -74,7 +75,7 @@ class PlanPlayer {
   }
 
   get #isOver(): boolean {
-    return this.#options.signal.aborted || !this.#hasRecovered;
+    return this.#options.signal.aborted || this.#isAbandoned;
   }
 
   /** Faults on the links do not fit nodes that never talk to each other. Returns the rest of the plan. */
@@ -135,19 +136,20 @@ class PlanPlayer {
   }
 
   /**
-   * A system may by design wait for an operator once it has lost its majority. To tell that from a failure, the player waits
-   * for a write before and after each such fault that the test did not ask for.
+   * The player waits for a write before and after each fault on a majority, so that the next one hits a system under load. If
+   * none comes and the test did not ask for the fault, the plan ends: by design, the system may wait for an operator.
    */
   async #awaitServiceAround(fault: ScheduledFault): Promise<void> {
     const { feedback, signal } = this.#options;
-    if (feedback !== undefined && fault.isOptional === true && reachesMajority(this.#faultOf(fault) ?? {}))
-      this.#hasRecovered = await feedback.awaitService(signal);
+    if (feedback === undefined || !this.#serves || !reachesMajority(this.#faultOf(fault) ?? {})) return;
+    this.#serves = await feedback.awaitService(signal);
+    this.#isAbandoned = !this.#serves && fault.isOptional === true;
   }
 
   async #end(fault: ScheduledFault): Promise<void> {
     await this.#injector.end(fault.id);
     await this.#awaitServiceAround(fault);
-    if (!this.#hasRecovered)
+    if (this.#isAbandoned)
       this.#options.feedback?.needsOperator(this.#injector.ended.at(-1)?.description ?? fault.id);
   }
 

@@ -28,16 +28,18 @@ interface Sequence extends Pick<
 > {
   readonly description: string;
   readonly effects: readonly Effect[];
+  /** The fault is held until so many are done. Default 1. */
+  readonly leastRounds?: number;
   /** `rounds` ends when the fault is due to. */
   play(steps: SequenceSteps, rounds: Iterable<Round>): Promise<void>;
 }
 
-/** The drawn rounds repeat while the fault lasts. It is held until the least number is done. */
-const ROUNDS = { drawn: 8, least: 2 };
+/** The drawn rounds repeat while the fault lasts. */
+const DRAWN_ROUNDS = 8;
 
 /** A fault whose steps react to the system. */
 export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceState> {
-  const { description, effects, minNodes = 1 } = sequence;
+  const { description, effects, minNodes = 1, leastRounds = 1 } = sequence;
   return {
     extraMs: 7000,
     ...sequence,
@@ -48,7 +50,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     timeoutMs: 300_000,
     plan: (context) => ({
       target: context.target(1),
-      rounds: Array.from({ length: ROUNDS.drawn }, (_, round) => ({
+      rounds: Array.from({ length: DRAWN_ROUNDS }, (_, round) => ({
         draw: context.random.fraction(),
         delayMs: round % 2 === 0 ? context.random.below(600) : 0,
       })),
@@ -66,7 +68,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     start: async (state, context) => {
       context.begins();
       await state.steps.awaitLeader();
-      state.playing = sequence.play(state.steps, roundsOf(state));
+      state.playing = sequence.play(state.steps, roundsOf(state, leastRounds));
       // `evidence` reports the failure.
       state.playing.catch(() => undefined);
     },
@@ -75,15 +77,17 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       await state.playing?.catch((cause: unknown) => {
         if (!signal.aborted) throw cause;
       });
-      return await state.steps.evidence();
+      return await state.steps.evidence(effects.includes('cuts-links'));
     },
     stop: ({ steps }) => steps.undo(),
     leftOver: (_, context) => awaitAnswers(context),
   };
 }
 
-function* roundsOf(state: SequenceState): Iterable<Round> {
+function* roundsOf(state: SequenceState, least: number): Iterable<Round> {
   const { rounds, steps } = state;
-  for (let at = 0; !steps.isStuck && (at < ROUNDS.least || !state.isDue); at++)
+  for (let at = 0; !steps.isStuck && (at < least || !state.isDue); at++) {
     yield rounds[at % rounds.length] as Round;
+    steps.endRound();
+  }
 }

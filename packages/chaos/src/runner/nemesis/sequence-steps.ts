@@ -1,6 +1,7 @@
 import { pauseFor } from '../../util/pause-for.ts';
 import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
+import type { CrashPoint, InterruptedWrite } from '../environment/controls/disk/disks.ts';
 import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Link } from '../environment/environment.ts';
 import { Cuts } from './cuts.ts';
@@ -8,18 +9,21 @@ import { disksOf } from './disk/disks-of.ts';
 import type { FaultContext } from './fault.ts';
 import { isolate, oneWay } from './grudge.ts';
 import { indeterminate, type Evidence } from './injection.ts';
+import { lacking } from './lacking.ts';
 import { findRoles, idsOf, refuseIfEnded } from './nodes.ts';
 import type { Traffic } from './partition-evidence.ts';
 import { ProcessWatch } from './process-fault.ts';
 
 const POLL_MS = 30;
+/** How long a crash point is awaited. */
+const CRASH_POINT_MS = { write: 500, append: 1500, replacement: 2500 };
 /** A new leader is awaited for so many election timeouts. */
 const PATIENCE = { elections: 15, mostMs: 30_000 };
 
 /** The steps of which sequences are made, on the nodes of one role. Each is noted with its time. */
 export class SequenceSteps {
   readonly nodes: readonly string[];
-  /** The node that was last seen to lead. In a system without a leader, the nodes take turns. */
+  /** The node that was last seen to lead. In a system without elections, each round has the next node. */
   leader: string;
   /** Set once no leader came, so that further steps would hit a cluster that does nothing. */
   isStuck = false;
@@ -29,6 +33,7 @@ export class SequenceSteps {
   readonly #log: string[] = [];
   readonly #kills: Evidence[] = [];
   readonly #down = new Set<string>();
+  readonly #stopped = new Map<string, InterruptedWrite>();
   readonly #skewed = new Set<string>();
   #trafficBefore: Traffic | undefined;
   #isDelaying = false;
@@ -46,11 +51,20 @@ export class SequenceSteps {
     return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
   }
 
+  get canIsolateMinority(): boolean {
+    return this.nodes.length >= 3 && lacking(this.#context.environment, 'partition') === undefined;
+  }
+
   /** All but the leader, from the one that `draw` picks. */
   followers(draw: number): string[] {
     const all = this.nodes.filter((node) => node !== this.leader);
     const first = Math.floor(draw * all.length);
     return [...all.slice(first), ...all.slice(0, first)];
+  }
+
+  endRound(): void {
+    if ((this.#context.environment.system.leadership ?? 'elected') === 'elected') return;
+    this.leader = this.nodes[(this.nodes.indexOf(this.leader) + 1) % this.nodes.length] as string;
   }
 
   async wait(milliseconds: number): Promise<void> {
@@ -69,7 +83,10 @@ export class SequenceSteps {
     this.#note(`${node} cannot send`);
   }
 
-  /** Delays all packets between the nodes by too little to cause an election. Does nothing where that is not possible. */
+  /**
+   * Delays all packets between the nodes, where that is possible, by too little to cause an election. On a fast network, hardly
+   * any request is in flight when a fault begins.
+   */
   async delayLinks(): Promise<void> {
     const {
       id,
@@ -86,16 +103,27 @@ export class SequenceSteps {
     this.#note(`all links delayed by ${shape.delayMs} ms`);
   }
 
+  /** Whether the node was stopped at a crash point. Its restart must then follow. */
+  async stopAt(node: string, point: CrashPoint): Promise<boolean> {
+    const write = await disksOf(this.#context).stopAt?.(node, point, CRASH_POINT_MS[point]);
+    if (write === undefined) return false;
+    this.#stopped.set(node, write);
+    this.#note(`${node} stopped after ${point === 'replacement' ? 'replacing' : 'writing to'} a file`);
+    return true;
+  }
+
   /** Kills a node, starts it again at once, and waits until it answers. */
   async restart(node: string, losesPower = false): Promise<void> {
     const { environment } = this.#context;
     await refuseIfEnded(environment, node);
+    const write = this.#stopped.get(node);
     const watch = new ProcessWatch(environment, node, 'kill');
     try {
       await Promise.all([watch.lookBefore(), this.#cuts.any && this.#cuts.saveCounters()]);
       this.#down.add(node);
       await environment.kill(node);
-      this.#note(`${node} restarted`);
+      this.#stopped.delete(node);
+      this.#note(`${node} ${losesPower ? 'lost power' : 'killed'} and restarted`);
       await watch.lookAtStart();
       this.#kills.push(await watch.evidence());
     } finally {
@@ -106,6 +134,7 @@ export class SequenceSteps {
       this.#down.delete(node);
       await disksOf(this.#context).powerCycle(node);
       this.#down.add(node);
+      if (await write?.tear()) this.#note(`the last write of ${node} torn`);
     }
     await environment.restart(node);
     this.#down.delete(node);
@@ -128,7 +157,6 @@ export class SequenceSteps {
     const { leadership = 'elected', electionTimeoutMs } = environment.system;
     if (leadership !== 'elected') {
       if (absent.length > 0) await this.wait(electionTimeoutMs);
-      this.leader = this.nodes[(this.nodes.indexOf(this.leader) + 1) % this.nodes.length] as string;
       return;
     }
     const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
@@ -143,7 +171,7 @@ export class SequenceSteps {
   }
 
   /** The sequence counts if its kills ended processes, and its cuts lost traffic of the nodes. */
-  async evidence(): Promise<Evidence> {
+  async evidence(needsCuts: boolean): Promise<Evidence> {
     const traffic = this.#trafficBefore && (await this.#cuts.since(this.#trafficBefore));
     const bytesLost = [...(traffic?.values() ?? [])].reduce((total, { lost }) => total + lost, 0);
     const restarts = this.#kills.filter(({ status }) => status === 'installed').length;
@@ -152,7 +180,7 @@ export class SequenceSteps {
       measured: { steps: this.#log.length, restarts, bytesLost },
     };
     if (this.#log.length === 0) return indeterminate('no node was the leader');
-    if (this.#trafficBefore !== undefined && bytesLost === 0)
+    if (needsCuts && bytesLost === 0)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
     return { ...((restarts === 0 ? this.#kills[0] : undefined) ?? { status: 'installed' }), ...seen };
   }
@@ -161,7 +189,10 @@ export class SequenceSteps {
     const { id, environment } = this.#context;
     if (this.#cuts.any) await this.#cuts.set(id, []);
     if (this.#isDelaying) await environment.traffic?.unshape(id);
-    await settleAll([...this.#down].map((node) => environment.restart(node)));
+    await settleAll([...this.#stopped.keys()].map((node) => environment.kill(node)));
+    await settleAll(
+      [...new Set([...this.#stopped.keys(), ...this.#down])].map((node) => environment.restart(node)),
+    );
     await settleAll([...this.#skewed].map((node) => environment.resetClock(node)));
   }
 

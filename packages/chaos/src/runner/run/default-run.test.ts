@@ -54,27 +54,31 @@ class Cluster extends ScriptedEnvironment {
 
 interface Traits {
   readonly setUp?: (cluster: Cluster) => unknown;
+  readonly stopAtFirstViolation?: boolean;
   readonly refuses?: (cluster: Cluster) => boolean;
 }
 
-function run({ setUp, refuses }: Traits, fields: Partial<Experiment> = {}): Promise<RunOutcome> {
+function run({ setUp, refuses, ...options }: Traits, fields: Partial<Experiment> = {}): Promise<RunOutcome> {
   let cluster: Cluster;
-  return runInMemory({
-    workload: 'register',
-    makeEnvironment: async () => {
-      cluster = new Cluster();
-      setUp?.(cluster);
-      return cluster;
+  return runInMemory(
+    {
+      workload: 'register',
+      makeEnvironment: async () => {
+        cluster = new Cluster();
+        setUp?.(cluster);
+        return cluster;
+      },
+      client: clientOf((node, operation) =>
+        cluster.down.has(node) || refuses?.(cluster) ? { type: 'fail' } : cluster.store.apply(operation),
+      ),
+      nemesis: nemesis(),
+      timeLimitSeconds: 30,
+      isOpenEnded: true,
+      ratePerSecond: 10,
+      ...fields,
     },
-    client: clientOf((node, operation) =>
-      cluster.down.has(node) || refuses?.(cluster) ? { type: 'fail' } : cluster.store.apply(operation),
-    ),
-    nemesis: nemesis(),
-    timeLimitSeconds: 30,
-    isOpenEnded: true,
-    ratePerSecond: 10,
-    ...fields,
-  });
+    options,
+  );
 }
 
 it('meets its goals, and says what the system survived', async () => {
@@ -161,4 +165,45 @@ it('tests a store without compare-and-set', async () => {
     'read',
     'write',
   ]);
+});
+
+it('ends within seconds of a violation if it is asked to', async () => {
+  let lostAt = 0;
+  const setUp = ({ store }: Cluster): unknown =>
+    setTimeout(() => {
+      lostAt = performance.now();
+      store.forget();
+    }, 20_000);
+  const { results } = await run({ setUp, stopAtFirstViolation: true });
+  expect(results.verdict).toBe('invalid');
+  expect(performance.now() - lostAt).toBeLessThan(10_000);
+});
+
+it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {
+  const store = new MemoryStore('register');
+  const client = clientOf((_, operation) => {
+    if (store.count === 100) store.forget();
+    const isBlind = store.count >= 100 && store.count < 200 && operation.f !== 'write';
+    return isBlind ? { type: 'fail' } : store.apply(operation);
+  });
+  const workload = workloads.register({ keys: 2 });
+  const { results } = await run(
+    {},
+    { client, workload, nemesis: nemesis({ faults: [] }), ratePerSecond: 30 },
+  );
+  expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r2\./);
+});
+
+it('finds that an add of unknown outcome was read and then lost', async () => {
+  const store = new MemoryStore('counter');
+  let isFirst = true;
+  const client = clientOf((_, operation) => {
+    const outcome = store.apply(operation);
+    if (operation.f !== 'add' || !isFirst) return outcome;
+    isFirst = false;
+    setTimeout(() => store.lists.get(operation.key ?? '')?.pop(), 20_000);
+    return { type: 'info' };
+  });
+  const { results } = await run({}, { client, workload: 'counter', nemesis: nemesis({ faults: [] }) });
+  expect(results.reasons[0]).toContain('but an earlier read returned');
 });

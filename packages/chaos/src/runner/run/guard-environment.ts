@@ -30,6 +30,7 @@ const METHODS: Readonly<Record<string, string>> = {
   'environment.monotonic.shift': 'change',
   'environment.disks.sync': 'change',
   'environment.disks.powerCycle': 'change',
+  'environment.disks.stopAt': 'change',
   'environment.disks.fill': 'change',
   'environment.disks.free': 'change',
   'environment.disks.freeze': 'change',

@@ -104,6 +104,7 @@ export function faultAfter(operations: number, strike: () => void = () => undefi
 /** A short run on three nodes in memory, with one fault. */
 export async function runInMemory(
   fields: Partial<Experiment> & Pick<Experiment, 'workload'>,
+  options: { readonly stopAtFirstViolation?: boolean } = {},
 ): Promise<RunOutcome> {
   const [cluster, store] = await Promise.all([
     FakeCluster.create(),
@@ -124,5 +125,5 @@ export async function runInMemory(
     hasRaftLogs: false,
     ...fields,
   };
-  return await executeExperiment(experiment, { store });
+  return await executeExperiment(experiment, { store, ...options });
 }

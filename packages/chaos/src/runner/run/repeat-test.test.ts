@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import type { ExperimentRecord, Results, Verdict } from '../verdict/results.ts';
@@ -44,6 +45,20 @@ describe('repeatTest', () => {
     const outcome = await repeatTest({ count: 3, seed: 7 }, (seed, n) => finished(seed, verdicts[n - 1]));
     expect(outcome.verdict).toBe(verdict);
     expect(outcome.runs.map(({ experiment }) => experiment.seed)).toEqual(seeds);
+  });
+
+  it('runs as many seeds side by side as it has jobs, and begins none after an invalid one', async () => {
+    const running = new Map<number, (run: Promise<FinishedRun>) => void>();
+    const outcome = repeatTest(
+      { count: 9, jobs: 2, seed: 1 },
+      (seed) => new Promise((end) => running.set(seed, end)),
+    );
+    await until('two runs', () => running.size === 2);
+    running.get(2)?.(finished(2));
+    await until('a third run', () => running.size === 3);
+    running.get(3)?.(finished(3, 'invalid'));
+    running.get(1)?.(finished(1));
+    expect(await outcome).toMatchObject({ verdict: 'invalid', runs: { length: 3 } });
   });
 
   it('does not pass if it is interrupted between runs', async () => {

@@ -95,9 +95,9 @@ export const FAULTS: readonly Listing[] = [
   { fault: clientPartition },
   { fault: clientLatency },
   { fault: sequenceLagging, group: 'sequence', builtOn: [partitionLeader, kill] },
-  { fault: sequenceLeaders, group: 'sequence', builtOn: [partitionLeader] },
+  { fault: sequenceLeaders, group: 'sequence', builtOn: [partitionLeader, defaultLatency] },
   { fault: sequenceRestarts, group: 'sequence', builtOn: [kill], fallbackFor: sequencePowerLosses },
-  { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss] },
+  { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss, partitionLeader] },
   { fault: sequenceMessages, group: 'sequence', builtOn: [partitionOneWay, kill, defaultLatency] },
   { fault: sequenceClock, group: 'sequence', builtOn: [partitionLeader, clockJump] },
 ];

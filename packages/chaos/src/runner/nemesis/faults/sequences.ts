@@ -14,12 +14,14 @@ const WORK_MS = 700;
 export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
   description: 'each new leader cut off as it appears',
+  leastRounds: 4,
   effects: ['cuts-links'],
   reach: 'minority',
   minNodes: 3,
   unsupported: (environment) => lacking(environment, 'partition'),
   async play(steps, rounds) {
     let absent: string[] = [];
+    await steps.delayLinks();
     for (const { delayMs } of rounds) {
       await steps.wait(delayMs);
       absent = [...absent, steps.leader].slice(-steps.minority);
@@ -38,20 +40,27 @@ export const sequenceLagging: Fault = sequenceFault({
   minNodes: 3,
   unsupported: (environment) => lacking(environment, 'partition', 'kill'),
   async play(steps, rounds) {
-    for (const { draw, delayMs } of rounds) {
-      const [restarted = '', ...others] = steps.followers(draw);
-      const lagging = others.slice(0, steps.minority);
-      const ahead = [steps.leader, ...others.slice(steps.minority)].slice(0, steps.minority);
-      await steps.isolate(lagging);
-      await steps.wait(WORK_MS + delayMs);
-      await steps.isolate([...lagging, ...ahead]);
-      await steps.restart(restarted);
-      await steps.isolate(ahead);
-      await steps.awaitLeader(ahead);
-      await steps.wait(WORK_MS);
-    }
+    for (const round of rounds) await restartWhileOthersLag(steps, round, false);
   },
 });
+
+async function restartWhileOthersLag(
+  steps: SequenceSteps,
+  { draw, delayMs }: Round,
+  losesPower: boolean,
+): Promise<void> {
+  const [restarted = '', ...others] = steps.followers(draw);
+  const lagging = others.slice(0, steps.minority);
+  const ahead = [steps.leader, ...others.slice(steps.minority)].slice(0, steps.minority);
+  await steps.isolate(lagging);
+  await steps.wait(WORK_MS + delayMs);
+  if (losesPower) await steps.stopAt(restarted, 'write');
+  await steps.isolate([...lagging, ...ahead]);
+  await steps.restart(restarted, losesPower);
+  await steps.isolate(ahead);
+  await steps.awaitLeader(ahead);
+  await steps.wait(WORK_MS);
+}
 
 /** A node is back before its peers have missed it, and must recover from what its last recovery has left. */
 export const sequenceRestarts: Fault = sequenceFault({
@@ -60,37 +69,48 @@ export const sequenceRestarts: Fault = sequenceFault({
   effects: ['restarts'],
   reach: 'majority',
   unsupported: (environment) => lacking(environment, 'kill'),
-  play: (steps, rounds) => restartInTurn(steps, rounds, false),
+  async play(steps, rounds) {
+    for (const { draw, delayMs } of rounds) {
+      await steps.restart(steps.leader);
+      await steps.awaitLeader();
+      await steps.wait(delayMs);
+      await steps.restart(steps.followers(draw)[0] ?? steps.leader);
+      await steps.wait(delayMs);
+    }
+  },
 });
 
+/** Files are inconsistent for a millisecond at a time, which a crash at a random moment hardly ever hits. */
 export const sequencePowerLosses: Fault = sequenceFault({
   name: 'sequence-power-losses',
-  description: 'the leader and other nodes lose power and restart at once, again and again',
+  description: 'nodes crash or lose power in the middle of their writes, and restart at once',
   effects: ['restarts', 'loses-unsynced-data'],
   reach: 'majority',
+  extraMs: 13_000,
   facilities: ['disk'],
   unsupported: (environment) => POWER_CUT.unsupported?.(environment),
-  play: (steps, rounds) => restartInTurn(steps, rounds, true),
+  async play(steps, rounds) {
+    // A kill keeps the half-done change that a power loss undoes, so the leader suffers both in turn.
+    let losesPower = true;
+    for (const round of rounds) {
+      await steps.stopAt(steps.leader, losesPower ? 'append' : 'write');
+      await steps.restart(steps.leader, losesPower);
+      losesPower = !losesPower;
+      await steps.awaitLeader();
+      const former = steps.leader;
+      if (steps.canIsolateMinority) await restartWhileOthersLag(steps, round, true);
+      // The former leader is reconnected now, and may get a snapshot.
+      const victims = [...new Set([former, steps.leader, ...steps.followers(round.draw)])].slice(0, 2);
+      const crashes = victims.map(async (node) => {
+        if (await steps.stopAt(node, 'replacement')) await steps.restart(node, true);
+      });
+      await settleAll([...crashes, ...(steps.canIsolateMinority ? [steps.isolate([])] : [])]);
+      await steps.awaitLeader();
+    }
+  },
 });
 
-async function restartInTurn(
-  steps: SequenceSteps,
-  rounds: Iterable<Round>,
-  losesPower: boolean,
-): Promise<void> {
-  for (const { draw, delayMs } of rounds) {
-    await steps.restart(steps.leader, losesPower);
-    await steps.awaitLeader();
-    await steps.wait(delayMs);
-    await steps.restart(steps.followers(draw)[0] ?? steps.leader, losesPower);
-    await steps.wait(delayMs);
-  }
-}
-
-/**
- * A node has acted on a request, and its peer never learns of it. On a fast network hardly any request is in flight when a
- * fault begins, so the links are slow meanwhile, where that is possible.
- */
+/** A node has acted on a request, and its peer never learns of it. */
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
   description: 'the answers of one node after another are lost, and it restarts',
@@ -115,6 +135,7 @@ export const sequenceMessages: Fault = sequenceFault({
 export const sequenceClock: Fault = sequenceFault({
   name: 'sequence-clock',
   description: 'the leader cut off while its wall clock goes back',
+  leastRounds: 2,
   effects: ['cuts-links', 'moves-clocks'],
   reach: 'minority',
   minNodes: 3,

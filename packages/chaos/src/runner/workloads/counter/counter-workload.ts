@@ -1,6 +1,12 @@
 import { counter } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
+import {
+  startGenerator,
+  type OperationGenerator,
+  type StatefulGenerator,
+} from '../../generators/generator.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
 import { CounterCheck } from './counter-check.ts';
 import { linearizable } from '../../checkers/linearizable.ts';
 import { gen } from '../../generators/gen.ts';
@@ -8,6 +14,9 @@ import { converging } from '../converging.ts';
 import { CONSISTENCY_OPTIONS, parseOptions, type ConsistencyOptions } from '../options.ts';
 import { argument, wholeNumber } from '../results.ts';
 import type { Workload } from '../workload.ts';
+
+/** This share of the operations reads one of the last counters that were retired. */
+const RETIRED = { share: 0.1, keys: 20 };
 
 /** `add` of 1 to a counter that begins at 0, and `read`. Equal amounts keep the search for a linearization short. */
 export function counterWorkload(given?: ConsistencyOptions): Workload {
@@ -21,15 +30,41 @@ export function counterWorkload(given?: ConsistencyOptions): Workload {
       start: (ms) => new CounterCheck(ms),
       linearizable: linearizable(counter),
     }),
-    generator: gen.perKey(operations, {
-      ...options,
-      prefix: 'counter',
-      // Each add of unknown outcome explains a value that is one too high for as long as its counter is in use.
-      retireAfter: ({ f, type }) => f === 'add' && type === 'info',
-    }),
+    generator: readingRetired(
+      gen.perKey(operations, {
+        ...options,
+        prefix: 'counter',
+        retireAfter: isUnknownAdd,
+      }),
+    ),
     results: {
       add: argument,
       read: (value) => wholeNumber(value ?? 0, 'a whole number, or null for a missing key'),
+    },
+  };
+}
+
+/** Such an add explains a value that is one too high, so its counter gets no further adds. */
+function isUnknownAdd({ f, type }: CompletedOperation): boolean {
+  return f === 'add' && type === 'info';
+}
+
+/** Only a read can show that an add of unknown outcome took effect, and so must not be lost. */
+function readingRetired(generator: OperationGenerator): StatefulGenerator {
+  return {
+    start(setting) {
+      const source = startGenerator(generator, setting);
+      let retired: string[] = [];
+      return {
+        next: (context) =>
+          retired.length > 0 && context.random.chance(RETIRED.share)
+            ? { f: 'read', key: retired[context.random.below(retired.length)] as string }
+            : source.next(context),
+        observe(operation) {
+          if (isUnknownAdd(operation)) retired = [...retired, operation.key].slice(-RETIRED.keys);
+          source.observe(operation);
+        },
+      };
     },
   };
 }

@@ -12,7 +12,7 @@ const READ_SHARE = 0.4;
 const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
 /** Beyond so many registers, one that has just been read is written again, so that a long run has no more final reads. */
-const MAX_REGISTERS = 2000;
+const MAX_REGISTERS = 300;
 
 interface Writer {
   /** `fresh` gives a key that was never used. */

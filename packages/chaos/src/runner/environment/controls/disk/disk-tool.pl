@@ -7,7 +7,9 @@ use Fcntl qw(O_RDONLY O_RDWR O_DIRECTORY O_NOFOLLOW);
 use IO::Handle;
 
 use constant { FIFREEZE => 0xC0045877, FITHAW => 0xC0045878, SHUTDOWN => 0x8004587D, NOLOGFLUSH => 2, SEEK_DATA => 3 };
-use constant { BLOCK => 4096, CHUNK => 1 << 20, MAX_CUT => 1 << 16 };
+use constant { F_SETOWN => 8, F_SETSIG => 10, F_NOTIFY => 1026, SIGSTOP => 19 };
+use constant { DN_MODIFY => 2, DN_CREATE => 4, DN_DELETE => 8, DN_RENAME => 16 };
+use constant { SECTOR => 512, BLOCK => 4096, CHUNK => 1 << 20, MAX_CUT => 1 << 16 };
 
 my ($command, $place, @arguments) = @ARGV;
 my ($kind, $folder) = split /:/, $place, 2;
@@ -168,6 +170,40 @@ sub blocked_threads {
     map { glob "/proc/$_/task/*" } @_;
 }
 
+# Whether a process was started in its container from outside, as the runner's helpers are.
+sub is_helper {
+  my $status = slurp("/proc/$_[0]/status");
+  my (undef, @inner) = split ' ', ($status =~ /^NSpid:(.*)/m)[0] // '';
+  return $_[1] unless @inner;
+  return $inner[-1] != 1 && is_helper($status =~ /^PPid:\s*(\d+)/m, 1);
+}
+
+# Descriptors of the directories that hold files. Once they are armed, the kernel sends the signal to the process at an event.
+sub notifiers {
+  my ($pid, $signal, @directories) = @_;
+  return map {
+    my $directory;
+    sysopen($directory, $_, O_RDONLY | O_DIRECTORY) && fcntl($directory, F_SETOWN, 0 + $pid)
+      && fcntl($directory, F_SETSIG, 0 + $signal) ? $directory : ();
+  } @directories;
+}
+
+sub arm { my $events = shift; fcntl($_, F_NOTIFY, 0 + $events) for @_ }
+
+sub sizes { return { map { $_ => join(' ', (lstat)[1, 7]) } files() } }
+
+# Of an append that has crossed the end of a sector: the file's name, inode and former size, and the bytes up to that end.
+sub tearable_append {
+  my ($before, $now) = @_;
+  for my $path (grep { $before->{$_} && $now->{$_} } keys %$now) {
+    my ($inode, $from, $same, $to) = split ' ', "$before->{$path} $now->{$path}";
+    my $length = -$from % SECTOR;
+    next unless $inode == $same && $length > 0 && $from + $length < $to;
+    return (unpack('H*', substr($path, 2)), $inode, $from, unpack('H*', read_at($path, $from, $length)));
+  }
+  return;
+}
+
 # Whether the standard input ends within this many seconds: the runner has closed it, or has died.
 sub input_ends {
   vec(my $input = '', 0, 1) = 1;
@@ -254,6 +290,42 @@ my %commands = (
       ioctl($root, FITHAW, 0);
       last if $ends || input_ends($thawed);
     }
+  },
+  # The kernel stops the writer before its system call returns, so it cannot go on to sync. Prints `stopped` if that happened,
+  # and then what `tear` needs.
+  stop => sub {
+    my ($point, $seconds, @listed) = @_;
+    enter_data();
+    my @pids = grep { $_ > 1 && !is_helper($_) } @listed;
+    my %directories = map { s{/[^/]*\z}{}r => 1 } './', files();
+    my @own = notifiers($$, 0, keys %directories);
+    my @theirs = map { notifiers($_, SIGSTOP, keys %directories) } @pids;
+    my $arm_stop = sub { arm(DN_MODIFY | DN_CREATE | DN_DELETE, @theirs) };
+    $SIG{IO} = $arm_stop;
+    $point eq 'replacement' ? arm(DN_RENAME | DN_DELETE, @own) : $arm_stop->();
+    my $before = {};
+    for my $poll (1 .. 200 * $seconds) {
+      pause(0.005);
+      next unless grep { slurp("/proc/$_/stat") =~ /\) T [^)]*\z/ } @pids;
+      my $now = sizes();
+      my @append = tearable_append($before, $now);
+      # For half of the time, writes that cannot be torn may pass.
+      return print "stopped @append\n" if @append || $point ne 'append' || $poll > 100 * $seconds;
+      $before = $now;
+      $arm_stop->();
+      kill 'CONT', @pids;
+    }
+    $SIG{IO} = 'IGNORE';
+    close $_ for @theirs;
+    kill 'CONT', @pids;
+  },
+  # Puts back the first sector of an append, if a power loss has taken exactly that append.
+  tear => sub {
+    my ($name, $inode, $size, $bytes) = @_;
+    my $path = data_file($name);
+    return unless defined $path && sizes()->{$path} eq "$inode $size";
+    rewrite($path, $size, pack('H*', $bytes), $size + length($bytes) / 2);
+    print "torn\n";
   },
   # Prints name, bytes of data, seconds since the last write, and fingerprint of each file.
   list => sub {

@@ -39,6 +39,18 @@ export interface FreezeCycle {
   readonly thawedMs: number;
 }
 
+/**
+ * A moment at which a crash is most likely to leave files inconsistent. `write`: the node has changed a file, and not yet synced
+ * it. `append`: the same, if possible with an append that spans two sectors. `replacement`: the first change after the node has
+ * renamed or deleted a file, as snapshots and compactions do.
+ */
+export type CrashPoint = 'write' | 'append' | 'replacement';
+
+export interface InterruptedWrite {
+  /** After a power loss, leaves the first sector of the lost write on the disk. Resolves with false if there is none. */
+  tear(): Promise<boolean>;
+}
+
 /** The nodes' data directories, for disk faults. */
 export interface Disks {
   /**
@@ -50,6 +62,8 @@ export interface Disks {
   sync(node?: string): Promise<void>;
   /** Drops what was not synced, and mounts the disk again. The node must be down. */
   powerCycle(node: string): Promise<PowerLoss>;
+  /** Stops the node's processes at its next crash point. The node must then be killed. Undefined if it reached none in time. */
+  stopAt?(node: string, point: CrashPoint, withinMs: number): Promise<InterruptedWrite | undefined>;
   /** Takes all free space, until {@link Disks.free}. */
   fill(node: string): Promise<void>;
   free(node: string): Promise<void>;

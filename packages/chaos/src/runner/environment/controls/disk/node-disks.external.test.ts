@@ -106,6 +106,34 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     }
   });
 
+  it('stops a writer between its write and its sync, and tears that write at a sector', async () => {
+    const { disks, data, pids } = await makeDisk();
+    const writer = spawn(process.execPath, ['-e', WRITER, data], { stdio: ['ignore', 'pipe', 'inherit'] });
+    onTestFinished(() => void writer.kill('SIGKILL'));
+    pids.push(writer.pid as number);
+    await once(writer.stdout.resume(), 'data');
+    expect(await disks.stopAt('n1', 'replacement', 100)).toBeUndefined();
+    await once(writer.stdout, 'data');
+    const write = await disks.stopAt('n1', 'append', 30_000);
+    const written = readFileSync(join(data, 'log'), 'utf8');
+    writer.kill('SIGKILL');
+    await once(writer, 'close');
+    await disks.powerCycle('n1');
+    expect(readFileSync(join(data, 'log'))).toHaveLength(written.length - 10);
+    expect(await write?.tear()).toBe(true);
+    expect(readFileSync(join(data, 'log'), 'utf8')).toBe(written.slice(0, -(written.length % 512)));
+  });
+
+  it('stops a writer after it has replaced a file', async () => {
+    const { disks, data, pids } = await makeDisk();
+    const program = "setInterval(() => (fs.writeFileSync('next', 'x'), fs.renameSync('next', 'state')), 20)";
+    const writer = spawn(process.execPath, ['-e', program], { cwd: data });
+    onTestFinished(() => void writer.kill('SIGKILL'));
+    pids.push(writer.pid as number);
+    expect(await disks.stopAt('n1', 'replacement', 30_000)).toBeDefined();
+    expect(readdirSync(data)).toContain('state');
+  });
+
   it('comes back while another program holds on to the old filesystem', async () => {
     const { disks, file } = await makeDisk();
     writeFileSync(file('a'), 'synced');

@@ -7,7 +7,16 @@ import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import type { EnvironmentOptions } from '../../environment.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
 import { diskTool, type DiskPlace } from './disk-tool.ts';
-import type { DamagedFile, DataFile, Disks, FileDamage, FreezeCycle, PowerLoss } from './disks.ts';
+import type {
+  CrashPoint,
+  DamagedFile,
+  DataFile,
+  Disks,
+  FileDamage,
+  FreezeCycle,
+  InterruptedWrite,
+  PowerLoss,
+} from './disks.ts';
 import { Freezer } from './freezer.ts';
 
 const DEFAULT_MEGABYTES = 4096;
@@ -154,6 +163,14 @@ export class NodeDisks implements Disks {
     const answer = await this.#onDisk(node, 'power-cycle');
     const [files = 0, lostFiles = 0, lostBytes = 0] = answer.split(' ').map(Number);
     return { files, lostFiles, lostBytes, isUnused };
+  }
+
+  async stopAt(node: string, point: CrashPoint, withinMs: number): Promise<InterruptedWrite | undefined> {
+    const pids = await this.#host(node).pids();
+    const answer = await this.#onDisk(node, 'stop', point, withinMs / 1000, ...pids);
+    if (answer === '') return undefined;
+    const append = answer.trim().split(' ').slice(1);
+    return { tear: async () => append.length > 0 && (await this.#onDisk(node, 'tear', ...append)) !== '' };
   }
 
   async fill(node: string): Promise<void> {
