@@ -66,6 +66,7 @@ const fields = {
   diskSize: SETTINGS.diskSize,
   compose: list,
   allowOutside: list,
+  setUpServices: list,
   port: SETTINGS.port,
   ssh: list,
   sshUser: z.string(),

@@ -31,6 +31,10 @@ export function addRun(program: Command): Command {
     )
     .option('--compose <files>', 'compose file, or several with commas; --nodes names its services')
     .option('--port <number>', "with --compose: the clients' port inside the containers")
+    .option(
+      '--set-up-services <services>',
+      'with --compose: services that must exit first (default: guessed)',
+    )
     .option('--allow-outside <services>', 'with --compose: services that may reach outside the run')
     .option('--ssh <hosts>', 'machines on which the nodes run, such as db1,db2,admin@db3')
     .option('--ssh-user <name>', 'root, or a user with sudo')

@@ -54,7 +54,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
       `--nodes: expected a whole number from 1 to 9 for the system ${name}`,
     );
   refuseSettings(settings, ['variant'], 'requires a test file, or an example as --system');
-  refuseSettings(settings, ['port', 'allowOutside'], 'requires --compose');
+  refuseSettings(settings, ['port', 'allowOutside', 'setUpServices'], 'requires --compose');
   if (ssh !== undefined) refuseSettings(settings, ['env', 'operators'], 'not together with --ssh');
   if (name === 'naive') refuseSettings(settings, ['sync'], 'is only for the system seaworthy');
   const nodes = numberedNodes(count);

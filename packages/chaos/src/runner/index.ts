@@ -10,6 +10,14 @@ export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
 export { ChaosError, type ChaosErrorCode } from '../errors.ts';
 
 export {
+  startSystem,
+  type InjectedFault,
+  type RunningSystem,
+  type StartOptions,
+} from './scripted/start-system.ts';
+export type { FaultTarget } from './scripted/aim-fault.ts';
+
+export {
   defineSystem,
   type RoleDefinition,
   type SetUpActions,

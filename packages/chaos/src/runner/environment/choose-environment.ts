@@ -63,6 +63,8 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     firstPort: true,
     keepData: true,
     facilities: true,
+    onWaiting: true,
+    signal: true,
     diskMegabytes: true,
   });
   const { system } = options;
@@ -71,6 +73,8 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     electionTimeoutMs: true,
     runtime: true,
     clocks: true,
+    stopSignal: true,
+    stopGraceMs: true,
     command: true,
     container: true,
     status: true,
@@ -112,6 +116,7 @@ async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Envir
     await engineVersion();
     return await createDockerEnvironment(options, 'because a Docker engine is running');
   } catch (error) {
+    options.signal?.throwIfAborted();
     if (!(error instanceof ChaosError) || error.code !== 'environment_unavailable') throw error;
     return await createLocalEnvironment(options, `as ${messageOf(error)}`, networkFor(options));
   }

@@ -10,6 +10,7 @@ import { functionSchema, parseDefinition } from '../../util/parse-definition.ts'
 import { describeUnknown } from '../../util/unknown-names.ts';
 import { endpointOf, type Endpoint } from './endpoint.ts';
 import type { NodeAddress } from './environment.ts';
+import { STOP_SIGNALS, type StopSettings } from './stop-settings.ts';
 import type {
   Leadership,
   NodeActions,
@@ -66,7 +67,8 @@ export interface RoleDefinition<Port extends string = string> {
 }
 
 /** A system under test. */
-export interface SystemDescription<Port extends string = string> extends RoleDefinition<Port> {
+export interface SystemDescription<Port extends string = string>
+  extends RoleDefinition<Port>, Partial<StopSettings> {
   readonly name: string;
   /** What differs between the roles of the test's `nodes`. A role has the system's value of each field that it lacks. */
   readonly roles?: Readonly<Record<string, RoleDefinition>>;
@@ -124,6 +126,8 @@ const schema = roleSchema.extend({
   needsOwnAddress: z.boolean().optional(),
   runtime: z.enum(['node', 'native']).default('native'),
   clocks: z.enum(['wall', 'wall-and-monotonic']).optional(),
+  stopSignal: z.enum(STOP_SIGNALS).optional(),
+  stopGraceMs: z.number().min(0).max(600_000).optional(),
   electionTimeoutMs: z.number().positive().default(1000),
 });
 
@@ -159,7 +163,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   return {
     name,
     runtime,
-    ...definedOf({ clocks: parsed.clocks }),
+    ...definedOf({ clocks: parsed.clocks, stopSignal: parsed.stopSignal, stopGraceMs: parsed.stopGraceMs }),
     electionTimeoutMs,
     leadership,
     hasStatus,

@@ -113,8 +113,16 @@ export interface NodeExit {
   readonly signal?: string;
   /** The last lines that it printed. */
   readonly log?: readonly string[];
+  /** Set for a service that is no node. Its exit is shown, and violates no rule. */
+  readonly isOfOtherService?: boolean;
   /** How long before the report it happened. Default 0. */
   readonly agoMs?: number;
+}
+
+/** How a graceful stop has ended. */
+export interface Shutdown {
+  /** Whether the node outlasted its grace period. */
+  readonly wasKilled: boolean;
 }
 
 /** The processes of a node, as the kernel lists them. */
@@ -147,6 +155,13 @@ export interface NodePool {
 /** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
 export type Facility = 'disk' | 'cpu' | 'clock' | 'clients';
 
+/** A sentence that stands beside the verdict. */
+export interface Caveat {
+  readonly text: string;
+  /** What it turns into `unknown`. */
+  readonly doubts: 'nothing' | 'a violation' | 'any verdict';
+}
+
 export interface EnvironmentOptions {
   readonly system: SystemUnderTest;
   /** The ids of the nodes, such as `n1`. */
@@ -159,6 +174,10 @@ export interface EnvironmentOptions {
   readonly firstPort?: number;
   /** Keeps what the nodes stored, where it is kept in the run's folder. */
   readonly keepData?: boolean;
+  /** Told what the environment waits for while it is made and started, such as "the image of api". */
+  readonly onWaiting?: (what: string) => void;
+  /** Ends the building and pulling of images. */
+  readonly signal?: AbortSignal | undefined;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
@@ -194,6 +213,8 @@ export interface Environment {
   readonly powerLossObstacle?: string | undefined;
   /** Why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
   readonly doubts?: readonly string[];
+  /** @internal What the environment has guessed, or runs otherwise than the user described it. Known once `stop` has resolved. */
+  readonly caveats?: readonly Caveat[];
   /** The deadline of `start`, if it needs longer than other calls. */
   readonly startTimeoutMs?: number;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
@@ -201,6 +222,11 @@ export interface Environment {
   capability(fault: FaultClass): Capability;
   /** SIGKILL for every process of the node; resolves when all are gone. */
   kill(node: string): Promise<void>;
+  /**
+   * Sends the node its stop signal, and kills what is left after its grace period, or once `signal` is aborted. Resolves when all
+   * of its processes are gone. Missing where that cannot be done.
+   */
+  shutDown?(node: string, signal?: AbortSignal): Promise<Shutdown>;
   /** Starts a killed node again on its old data; resolves when its process runs. */
   restart(node: string): Promise<void>;
   /**

@@ -1,5 +1,6 @@
 import type { Endpoint } from './endpoint.ts';
 import type { NodeAddress } from './environment.ts';
+import type { StopSettings } from './stop-settings.ts';
 
 /** The status that a node reports. */
 export interface NodeStatus {
@@ -140,7 +141,7 @@ export interface StateDigest {
 }
 
 /** A system that can be started as a cluster. `defineSystem` makes one from a shorter description. */
-export interface SystemUnderTest {
+export interface SystemUnderTest extends Partial<StopSettings> {
   readonly name: string;
   /**
    * A follower starts an election after this long without a message from the leader; clock skews are sized by

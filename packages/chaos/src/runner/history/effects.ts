@@ -5,6 +5,10 @@ export const EFFECTS = [
   'stops',
   /** Nodes end and start again while the fault lasts. */
   'restarts',
+  /** Like `stops`, but the nodes get the time to finish their work. */
+  'shuts-down',
+  /** One node after another shuts down and starts again. */
+  'restarts-in-turn',
   'pauses',
   'cuts-links',
   /** The cut links separate the nodes of the fault from all others, for as long as it lasts. */
@@ -25,7 +29,7 @@ export type Reach = 'leader' | 'node' | 'minority' | 'role' | 'majority' | 'all'
 
 /** Whether the other nodes must go on without those of the fault. */
 export function removesNodes(effects: readonly Effect[]): boolean {
-  return effects.includes('stops') || effects.includes('pauses') || effects.includes('isolates');
+  return (['stops', 'shuts-down', 'pauses', 'isolates'] as const).some((effect) => effects.includes(effect));
 }
 
 export function reachesMajority({ reach }: { readonly reach?: Reach | undefined }): boolean {

@@ -10,6 +10,7 @@ export const REASON_CODES = [
   'interrupted',
   'truncated',
   'doubtful_start',
+  'altered_system',
   'run_failed',
 ] as const;
 

@@ -74,7 +74,7 @@ const runEnd = z.looseObject({
 });
 
 const noteRecord = z.looseObject({
-  kind: z.enum(['leader', 'recovered', 'phase', 'crash']),
+  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit']),
   node: z.string().optional(),
   term: z.number().int().nonnegative().optional(),
   description: z.string(),

@@ -45,6 +45,7 @@ export class EffectWatch {
         this.#cut = links;
         return call();
       },
+      'environment.shutDown': noting('shuts-down'),
       'environment.replace': noting('restarts'),
       'environment.setClock': noting('moves-clocks'),
       'environment.monotonic.shift': noting('moves-clocks'),

@@ -41,6 +41,7 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
     },
     { ...kill, on: 'all nodes' },
     { effect: 'pauses', what: 'pause', on: leader },
+    { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
     { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },
     { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
     ...each.flatMap((on) => [
@@ -48,6 +49,7 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
       { ...isolation, on },
     ]),
     { ...kill, on: 'a majority' },
+    { effect: 'shuts-down', what: 'graceful stop', on: leader },
     // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
     ...(leadership === 'none' ? each : each.slice(-1)).map((on) => ({
       ...isolation,

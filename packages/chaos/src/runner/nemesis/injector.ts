@@ -218,7 +218,8 @@ export class Injector {
    * that has no majority and nothing to lose. A node that stays down is waited for only once.
    */
   async #awaitRestart({ effects, context }: ActiveFault): Promise<void> {
-    if (!this.#awaitsRestart || !effects.includes('stops') || this.#active.size > 0) return;
+    const wasDown = effects.includes('stops') || effects.includes('shuts-down');
+    if (!this.#awaitsRestart || !wasDown || this.#active.size > 0) return;
     this.#awaitsRestart = (await awaitAnswers(context)) === undefined;
   }
 

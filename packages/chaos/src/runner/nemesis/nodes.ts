@@ -86,12 +86,15 @@ export async function awaitLeader(context: FaultContext): Promise<string> {
   throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
 }
 
-/** Waits until all nodes answer, so that the next fault finds a cluster. Otherwise says which ones do not. */
-export async function awaitAnswers(context: FaultContext): Promise<string | undefined> {
+/** Waits until these nodes answer, by default all, so that the next fault finds a cluster. Otherwise says which ones do not. */
+export async function awaitAnswers(
+  context: FaultContext,
+  nodes?: readonly string[],
+): Promise<string | undefined> {
   const { environment, signal } = context;
   for (let attempt = 1; !signal.aborted; attempt++) {
     const { answering } = await findRoles(environment);
-    const silent = idsOf(environment).filter((node) => !answering.includes(node));
+    const silent = (nodes ?? idsOf(environment)).filter((node) => !answering.includes(node));
     if (silent.length === 0) break;
     if (attempt === RESTART_POLLS) return `no answer yet from ${silent.join(', ')}`;
     await context.wait(POLL_MS);

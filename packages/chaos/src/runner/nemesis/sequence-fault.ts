@@ -79,7 +79,11 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       });
       return await state.steps.evidence(effects.includes('cuts-links'));
     },
-    stop: ({ steps }) => steps.undo(),
+    stop: async (state) => {
+      state.isDue = true;
+      await state.playing?.catch(() => undefined);
+      await state.steps.undo();
+    },
     leftOver: (_, context) => awaitAnswers(context),
   };
 }

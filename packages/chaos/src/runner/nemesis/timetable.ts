@@ -132,9 +132,10 @@ function addOverlaps(
   });
 }
 
-function decide(
+/** Lets a fault draw its parameters. */
+export function decide(
   { fault, preset, target: aim }: Draft,
-  options: TimetableOptions,
+  options: Pick<TimetableOptions, 'nodes' | 'electionTimeoutMs'>,
   random: Random,
 ): ScheduledFault['action'] {
   const { nodes, electionTimeoutMs = 500 } = options;

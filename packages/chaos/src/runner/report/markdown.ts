@@ -29,7 +29,7 @@ export function renderMarkdown(runs: readonly FinishedRun[], error?: string): st
 function details({ folder, experiment, results }: FinishedRun): string[] {
   const all = allChecks(experiment, results);
   const checks = all.map((check) => [code(check.name), check.verdict, code(describeCounts(check))]);
-  const { firstViolationSeconds: first, waived = [], crashes = [] } = results;
+  const { firstViolationSeconds: first, waived = [], crashes = [], exits = [] } = results;
   const untested = results.exposure?.notExercised ?? [];
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),
@@ -38,6 +38,7 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
     ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),
     ...(untested.length === 0 ? [] : [`Untested: ${code(untested.join('; '))}`]),
     ...firstFew(crashes.map(describeCrash)).map((crash) => `Crash: ${code(crash)}`),
+    ...firstFew(exits.map(describeCrash)).map((exit) => `Exit: ${code(exit)}`),
     ...(first === undefined ? [] : [`First violation: ${first.toFixed(1)} s into the run`]),
     `Folder: ${code(folder.path)}`,
     ...(experiment.command === undefined ? [] : [`Run again: ${code(experiment.command, Infinity)}`]),

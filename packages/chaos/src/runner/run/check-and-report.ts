@@ -57,7 +57,7 @@ export async function finishCheck(
   const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
   return {
     ...concluded,
-    remarks: [experiment.afterOutage ?? [], concluded.remarks ?? []].flat(),
+    remarks: [experiment.afterOutage ?? [], experiment.caveats ?? [], concluded.remarks ?? []].flat(),
     ...(first === undefined ? {} : { firstViolationSeconds: first }),
     ...(memory === undefined ? {} : { memory }),
   };

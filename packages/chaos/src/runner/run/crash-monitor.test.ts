@@ -101,6 +101,22 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1', { signal: 'SIGKILL' })).toBe(true);
   });
 
+  it('is no crash for as long as that fault lasts, since the node may drain', async () => {
+    const { exits, environment, recorder } = setUp();
+    const fault = { id: 'f1', kind: 'deploy', nodes: ['n1'], description: '', status: 'installed' } as const;
+    await environment.actions?.('n1').run(['kill', '1']);
+    recorder.startFault(fault);
+    expect(exits('n1', { exitCode: 0 })).toBe(false);
+    recorder.stopFault(fault);
+    expect(exits('n1', { exitCode: 0 })).toBe(true);
+  });
+
+  it('is shown, but no crash, if the service is no node', () => {
+    const { exits, recorder } = setUp();
+    expect(exits('worker', { isOfOtherService: true })).toBe(false);
+    expect(recorder.events.at(-1)?.value).toMatchObject({ kind: 'exit', node: 'worker' });
+  });
+
   it('is no crash during the final stop', async () => {
     const { environment, crashes } = setUp();
     await environment.stop();

@@ -12,7 +12,7 @@ export interface CrashMonitorOptions {
   readonly recorder: Recorder;
 }
 
-/** Records a note of the kind `crash` for each exit of a node that the runner did not cause. */
+/** Records a note of the kind `crash` for each exit of a node that the runner did not cause, and an `exit` for the others. */
 export class CrashMonitor {
   /**
    * The run must act through this environment, since the monitor learns from the calls what the runner caused. The
@@ -60,12 +60,16 @@ export class CrashMonitor {
   #record(exit: NodeExit): void {
     const { node, log = [], agoMs = 0 } = exit;
     const at = Math.max(0, this.#recorder.now() - Math.round(Math.max(0, agoMs) * 1e6));
-    if (this.#isOver || at > this.#stoppedAt || this.#expected.includes(exit, at)) return;
-    const key = `${this.#phases.findLastIndex((time) => time <= at)} ${node}`;
+    if (this.#isOver || at > this.#stoppedAt) return;
+    const kind = exit.isOfOtherService === true || this.#expected.includes(exit, at) ? 'exit' : 'crash';
+    const key = `${this.#phases.findLastIndex((time) => time <= at)} ${kind} ${node}`;
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);
     if (count > MAX_NOTES) return;
-    const more = count === MAX_NOTES ? '; its further crashes in this phase are not recorded' : '';
-    this.#recorder.note({ kind: 'crash', node, description: `${exit.description}${more}`, log, at });
+    const more =
+      count === MAX_NOTES
+        ? `; its further ${kind === 'crash' ? 'crashes' : 'exits'} in this phase are not recorded`
+        : '';
+    this.#recorder.note({ kind, node, description: `${exit.description}${more}`, log, at });
   }
 }

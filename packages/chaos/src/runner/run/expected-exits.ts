@@ -22,7 +22,7 @@ interface Period {
 
 /**
  * The times in which a node may exit because of what the runner did to it: while its disk is full, stalled or
- * damaged, after its removal from the cluster, and while a test's own fault runs a program on it.
+ * damaged, after its removal from the cluster, and during a test's own fault that has run a program on it.
  */
 export class ExpectedExits {
   readonly #now: () => number;
@@ -48,6 +48,10 @@ export class ExpectedExits {
 
   faultStarted({ id, nodes }: FaultRecord): void {
     this.#faults.set(id, nodes);
+    // A fault is recorded only after its `start` has run its programs.
+    for (const period of this.#periods)
+      if (period.cause === 'action' && period.to >= this.#now() && nodes.includes(period.node))
+        period.to = Infinity;
   }
 
   faultStopped({ id }: FaultRecord): void {
@@ -82,7 +86,8 @@ export class ExpectedExits {
       try {
         return await actions.run(...args);
       } finally {
-        period.to = this.#now() + GRACE_NS;
+        period.endsWithFault = true;
+        this.#closeUndone();
       }
     };
     return { ...actions, run };

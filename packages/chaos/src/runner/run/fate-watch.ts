@@ -35,6 +35,7 @@ export class FateWatch {
     'environment.start': (call) => this.#start(call),
     'environment.stop': (call) => this.#stop(call),
     'environment.kill': (call, node) => this.#change(node, false, call),
+    'environment.shutDown': (call, node) => this.#change(node, false, call),
     'environment.pool.empty': (call, node) => this.#change(node, false, call),
     'environment.restart': (call, node) => this.#change(node, true, call),
     'environment.replace': (call, node) => this.#change(node, true, call),

@@ -7,7 +7,7 @@ import type { CallGuard } from './call-guard.ts';
 
 /**
  * A `change` that hangs makes the run inconclusive. A `query` may time out now and then, as may any other method that returns
- * a promise. `form` has the deadline of the start.
+ * a promise. `form` has the deadline of the start, and `shutDown` that of its fault, since a grace period may be long.
  */
 const METHODS: Readonly<Record<string, string>> = {
   'environment.start': 'change',
@@ -49,6 +49,7 @@ const METHODS: Readonly<Record<string, string>> = {
   'system.members.remove': 'query',
   'system.members.replace': 'query',
   'system.members.digest': 'query',
+  'environment.shutDown': 'unguarded',
   'system.form': 'unguarded',
 } satisfies Partial<Record<MethodName, 'change' | 'query' | 'unguarded'>>;
 

@@ -3,8 +3,10 @@
 // results and the report. `analyze.ts` repeats those last steps from the folder alone.
 import { randomBytes } from 'node:crypto';
 
+import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { storeTroubles } from '../compat/stored/troubles.ts';
+import { INTERRUPTED } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
@@ -108,7 +110,11 @@ async function runOnce(
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
+  const { output, signal, stopAtFirstViolation = false } = options;
+  let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
   const environmentOptions = {
+    signal,
+    onWaiting: (what: string) => onWaiting(what),
     nodes: experiment.nodes,
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
@@ -121,10 +127,11 @@ async function runOnce(
     )
     .catch(async (error: unknown) => {
       await folder.remove();
-      throw error;
+      throw signal?.aborted === true
+        ? new ChaosError('interrupted', INTERRUPTED.message, { cause: error })
+        : error;
     });
   const environment = guardEnvironment(made, guard, callTimeoutMs);
-  const { output, signal, stopAtFirstViolation = false } = options;
   // A service with replicas is several nodes.
   const nodes = made.name === 'compose' ? made.nodes.map(({ id }) => id) : experiment.nodes;
   const run = new Run(
@@ -144,6 +151,7 @@ async function runOnce(
       minOperations: minOperationsOf(experiment, groups),
     },
   );
+  onWaiting = (what) => run.awaits(what);
   let record: ExperimentRecord;
   try {
     await folder.becomeLatest();
@@ -168,7 +176,7 @@ async function runOnce(
     minOperations,
     ...(runErrors.length === 0 ? {} : storeTroubles(runErrors)),
     timeLimitSeconds,
-    ...definedOf({ afterOutage }),
+    ...definedOf({ afterOutage, caveats: environment.caveats?.map(({ text }) => text) }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
     ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),

@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events';
 
 import { definedOf } from '../../util/defined-of.ts';
+import { unlessAborted } from '../../util/unless-aborted.ts';
 import { storeTroubles } from '../compat/stored/troubles.ts';
-import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, finalChecksOf, startTimeoutOf } from '../compat/experiment-fields.ts';
-import type { Environment } from '../environment/environment.ts';
+import type { Caveat, Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
@@ -31,6 +31,7 @@ import { NemesisDriver } from './nemesis-driver.ts';
 import type { Groups } from './plan-groups.ts';
 import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
+import { settle } from './settle.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
@@ -122,7 +123,6 @@ export class Run {
     const { environment } = new CrashMonitor({ environment: parts.environment, recorder: this.recorder });
     const hasLinks = experiment.nemesis?.facilities?.includes('clients') === true;
     this.#network = new ClientNetwork(environment, hasLinks);
-    if (hasLinks) EnvironmentWrapper.of(environment).extend({ clientLinks: this.#network.links });
     this.#environment = environment;
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
@@ -168,9 +168,17 @@ export class Run {
     return this.#clients.isLimitedByGenerator ? (this.#experiment.minOperations ?? 1) : this.#minOperations;
   }
 
+  /** Shows what the run waits for. */
+  awaits(what: string): void {
+    this.#progress.phase(`waiting for ${what}`);
+  }
+
   async perform(): Promise<void> {
     this.#progress.start();
-    await this.#setUp();
+    // Ctrl-C also reaches the programs that the set-up runs, which then fail.
+    await this.#setUp().catch((error: unknown) => {
+      if (!this.#interrupted.aborted) throw error;
+    });
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
     try {
       await this.#mainPhase();
@@ -219,7 +227,11 @@ export class Run {
   }
 
   #noteEnd(): void {
-    const { doubts = [] } = this.#environment;
+    const { caveats = [] } = this.#environment;
+    const casting = (...kinds: Caveat['doubts'][]): string[] =>
+      caveats.filter(({ doubts }) => kinds.includes(doubts)).map(({ text }) => text);
+    const doubts = [...(this.#environment.doubts ?? []), ...casting('a violation', 'any verdict')];
+    this.#report('altered_system', ...casting('any verdict'));
     this.#report('run_failed', ...this.#guard.problems);
     this.#report(
       'doubtful_start',
@@ -284,7 +296,8 @@ export class Run {
     const environment = this.#environment;
     this.#phase('set-up', 'starting the nodes', { run: this.#describe() });
     await this.faults.preflight();
-    await environment.start();
+    await unlessAborted(environment.start(), this.#interrupted);
+    this.awaits('the nodes to answer');
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);
     this.monitor.start();
@@ -294,6 +307,7 @@ export class Run {
     this.#guard.misuse.throwIfAborted();
     if (this.#interrupted.aborted) return;
     const hasLeader = environment.system.leadership !== 'none';
+    if (hasLeader) this.awaits('a leader');
     const leader = hasLeader
       ? await awaitFirstLeader(environment, this.monitor, this.#startTimeoutMs, {
           interrupted: this.#interrupted,
@@ -318,6 +332,7 @@ export class Run {
     this.#progress.print(`${running} nodes are running${leads}.`);
     const plan = await this.faults.plan(this.#needsOperator);
     if (plan !== undefined) await this.#folder.writeJson('plan', plan);
+    this.awaits('the clients to connect');
     await this.#clients.open(this.#network.nodes, this.#interrupted);
     // A power loss must not take what the set-up wrote.
     await environment.disks?.sync();
@@ -387,6 +402,12 @@ export class Run {
   async #finalReads(): Promise<void> {
     if (this.#decided.signal.aborted) return;
     this.#phase('final reads', 'final reads of all keys');
+    const onWaiting = (): void => this.awaits('the system to settle');
+    await settle(
+      { workload: this.#workload, clients: this.#clients, recorder: this.recorder, onWaiting },
+      this.#decided.signal,
+    );
+    this.#progress.phase('final reads');
     const { nodes } = this.#network;
     const compares = nodes.length > 1 && !this.#waives('convergence');
     const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;

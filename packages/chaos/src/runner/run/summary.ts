@@ -23,6 +23,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...reasons(results),
     ...(results.remarks ?? []).map((remark) => `  ! ${remark}`),
     ...crashes(results),
+    ...exits(results),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...labelled('Checked', checked(results)),
     ...workloadChecks(results).flatMap((check) => isolation(check, results)),
@@ -97,6 +98,15 @@ function crashes({ crashes: all = [] }: Results): string[] {
     head,
     ...withError(first.log, MAX_ITEMS).map((line) => `| ${line.slice(0, 160)}`),
   ]);
+}
+
+/** One line for each service, with its last exit. */
+function exits({ exits: all = [] }: Results): string[] {
+  const lines = [...new Map(all.map((exit) => [exit.node, exit])).values()].map((last) => {
+    const earlier = all.filter(({ node }) => node === last.node).length - 1;
+    return `${describeCrash(last)}${earlier === 0 ? '' : `, and ${earlier === 1 ? 'once' : `${earlier} times`} before`}`;
+  });
+  return labelled('Exits', lines);
 }
 
 function checked(results: Results): string[] {

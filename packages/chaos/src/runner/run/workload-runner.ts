@@ -190,6 +190,25 @@ export class WorkloadRunner {
     return unread;
   }
 
+  /** The final operations, if they are a list. A generator decides by itself how long it goes on. */
+  get listedFinals(): 'none' | 'reads' | 'writes' {
+    const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
+    if (all.length === 0) return 'none';
+    return all.every((operation) => this.#onlyReads(operation)) ? 'reads' : 'writes';
+  }
+
+  /** Performs the listed final reads ahead of time, marked as reads of the runner. */
+  async previewFinals(signal: AbortSignal): Promise<void> {
+    const reads = this.#main.running.listedFinals().values();
+    const run = async (process: number): Promise<void> => {
+      for (const read of reads) {
+        if (signal.aborted) return;
+        if ((await this.#retry(process, read, { comparison: 'early' }, 0, signal)).type !== 'ok') return;
+      }
+    };
+    await Promise.all(this.#main.processes.map(run));
+  }
+
   /** Waits for leases to expire and watches to catch up; returns false on timeout. */
   async drain(signal: AbortSignal): Promise<boolean> {
     const end = performance.now() + DRAIN_MS;

@@ -104,6 +104,7 @@ describe('a test', () => {
 
       port: true,
       allowOutside: true,
+      setUpServices: true,
       ssh: true,
       env: true,
       timeLimit: true,

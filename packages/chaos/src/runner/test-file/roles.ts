@@ -17,7 +17,10 @@ export interface Roles {
 }
 
 /** Throws `bad_arguments` for a role that no node has. */
-export function readRoles(test: ParsedTest): Roles {
+export function readRoles(
+  test: Pick<ParsedTest, 'nodes' | 'ssh' | 'clientRoles' | 'faultRoles' | 'nemesis'>,
+  { needsClientRoles = true } = {},
+): Roles {
   const { nodes: given = test.ssh?.hosts.length ?? 3, clientRoles, faultRoles } = test;
   const entries = (typeof given === 'number' ? numberedNodes(given) : given).map((entry) => entry.split('='));
   const nodes = entries.map((entry) => entry.at(-1) as string);
@@ -37,7 +40,7 @@ export function readRoles(test: ParsedTest): Roles {
     'nemesis',
     faults.filter((fault) => typeof fault === 'string').flatMap((name) => roleOfFault(name) ?? []),
   );
-  if (known.length > 1 && clientRoles === undefined)
+  if (needsClientRoles && known.length > 1 && clientRoles === undefined)
     throw new ChaosError(
       'bad_arguments',
       `clientRoles: expected those of the roles ${known.join(', ')} that clients connect to`,

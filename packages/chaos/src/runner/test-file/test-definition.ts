@@ -1,6 +1,7 @@
 import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
+import { definedOf } from '../../util/defined-of.ts';
 import type { Client } from '../clients/connection.ts';
 import { ENVIRONMENT_CHOICES, type EnvironmentChoice } from '../environment/choose-environment.ts';
 import type { SystemDescription } from '../environment/define-system.ts';
@@ -46,6 +47,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly port?: number;
   /** With `compose`: the services that may reach outside the run. Default: none. */
   readonly allowOutside?: readonly string[];
+  /** With `compose`: the services that prepare the system and then exit. All others go on running. Default: a guess. */
+  readonly setUpServices?: readonly string[];
   /** The nodes run on these machines. */
   readonly ssh?: SshOptions;
   /** Where the nodes run without `compose` and `ssh`. Default `auto`. */
@@ -92,6 +95,7 @@ const schema = z
     nemesis: z.custom(isObject, "expected a list of faults, such as ['partition', 'kill']"),
     compose: z.custom(isTexts, 'expected the path of a compose file'),
     allowOutside: z.array(z.string(), "expected the names of services, such as ['app']"),
+    setUpServices: z.array(z.string(), "expected the names of services, such as ['migrate']"),
     ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
     isolation: isolationLevel,
     env: z.enum(ENVIRONMENT_CHOICES),
@@ -122,12 +126,45 @@ export type ParsedTest = Omit<TestDefinition, 'timeLimit' | 'interval' | 'nodes'
 /** Throws `bad_arguments` with every mistake. */
 export function parseTest(definition: TestDefinition): ParsedTest {
   const test = parseDefinition('test', schema, definition) as ParsedTest;
-  const conflict = findConflict(test);
+  const conflict = findMisplacement(test) ?? findConflict(test);
   if (conflict !== undefined) throw new ChaosError('bad_arguments', conflict);
   return test;
 }
 
-function findConflict({
+const PLACEMENT = {
+  system: true,
+  nodes: true,
+  compose: true,
+  port: true,
+  allowOutside: true,
+  setUpServices: true,
+  ssh: true,
+  env: true,
+  diskSize: true,
+  startTimeoutMs: true,
+} as const;
+
+/** The fields that say what runs, and where. */
+export type PlacementField = keyof typeof PLACEMENT;
+export type Placement = Pick<ParsedTest, PlacementField>;
+
+/** Validates these fields alone, and `more`. Throws `bad_arguments`. */
+export function parsePlacement(what: string, given: unknown, more: z.ZodRawShape): Placement {
+  const placement = parseDefinition(what, schema.pick(PLACEMENT).extend(more), given) as Placement;
+  const conflict = findMisplacement(placement);
+  if (conflict !== undefined) throw new ChaosError('bad_arguments', conflict);
+  return placement;
+}
+
+const NEEDS_SERVICES = 'nodes: with compose, expected the names of its services';
+
+function findConflict({ compose, nodes, client, clientService }: ParsedTest): string | undefined {
+  if (clientService !== undefined && (compose === undefined || typeof client === 'function'))
+    return 'clientService: requires compose, and a program as the client';
+  return compose !== undefined && nodes === undefined ? NEEDS_SERVICES : undefined;
+}
+
+function findMisplacement({
   system,
   compose,
   ssh,
@@ -135,16 +172,12 @@ function findConflict({
   nodes,
   port,
   allowOutside,
-  client,
-  clientService,
-}: ParsedTest): string | undefined {
-  const places = Object.entries({ compose, ssh, env }).filter(([, given]) => given !== undefined);
-  if (places.length > 1) return `expected one of ${places.map(([name]) => name).join(' and ')}, found both`;
-  if (clientService !== undefined && (compose === undefined || typeof client === 'function'))
-    return 'clientService: requires compose, and a program as the client';
-  if (compose !== undefined)
-    return Array.isArray(nodes) ? undefined : 'nodes: with compose, expected the names of its services';
+  setUpServices,
+}: Placement): string | undefined {
+  const places = Object.keys(definedOf({ compose, ssh, env }));
+  if (places.length > 1) return `expected one of ${places.join(' and ')}, found both`;
+  if (compose !== undefined) return typeof nodes === 'number' ? NEEDS_SERVICES : undefined;
   if (system === undefined) return 'expected a system, or a compose file';
-  if (allowOutside !== undefined) return 'allowOutside: requires compose';
-  return port === undefined ? undefined : 'port: requires compose';
+  const [stray] = Object.keys(definedOf({ allowOutside, port, setUpServices }));
+  return stray && `${stray}: requires compose`;
 }

@@ -1,10 +1,5 @@
 import type { Client } from '../clients/connection.ts';
 import { programClient, serviceClient } from '../clients/program-client.ts';
-import { chooseEnvironment } from '../environment/choose-environment.ts';
-import { createComposeEnvironment } from '../environment/containers/compose/compose-environment.ts';
-import { defineSystem, type SystemDescription } from '../environment/define-system.ts';
-import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
-import type { SystemUnderTest } from '../environment/system.ts';
 import { ChaosError } from '../../errors.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
@@ -19,20 +14,19 @@ import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import { isOrderedKeysName } from '../workloads/workload-names.ts';
 import { defineWorkload, type Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
-import { readRoles, withRoles, type Roles } from './roles.ts';
+import { place } from './place.ts';
+import { readRoles } from './roles.ts';
 import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
 
 /** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
 export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {
   const test = parseTest(definition);
   const { keys, minOperations, operationTimeoutMs } = test;
-  const described = test.system && systemOf(test.system);
   const workload = workloadOf(test);
   const faults = nemesisOf(test, plan);
   const roles = readRoles(test);
   const { nodes } = roles;
-  const ofRoles = described?.forRoles?.(roles.byNode);
-  const system = described && roles.byNode.size > 0 ? { ...described, ...ofRoles } : described;
+  const { system, makeEnvironment } = place(test, roles);
   // The number of operations that must succeed follows from this time, and not from what the goals add to it.
   const leastSeconds = Math.max(
     30,
@@ -40,7 +34,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   );
   const experiment: Experiment = {
     name: test.name ?? `${system?.name ?? 'compose'}-${workload.name}`.replace(/^\W|[^\w.-]/g, '_'),
-    makeEnvironment: async (options) => withRoles(await environmentOf(test, system, roles)(options), roles),
+    makeEnvironment,
     client: clientOf(test, faults),
     nemesis: faults,
     timeLimitSeconds: test.timeLimit ?? leastSeconds,
@@ -91,36 +85,6 @@ function clientOf({ client, clientService }: ParsedTest, { facilities = [] }: Ne
     'bad_arguments',
     `clientService: the traffic of a client in a service does not pass the runner; to cut and delay it, make ${clientService} a node with a role of its own, and name the faults between nodes`,
   );
-}
-
-/** Only a `SystemUnderTest` has `hasStatus`, or a `runtime` without `ports`. */
-function systemOf(system: SystemDescription | SystemUnderTest): SystemUnderTest {
-  const isUnderTest =
-    'hasStatus' in system ||
-    (system.ports === undefined && 'runtime' in system && 'status' in system && !('roles' in system));
-  return isUnderTest ? (system as SystemUnderTest) : defineSystem(system as SystemDescription);
-}
-
-function environmentOf(
-  test: ParsedTest,
-  system: SystemUnderTest | undefined,
-  roles: Roles,
-): Experiment['makeEnvironment'] {
-  const { compose = [], port, allowOutside, ssh, env = 'auto', diskSize } = test;
-  return async (given) => {
-    const options = { ...given, ...definedOf({ diskMegabytes: diskSize }) };
-    if (system === undefined || test.compose !== undefined)
-      return await createComposeEnvironment({
-        ...options,
-        system,
-        compose,
-        port,
-        allowOutside,
-        clientNodes: roles.withClients,
-      });
-    if (ssh !== undefined) return await createSshEnvironment({ ...options, system, ssh });
-    return await chooseEnvironment(env, { ...options, system });
-  };
 }
 
 function nemesisOf({ nemesis: faults, overlap, interval }: ParsedTest, plan: FaultPlan | undefined): Nemesis {

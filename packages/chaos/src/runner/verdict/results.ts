@@ -118,6 +118,8 @@ export interface Results {
   /** The rules that the test switched off. */
   readonly waived?: readonly Rule[];
   readonly crashes?: readonly Crash[];
+  /** The exits that violate no rule: of services that are no nodes, and those that a fault explains. */
+  readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
   /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
   readonly firstViolationSeconds?: number;
@@ -204,6 +206,8 @@ export interface ExperimentRecord {
   readonly troubleCodes?: readonly ReasonCode[];
   /** Set if the run repeats one from whose outage the system did not recover by itself: what happened there. */
   readonly afterOutage?: string;
+  /** What the environment has guessed, or has run otherwise than the user described it. */
+  readonly caveats?: readonly string[];
   /** The shell command that runs it again, where that is known. */
   readonly command?: string;
   /** Nodes that were added during the run. */

@@ -16,6 +16,8 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
   ['loses-unsynced-data', 'power losses'],
   ['impairs-disk', 'disk faults'],
   ['moves-clocks', 'clock faults'],
+  ['shuts-down', 'deployments'],
+  ['restarts-in-turn', 'deployments'],
   ['stops', 'kills'],
   ['restarts', 'kills'],
   ['pauses', 'pauses'],

@@ -13,7 +13,7 @@ import { ProcessRandoms } from '../generators/process-randoms.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';
 import { toJson } from '../history/to-json.ts';
-import { startFinal } from './start-final.ts';
+import { startFinal, type FinalSource } from './start-final.ts';
 import type { ClientActivity } from './workload.ts';
 
 /** Timers cannot wait much longer than 24 days; the generator is asked again. */
@@ -27,7 +27,7 @@ export class RunningWorkload {
   readonly #randoms: ProcessRandoms;
   readonly #previous = new Map<number, CompletedOperation>();
   #main: Required<OperationSource> | undefined;
-  #final: Required<OperationSource> | undefined;
+  #final: FinalSource | undefined;
   #drain: Required<OperationSource> | undefined;
   #startedAt: number | undefined;
   #lastUnique = 0;
@@ -65,6 +65,11 @@ export class RunningWorkload {
 
   nextFinal(process: number): Operation | Wait | null {
     return this.#ask(this.#final, process);
+  }
+
+  /** Empty if a generator gives them. */
+  listedFinals(): readonly Operation[] {
+    return this.#guard(() => this.#final?.list()?.map(recordable)) ?? [];
   }
 
   nextOfDrain(process: number): Operation | Wait | null {

@@ -6,17 +6,28 @@ import {
   type OperationGenerator,
   type OperationSource,
 } from '../generators/generator.ts';
+import type { Operation } from '../history/operation.ts';
 import type { FinalOperations } from './workload.ts';
 
+export interface FinalSource extends Required<OperationSource> {
+  /** All of the operations, unless a generator gives them. To be called after the main phase. */
+  list(): readonly Operation[] | undefined;
+}
+
 /** Starts the final operations. This happens before the main phase, so that they can observe it. */
-export function startFinal(final: FinalOperations, setting: GeneratorSetting): Required<OperationSource> {
-  const start = (generator: OperationGenerator): Required<OperationSource> =>
-    startGenerator(isOperation(generator) && !isStateful(generator) ? [generator] : generator, setting);
+export function startFinal(final: FinalOperations, setting: GeneratorSetting): FinalSource {
+  const start = (given: OperationGenerator): FinalSource => {
+    const generator = isOperation(given) && !isStateful(given) ? [given] : given;
+    const list = Array.isArray(generator) && generator.every(isOperation) ? generator : undefined;
+    return { ...startGenerator(generator, setting), list: () => list };
+  };
   if (typeof final !== 'function') return start(final);
   const keys = new Set<string>();
-  let source: Required<OperationSource> | undefined;
+  let source: FinalSource | undefined;
+  const started = (): FinalSource => (source ??= start(final({ keys: [...keys] })));
   return {
-    next: (context) => (source ??= start(final({ keys: [...keys] }))).next(context),
+    next: (context) => started().next(context),
+    list: () => started().list(),
     observe(operation) {
       if (operation.key !== '') keys.add(operation.key);
       source?.observe(operation);

@@ -39,7 +39,7 @@ export interface Workload {
   readonly generator: OperationGenerator;
   /** Performed after all faults are repaired, each until it succeeds. */
   readonly final?: FinalOperations;
-  /** How long the nodes may answer a final read differently. Default 15,000. */
+  /** How long the system may take to settle before the final reads, and its nodes may answer them differently. Default 15,000. */
   readonly convergenceMs?: number;
   /** With several, `invalid` beats `unknown`, which beats `valid`. */
   readonly checker: Checkers;

@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { ChaosError, describeClientError, messageOf } from '../../../errors.ts';
 import { warn } from '../../../util/unknown-names.ts';
 import type { ClientLinks } from '../../environment/controls/network/client-link.ts';
+import { EnvironmentWrapper } from '../../environment/environment-wrapper.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import type { Outcome } from '../../history/operation.ts';
 import type { Connection } from '../connection.ts';
@@ -25,7 +26,8 @@ interface Call {
 const calls = new AsyncLocalStorage<Call>();
 /** Those that are open and have routes. */
 const networks = new Set<ClientNetwork>();
-let isHooked = false;
+/** Set once the hook is installed. */
+let tellThreads: ((hasRoutes: boolean) => void) | undefined;
 
 export class ClientNetwork {
   readonly environment: Environment;
@@ -43,6 +45,7 @@ export class ClientNetwork {
   constructor(environment: Environment, hasLinks: boolean) {
     this.environment = environment;
     this.#hasLinks = hasLinks;
+    if (hasLinks) EnvironmentWrapper.of(environment).extend({ clientLinks: this.links });
   }
 
   /** That of the run whose client is being called. */
@@ -53,11 +56,10 @@ export class ClientNetwork {
 
   /** The hook stays for the life of the process, and changes nothing while no run has routes. */
   static installHook(): void {
-    if (isHooked) return;
-    isHooked = true;
-    routeHook().install(
-      (host) => {
-        const owner = ClientNetwork.#ownerOf(host);
+    tellThreads ??= routeHook().install(
+      (host, isForThread = false) => {
+        // Nothing tells for which client a worker thread connects.
+        const owner = isForThread && networks.size === 1 ? [...networks][0] : ClientNetwork.#ownerOf(host);
         return owner === undefined ? [] : owner.#routesTo(host);
       },
       (socket, host, port, route) => {
@@ -71,6 +73,7 @@ export class ClientNetwork {
           );
       },
     );
+    tellThreads(networks.size > 0);
   }
 
   /** A node's own address leads to it from the whole process, as from `status`. One of the loopback does so only for clients. */
@@ -116,11 +119,13 @@ export class ClientNetwork {
       for (const [socket, host] of other.#sockets)
         if (this.#routesTo(host).some(({ address }) => address !== LOOPBACK)) socket.destroy();
     networks.add(this);
+    tellThreads?.(true);
     this.programs = new ProgramNetwork(routes);
   }
 
   async close(): Promise<void> {
     networks.delete(this);
+    tellThreads?.(networks.size > 0);
     // Tracking calls slows every promise of the process down.
     if (networks.size === 0) calls.disable();
     this.#proxies.close();

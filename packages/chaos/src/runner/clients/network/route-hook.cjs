@@ -4,7 +4,12 @@
 // The runner installs the hook in its own process. A client program preloads this file, with the routes in CHAOS_ROUTES.
 const dns = require('node:dns');
 const { syncBuiltinESMExports } = require('node:module');
-const { Socket } = require('node:net');
+const { isIP, Socket } = require('node:net');
+const threads = require('node:worker_threads');
+
+/** Under this name, worker threads inherit how to ask the thread that knows the routes. */
+const INHERITED = 'seaworthy.routes';
+const ANSWER = { bytes: 65_536, withinMs: 5000 };
 
 /** The routes of a name or address. */
 function routesTo(routes, host) {
@@ -16,9 +21,66 @@ function routesTo(routes, host) {
 
 /**
  * `find(host)` gives the routes of a host; if it throws, the connection fails with that error. `onConnect(socket, host,
- * port, route)` is told of each connection, and of its route if it has one.
+ * port, route)` is told of each connection, and of its route if it has one. For a worker thread, `find` gets `true` as well.
+ * Returns a function that says whether there are any routes, so that threads need not ask while there are none.
  */
 function install(find, onConnect) {
+  const hasRoutes = new Int32Array(new SharedArrayBuffer(4)).fill(1);
+  const name = `${INHERITED}.${threads.threadId}`;
+  const channel = new threads.BroadcastChannel(name).unref();
+  channel.onmessage = ({ data: { host, shared } }) => {
+    let answer;
+    try {
+      answer = { routes: find(host, true).map((route) => ({ ...route, names: [] })) };
+    } catch (error) {
+      answer = { error: error.message };
+    }
+    const length = new Int32Array(shared, 0, 1);
+    Atomics.store(length, 0, Buffer.from(shared, 4).write(JSON.stringify(answer)));
+    Atomics.notify(length, 0);
+  };
+  threads.setEnvironmentData(INHERITED, { name, hasRoutes });
+  redirect(find, onConnect);
+  return (has) => void Atomics.store(hasRoutes, 0, Number(has));
+}
+
+/** The worker thread blocks until it has the answer, since `connect` must begin before it returns. */
+function askForRoutes({ name, hasRoutes }, host) {
+  if (Atomics.load(hasRoutes, 0) === 0) return [];
+  const shared = new SharedArrayBuffer(ANSWER.bytes);
+  const length = new Int32Array(shared, 0, 1);
+  const channel = new threads.BroadcastChannel(name);
+  channel.postMessage({ host, shared });
+  channel.close();
+  // A synchronous driver blocks the other thread meanwhile.
+  if (Atomics.wait(length, 0, 0, ANSWER.withinMs) === 'timed-out') return [];
+  const { routes, error } = JSON.parse(Buffer.from(shared, 4, length[0]).toString());
+  if (error !== undefined) throw new Error(error);
+  return routes;
+}
+
+function preloadInThreads() {
+  threads.Worker = new Proxy(threads.Worker, {
+    construct(Worker, [file, options = {}], subclass) {
+      const start = (flags) =>
+        Reflect.construct(
+          Worker,
+          [file, { ...options, execArgv: ['--require', __filename, ...flags] }],
+          subclass,
+        );
+      if (options.execArgv) return start(options.execArgv);
+      try {
+        return start(process.execArgv);
+      } catch (error) {
+        if (error.code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
+        // The error lists the flags that hold for the whole process, and so must not be repeated.
+        return start(process.execArgv.filter((flag) => !error.message.split(/,? /).includes(flag)));
+      }
+    },
+  });
+}
+
+function redirect(find, onConnect) {
   const { connect } = Socket.prototype;
   Socket.prototype.connect = function (...args) {
     const [given, listener] = readArguments(args);
@@ -35,7 +97,10 @@ function install(find, onConnect) {
     onConnect?.(this, host, port, route);
     if (route === undefined) return connect.apply(this, args);
     // The options are copied, since TLS checks the certificate against the host in the caller's.
-    return connect.call(this, { ...given, host: '127.0.0.1', port: route.published }, listener);
+    connect.call(this, { ...given, host: '127.0.0.1', port: route.published }, listener);
+    // Node.js notes the name here, and checks the certificate against it when the socket is upgraded, as by STARTTLS.
+    if (!isIP(host)) this._host = host;
+    return this;
   };
   for (const resolver of [dns, dns.promises]) {
     const { lookup } = resolver;
@@ -43,6 +108,7 @@ function install(find, onConnect) {
       apply: (_, self, [host, ...rest]) => lookup.call(self, addressOf(find, host), ...rest),
     });
   }
+  preloadInThreads();
   syncBuiltinESMExports();
 }
 
@@ -65,9 +131,11 @@ function readArguments(args) {
   return [options, args.find((arg) => typeof arg === 'function')];
 }
 
+const inherited = threads.getEnvironmentData(INHERITED);
 if (process.env.CHAOS_ROUTES) {
   const routes = JSON.parse(process.env.CHAOS_ROUTES);
   install((host) => routesTo(routes, host));
-}
+} else if (inherited !== undefined && !threads.isMainThread)
+  redirect((host) => askForRoutes(inherited, host));
 
 module.exports = { install, routesTo };

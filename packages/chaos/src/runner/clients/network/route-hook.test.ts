@@ -24,3 +24,27 @@ it('leads a Node.js program to a node by its name and by its address', async () 
   });
   expect(stdout.trim().split('\n')).toEqual(['db.localhost', '127.7.7.7', '127.7.7.7', 'connected']);
 });
+
+it('leads worker threads there too, and keeps the name for an upgrade to TLS', async () => {
+  const server = createServer((_, response) => response.end('reached')).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const { port: published } = server.address() as AddressInfo;
+  const routes = [{ address: '127.7.7.7', names: ['db.localhost'], port: 80, protocol: 'tcp', published }];
+  const inThread = `fetch('http://db.localhost').then((one) => one.text()).then((text) => require('worker_threads').parentPort.postMessage(text))`;
+  const program = `const hook = require(process.argv[1]);
+    hook.install((host) => hook.routesTo(${JSON.stringify(routes)}, host));
+    new worker_threads.Worker(process.argv[2], { eval: true }).on('message', (text) => {
+      console.log(text, net.connect(80, 'db.localhost')._host);
+      process.exit();
+    });`;
+  const { stdout, stderr } = await runCommand([
+    process.execPath,
+    '--max-old-space-size=500',
+    '-e',
+    program,
+    ROUTE_HOOK,
+    inThread,
+  ]);
+  expect(stdout + stderr).toBe('reached db.localhost\n');
+});

@@ -15,9 +15,9 @@ export const ROUTE_HOOK: string = fileURLToPath(
 interface RouteHook {
   routesTo(routes: readonly Route[], host: string): Route[];
   install(
-    find: (host: string) => readonly Route[],
+    find: (host: string, isForThread?: boolean) => readonly Route[],
     onConnect: (socket: Socket, host: string, port: number, route: Route | undefined) => void,
-  ): void;
+  ): (hasRoutes: boolean) => void;
 }
 
 let loaded: RouteHook | undefined;

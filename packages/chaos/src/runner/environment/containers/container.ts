@@ -2,12 +2,17 @@
 // kills and queues commands, and notices exits. The two environments differ in who creates the
 // container and in how they pause it. `ContainerNode` stops its processes by signals from an agent
 // inside; `ComposeNode` uses the engine's freezer, since a service's image may have no Node.js.
+import type { Shutdown } from '../environment.ts';
 import { ContainerExits, readContainerLog } from '../process/exits/container-exits.ts';
 import type { ExitReporter } from '../process/exits/exit-reporter.ts';
 import { ServerWatch, type WatchedNode } from '../process/exits/server-watch.ts';
 import type { Shell } from '../shell.ts';
 import { containerState, isStopped, type ContainerState } from './container-state.ts';
 import { docker, lines } from './docker/docker-cli.ts';
+
+const KILL_MS = 30_000;
+/** The exit code after SIGKILL. */
+const KILLED = 137;
 
 export interface ContainerOptions {
   /** The name or the id by which the engine knows it. */
@@ -68,6 +73,15 @@ export class Container {
   /** Resolves with false if it had exited by itself. */
   async kill(): Promise<boolean> {
     return await this.change(['kill', '--signal', 'KILL'], isStopped);
+  }
+
+  /** Sends the container's own stop signal. The engine kills it after the grace period, and its restart policy does not apply. */
+  async stop(graceMs: number, signal?: AbortSignal): Promise<Shutdown> {
+    const seconds = Math.ceil(graceMs / 1000);
+    await docker(['stop', '-t', String(seconds), this.name], { timeoutMs: graceMs + KILL_MS, signal }).catch(
+      () => this.kill(),
+    );
+    return { wasKilled: (await this.state()).exitCode === KILLED };
   }
 
   /** Runs a docker command on it. Resolves with false if the engine refused because `isDone` holds already. */

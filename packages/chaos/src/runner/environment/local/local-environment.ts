@@ -27,16 +27,17 @@ import type {
   ClockReading,
   ClockSetting,
   DiskFault,
-  NodePool,
-  WipeResult,
   Environment,
   EnvironmentOptions,
-  ProcessStatus,
   FaultClass,
   Link,
   NodeAddress,
+  NodePool,
   ProcessCount,
+  ProcessStatus,
   Route,
+  Shutdown,
+  WipeResult,
 } from '../environment.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { peerAddressOf } from '../node-context.ts';
@@ -187,6 +188,10 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   async kill(node: string): Promise<void> {
     await this.node(node).kill('crash');
+  }
+
+  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+    return await this.node(node).end(signal);
   }
 
   async restart(node: string): Promise<void> {

@@ -5,7 +5,7 @@ import { ChaosError } from '../../../errors.ts';
 import { shimEnvironment } from '../controls/clock/clock-control.ts';
 import type { DiskHost, NodeDisks } from '../controls/disk/node-disks.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
-import type { WipeResult } from '../environment.ts';
+import type { Shutdown, WipeResult } from '../environment.ts';
 import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.ts';
 import { readLastLines } from '../process/exits/log-tail.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
@@ -15,6 +15,7 @@ import { nodeContext } from '../node-context.ts';
 import { NodeProcess, type CommandExit, type NodeLaunch } from '../process/node-process.ts';
 import { HAS_PROC } from '../process/process-table.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
+import { stopSettingsOf } from '../stop-settings.ts';
 import { asUser, type SystemUser } from '../system-user.ts';
 import type { NodeActions, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
 import type { LocalNetwork } from './local-network.ts';
@@ -130,12 +131,12 @@ export class LocalNode implements HookedNode {
     await this.#cluster.network.setRunning(this.id, false);
   }
 
-  /** SIGTERM. */
-  async end(): Promise<void> {
+  async end(signal?: AbortSignal): Promise<Shutdown> {
     await this.#servers.finish();
-    await this.process.end();
+    const shutdown = await this.process.end(stopSettingsOf(this.#cluster.system), signal);
     this.#servers.cancel();
     await this.#cluster.network.setRunning(this.id, false);
+    return shutdown;
   }
 
   async empty(): Promise<WipeResult> {

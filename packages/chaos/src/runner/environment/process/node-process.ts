@@ -4,9 +4,10 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
+import { stopSettingsOf, type StopSettings } from '../stop-settings.ts';
 import { Child } from './child.ts';
 import { removeAtExit } from './cleanup/remove-at-exit.ts';
-import type { NodeExit, ProcessCount } from '../environment.ts';
+import type { NodeExit, ProcessCount, Shutdown } from '../environment.ts';
 import { LOCAL_SHELL, type Shell } from '../shell.ts';
 import type { NodeCommand } from '../system.ts';
 import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
@@ -14,8 +15,6 @@ import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
 import { ProcessTree, type TreeRecord } from './process-tree.ts';
 import { killWindowsTree } from './windows-tree.ts';
 
-/** The grace period between SIGTERM and SIGKILL. */
-const END_MS = 10_000;
 /** A process that waits for a disk takes a signal only afterwards. */
 const KILL_MS = 60_000;
 const PAUSE_MS = 5000;
@@ -153,16 +152,22 @@ export class NodeProcess {
     await this.#kill(started);
   }
 
-  /** SIGTERM, and a while later SIGKILL; resolves when all are gone. */
-  async end(): Promise<void> {
+  /** The stop signal, and SIGKILL after the grace period; resolves when all are gone. */
+  async end(
+    { stopSignal, stopGraceMs }: StopSettings = stopSettingsOf(),
+    signal?: AbortSignal,
+  ): Promise<Shutdown> {
     const started = this.#started;
-    if (started === undefined) return;
-    // Windows has no SIGTERM, and finds descendants only while the command runs.
-    if (process.platform === 'win32') return await this.#kill(started);
-    markEnding(started);
-    started.tree.terminate();
-    await started.tree.ended(END_MS);
+    if (started === undefined) return { wasKilled: false };
+    let wasKilled = true;
+    // Windows has no such signals, and finds descendants only while the command runs.
+    if (process.platform !== 'win32') {
+      markEnding(started);
+      started.tree.terminate(stopSignal);
+      wasKilled = !(await started.tree.ended(stopGraceMs, signal));
+    }
     await this.#kill(started);
+    return { wasKilled };
   }
 
   /** Resolves when all are stopped, or after a while: {@link NodeProcess.count} tells which. */

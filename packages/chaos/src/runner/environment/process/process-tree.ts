@@ -67,8 +67,8 @@ export class ProcessTree {
     return members;
   }
 
-  terminate(): void {
-    for (const { pid } of this.members()) send(pid, 'SIGTERM');
+  terminate(signal: NodeJS.Signals): void {
+    for (const { pid } of this.members()) send(pid, signal);
   }
 
   /** SIGSTOP; resolves when all members are stopped, or after `timeoutMs`. */
@@ -104,8 +104,9 @@ export class ProcessTree {
   }
 
   /** Resolves with whether all members ended within `timeoutMs`. */
-  async ended(timeoutMs: number): Promise<boolean> {
-    return await waitFor(timeoutMs, () => this.members().length === 0);
+  async ended(timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
+    await waitFor(timeoutMs, () => signal?.aborted === true || this.members().length === 0);
+    return this.members().length === 0;
   }
 
   /** Repeats until no new member appears, since members may fork while they are signalled. */

@@ -10,6 +10,8 @@ export interface CommandOptions extends ChildOptions {
   readonly input?: string | undefined;
   /** The command is killed after this time. Default 60,000. */
   readonly timeoutMs?: number | undefined;
+  /** Kills the command. */
+  readonly signal?: AbortSignal | undefined;
   /** Called with the id of the process as soon as it exists. */
   readonly onSpawn?: (pid: number) => void;
 }
@@ -30,13 +32,17 @@ export async function runCommand(
   argv: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const { input, timeoutMs = TIMEOUT_MS, onSpawn, ...rest } = options;
+  const { input, timeoutMs = TIMEOUT_MS, onSpawn, signal, ...rest } = options;
   const child = new Child(argv, rest);
   if (child.pid !== undefined) onSpawn?.(child.pid);
   let stdout = '';
   child.onOutput((text) => (stdout += text));
   if (input !== undefined) child.write(input);
+  const kill = (): void => void child.kill();
+  if (signal?.aborted === true) kill();
+  signal?.addEventListener('abort', kill);
   const end = await child.closeWithin(timeoutMs);
+  signal?.removeEventListener('abort', kill);
   const why = end === undefined ? `it did not end within ${timeoutMs} ms` : child.explain(end);
   const code = end?.code ?? null;
   return { code, stdout, stderr: child.stderr, failure: code === 0 ? undefined : why, error: end?.error };

@@ -34,6 +34,7 @@ pause() {
   true
 }
 resume() { kill -s CONT $(pids "$1" | tac) 2>/dev/null; true; }
+send() { kill -s "$2" $(pids "$1") 2>/dev/null; true; }
 destroy() {
   for attempt in $(seq 400); do
     left=$(pids "$1")
@@ -47,8 +48,11 @@ destroy() {
 }`;
 
 /** The command that acts on all processes with a marker. */
-export function processCommand(action: 'members' | 'pause' | 'resume' | 'destroy', marker: number): string[] {
-  return ['sh', '-c', `${FUNCTIONS}\n${action} "$1"`, 'sh', String(marker)];
+export function processCommand(
+  action: 'members' | 'pause' | 'resume' | 'destroy' | 'send',
+  marker: number,
+): string[] {
+  return ['sh', '-c', `${FUNCTIONS}\n${action} "$@"`, 'sh', String(marker)];
 }
 
 /** The programs that these scripts and a node's start need, by the Debian package that has them. */

@@ -28,6 +28,7 @@ import type {
   NodeAddress,
   ProcessCount,
   ProcessStatus,
+  Shutdown,
 } from '../environment.ts';
 import { readLastLines } from '../process/exits/log-tail.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
@@ -36,6 +37,7 @@ import { settleAll } from '../controls/network/settle-all.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { setUpNode } from '../node-actions.ts';
 import { locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
+import { stopSettingsOf } from '../stop-settings.ts';
 import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest } from '../system.ts';
 import { findSecondNetwork, type Machine } from './second-network.ts';
 import { SshNode } from './ssh-node.ts';
@@ -124,6 +126,20 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await this.#servers.get(node)?.finish();
     await this.disks.thaw(node);
     await this.node(node).signal('destroy');
+  }
+
+  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+    const { stopSignal, stopGraceMs } = stopSettingsOf(this.system);
+    this.#silent.add(node);
+    await this.#servers.get(node)?.finish();
+    await this.node(node).signal('send', stopSignal.slice('SIG'.length));
+    const hasEnded = await poll(async () => !(await this.fate(node)).runs, {
+      timeoutMs: stopGraceMs,
+      intervalMs: 100,
+      signal,
+    });
+    await this.kill(node);
+    return { wasKilled: hasEnded !== true };
   }
 
   async restart(id: string): Promise<void> {

@@ -138,8 +138,8 @@ export class SshNode {
     );
   }
 
-  async signal(action: 'pause' | 'resume' | 'destroy'): Promise<void> {
-    await runIn(this.connection.shell, processCommand(action, this.#marker));
+  async signal(action: 'pause' | 'resume' | 'destroy' | 'send', ...args: readonly string[]): Promise<void> {
+    await runIn(this.connection.shell, [...processCommand(action, this.#marker), ...args]);
   }
 
   async count(): Promise<ProcessCount> {

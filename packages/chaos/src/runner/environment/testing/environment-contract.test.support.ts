@@ -109,6 +109,15 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
+    it('is shut down by its stop signal, and starts again on its data', async () => {
+      const { boot } = await send(node('n2'));
+      expect(await environment.shutDown?.('n2')).toEqual({ wasKilled: false });
+      await expect(send(node('n2'))).rejects.toThrow();
+      await environment.restart('n2');
+      expect((await until('n2 to answer', () => send(node('n2')), RETRY)).boot).toBe(boot + 1);
+      await until('all nodes to hear each other', reachEachOther, RETRY);
+    });
+
     it('is paused and resumed', async () => {
       const { boot } = await send(node('n3'));
       await environment.pause('n3');

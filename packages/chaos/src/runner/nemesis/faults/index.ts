@@ -7,6 +7,7 @@ import { clockDrift } from './clock-drift.ts';
 import { clockJump } from './clock-jump.ts';
 import { clockShift } from './clock-shift.ts';
 import { cpuStarve } from './cpu-starve.ts';
+import { gracefulStop, rollingRestart } from './deployments.ts';
 import { diskFreeze } from './disk-freeze.ts';
 import { diskFull } from './disk-full.ts';
 import { diskSlow } from './disk-slow.ts';
@@ -100,6 +101,8 @@ export const FAULTS: readonly Listing[] = [
   { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss, partitionLeader] },
   { fault: sequenceMessages, group: 'sequence', builtOn: [partitionOneWay, kill, defaultLatency] },
   { fault: sequenceClock, group: 'sequence', builtOn: [partitionLeader, clockJump] },
+  { fault: gracefulStop, group: 'deployment', builtOn: [kill] },
+  { fault: rollingRestart, group: 'deployment', builtOn: [kill] },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -7,12 +7,14 @@ import type { Timeline } from './timeline.ts';
 
 /** The section of exits and restarts that the runner did not cause; undefined if there are none. */
 export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement | undefined {
-  const { crashes = [] } = model.data.results;
-  if (crashes.length === 0) return undefined;
+  const { crashes = [], exits = [] } = model.data.results;
+  if (crashes.length + exits.length === 0) return undefined;
   return section(
     'crashes',
-    'Crashes',
-    'The runner did not cause these exits and restarts. Each is shown with the last lines of its log.',
+    crashes.length > 0 ? 'Crashes' : 'Exits',
+    crashes.length > 0
+      ? 'The runner did not cause these exits and restarts. Each is shown with the last lines of its log.'
+      : '',
     ...crashes.map(({ description, time, isAtStart, log }) =>
       h(
         'article',
@@ -27,6 +29,13 @@ export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement
         button('Show in the timeline', () =>
           timeline.showOperations([], spanOfViolation({ from: time, to: time })),
         ),
+      ),
+    ),
+    ...exits.map(({ description, time }) =>
+      h(
+        'p',
+        { class: 'hint' },
+        `At ${format.moment(time)}, ${format.visible(description)}. That violates no rule.`,
       ),
     ),
   );

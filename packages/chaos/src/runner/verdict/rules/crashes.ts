@@ -5,11 +5,11 @@ import { formatDuration } from '../../../util/temporal.ts';
 import type { Crash } from '../results.ts';
 
 /** The exits and restarts of nodes that the runner did not cause, in their order. */
-export function findCrashes(events: readonly NemesisEvent[]): Crash[] {
+export function findCrashes(events: readonly NemesisEvent[], kind: 'crash' | 'exit' = 'crash'): Crash[] {
   const mainAt = events.find((event) => phaseOf(event) === 'main')?.time ?? Infinity;
   const crashes = events.flatMap((event) => {
     const note = noteOf(event);
-    if (note?.kind !== 'crash') return [];
+    if (note?.kind !== kind) return [];
     const { node = '', description, log = [], at: time = event.time } = note;
     return [{ node, description, log, time, isAtStart: time < mainAt }];
   });

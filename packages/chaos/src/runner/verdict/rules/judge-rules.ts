@@ -17,7 +17,7 @@ export function judgeRules(
   facts: Pick<Results, 'faults' | 'reigns'>,
   ofWorkload: readonly CheckReport[],
   mayNeedOperator: boolean,
-): Pick<Results, 'rules' | 'waived' | 'crashes' | 'exposure'> {
+): Pick<Results, 'rules' | 'waived' | 'crashes' | 'exits' | 'exposure'> {
   const { run, liveness, comparison } = tally;
   if (run === undefined) return {};
   const crashes = findCrashes(tally.nemesisEvents);
@@ -43,7 +43,13 @@ export function judgeRules(
     ...ofWorkload,
     ...Object.entries(general).flatMap(([name, result]) => (result === false ? [] : [{ name, ...result }])),
   ].filter(({ name }) => !run.waived.some((rule) => rule === name));
-  return { rules, waived: run.waived, crashes, exposure: describeExposure(run, tally, facts, rules) };
+  return {
+    rules,
+    waived: run.waived,
+    crashes,
+    exits: findCrashes(tally.nemesisEvents, 'exit'),
+    exposure: describeExposure(run, tally, facts, rules),
+  };
 }
 
 /** Whether the history so far violates a rule, whatever follows. */

@@ -46,11 +46,13 @@ export async function awaitStart(
 
 /** A sentence about the first of the containers that has failed for good. */
 export async function findFailure(containers: readonly ServiceContainer[]): Promise<string | undefined> {
-  for (const { service, id } of containers) {
+  const failures = containers.map(async ({ service, id }) => {
     const state = await containerState(id);
-    if (state.exitCode !== 0 && (await staysDown(id, state))) return await describeExit(service, id, state);
-  }
-  return undefined;
+    return state.exitCode !== 0 && (await staysDown(id, state))
+      ? await describeExit(service, id, state)
+      : undefined;
+  });
+  return (await Promise.all(failures)).find((failure) => failure !== undefined);
 }
 
 /** Podman reports a container as stopped until its restart policy has started it again. */

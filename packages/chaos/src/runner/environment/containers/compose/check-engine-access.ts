@@ -5,10 +5,7 @@ import { ChaosError } from '../../../../errors.ts';
 import { poll } from '../../../../util/retry.ts';
 import { checkPorts, FORWARD_MS, mountObstacle } from '../docker/check-engine.ts';
 import { docker } from '../docker/docker-cli.ts';
-import { labelFlags } from '../docker/labels.ts';
-import { createNetwork } from '../docker/networks.ts';
-import { freePorts } from '../../free-ports.ts';
-import { unescapeDollars, type ComposeModel } from './compose-model.ts';
+import { unescapeDollars, type ComposeModel, type ServiceContainer } from './compose-model.ts';
 
 // A dev container or a CI job may have the engine's socket, and share neither its loopback nor its files.
 
@@ -16,24 +13,27 @@ const RETRY_MS = 250;
 /** `InSegs` in /proc/net/snmp, when it is not 0. */
 const HAS_RECEIVED = /^Tcp:( -?\d+){9} [1-9]/m;
 
-/** Throws `environment_unavailable` unless a published port leads to its container. `image` needs no server for that. */
-export async function checkPublishedPorts(image: string): Promise<void> {
-  await checkPorts((runId) => probe(image, runId));
-}
-
-async function probe(image: string, runId: string): Promise<boolean> {
-  const name = `seaworthy-${runId}`;
-  await createNetwork(name, runId, []);
-  const [port = 0] = await freePorts(1, []);
-  await docker([
-    ...['run', '--detach', '--name', name, ...labelFlags(runId), '--no-healthcheck', '--stop-signal', 'KILL'],
-    ...['--network', name, '--publish', `127.0.0.1:${port}:${port}`, '--entrypoint', 'sleep', image, '600'],
-  ]);
+/** Throws `environment_unavailable` unless a published port leads to its holder, in which nothing may have run yet. */
+export async function checkPublishedPorts(
+  { services }: ComposeModel,
+  holders: readonly ServiceContainer[],
+): Promise<void> {
+  const [first] = holders.flatMap(({ service, id }) =>
+    [...JSON.stringify(services[service]?.ports ?? []).matchAll(/:(\d+):\d+\/tcp/g)].map(([, port]) => ({
+      id,
+      port: Number(port),
+    })),
+  );
+  if (first === undefined) return;
   const isReached = async (): Promise<boolean> => {
-    await text(connect({ host: '127.0.0.1', port, signal: AbortSignal.timeout(FORWARD_MS) })).catch(() => '');
-    return HAS_RECEIVED.test(await docker(['exec', name, 'cat', '/proc/net/snmp']));
+    await text(
+      connect({ host: '127.0.0.1', port: first.port, signal: AbortSignal.timeout(FORWARD_MS) }),
+    ).catch(() => '');
+    return HAS_RECEIVED.test(await docker(['exec', first.id, 'cat', '/proc/net/snmp']));
   };
-  return (await poll(isReached, { timeoutMs: FORWARD_MS, intervalMs: RETRY_MS })) ?? false;
+  await checkPorts(
+    async () => (await poll(isReached, { timeoutMs: FORWARD_MS, intervalMs: RETRY_MS })) ?? false,
+  );
 }
 
 /** Throws `environment_unavailable` unless the engine sees what the services mount. Compose would mount empty folders instead. */

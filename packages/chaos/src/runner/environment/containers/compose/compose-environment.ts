@@ -20,6 +20,7 @@ import { docker, dockerQuietly, engineVersion, isPodman, saveLogs } from '../doc
 import type {
   Bypass,
   Capability,
+  Caveat,
   Environment,
   EnvironmentOptions,
   FaultClass,
@@ -27,6 +28,7 @@ import type {
   NodeAddress,
   ProcessCount,
   Route,
+  Shutdown,
 } from '../../environment.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
@@ -34,21 +36,22 @@ import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
 import { awaitStart, findFailure } from './await-start.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
-import type { Mount, ServiceContainer } from './compose-model.ts';
+import { graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
 import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
 import { nodeRoutes } from './node-routes.ts';
-import { awaitOneShotServices, describeLateExits } from './one-shot-services.ts';
+import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
 import { findSharedVolume, folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
+import { watchServiceExits } from './service-exits.ts';
 
 const ENGINE_MS = 30_000;
 const COPY_MS = 60_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
 
 export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
-  /** A compose file, or several that are merged. `nodes` are names of its services. */
+  /** A compose file, or several that are merged. `nodes` are names of its services; none means all but the set-ups. */
   readonly compose: string | readonly string[];
   /** Adds `status`, and names of ports if all nodes have the same. Its `command` and `setUp` are not used. Default: a system without a leader. */
   readonly system?: SystemUnderTest | undefined;
@@ -58,6 +61,8 @@ export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
   readonly clientNodes?: readonly string[];
   /** The services that may reach outside the run: by the network, sockets, devices and privileges. Default: none. */
   readonly allowOutside?: readonly string[] | undefined;
+  /** The services that prepare the system and then exit. All others go on running. Default: a guess. */
+  readonly setUpServices?: readonly string[] | undefined;
   /** Cuts links through a helper container, also where the runner could enter the nodes' namespaces itself. */
   readonly useHelper?: boolean | undefined;
 }
@@ -69,10 +74,10 @@ const schema = z.object({
   ),
   nodes: z
     .array(z.string())
-    .min(1)
     .refine((nodes) => new Set(nodes).size === nodes.length, 'expected each service once'),
   port: z.int().min(1).max(65_535).optional(),
   allowOutside: z.array(z.string(), 'expected the names of services').default([]),
+  setUpServices: z.array(z.string(), 'expected the names of services').optional(),
 });
 
 /**
@@ -80,12 +85,15 @@ const schema = z.object({
  * Builds or pulls the images; starts nothing yet.
  */
 export async function createComposeEnvironment(options: ComposeOptions): Promise<Environment> {
-  const { compose, nodes, allowOutside } = parseDefinition('compose', schema, options);
+  const { compose, nodes, allowOutside, setUpServices } = parseDefinition('compose', schema, options);
   const files = [compose].flat();
-  const version = await engineVersion(ENGINE_MS);
-  await expectLocalEngine();
-  const engine = { isPodman: await isPodman() };
-  const project = await ComposeProject.load({ ...engine, files, nodes, allowOutside, runId: options.runId });
+  const [version, usesPodman] = await Promise.all([
+    engineVersion(ENGINE_MS),
+    isPodman(),
+    expectLocalEngine(),
+  ]);
+  const engine = { isPodman: usesPodman };
+  const project = await ComposeProject.load({ ...options, ...engine, files, allowOutside, setUpServices });
   const ports = await choosePorts(project, options).catch(async (error: unknown) => {
     await project.remove();
     throw error;
@@ -159,7 +167,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   protected readonly network = new PacketNetwork();
-  readonly #denials = new Set<string>();
+  /** By their texts. */
+  readonly #caveats = new Map<string, Caveat>();
+  #reportLastExits = (): Promise<void> => Promise.resolve();
   #nodes: readonly ComposeNode[] = [];
   /** The containers that ran when the start ended. */
   #running: readonly ServiceContainer[] = [];
@@ -191,11 +201,18 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     });
   }
 
+  get caveats(): Caveat[] {
+    return [...this.#caveats.values()];
+  }
+
   override async start(): Promise<void> {
     try {
       await super.start();
     } catch (cause) {
-      const notes = [...this.#project.notes.filter((note) => note.includes('mounts')), ...this.#denials];
+      const notes = [
+        ...this.#project.notes.filter((note) => note.includes('mounts')),
+        ...this.#caveats.keys(),
+      ];
       if (!(cause instanceof ChaosError) || notes.length === 0) throw cause;
       throw new ChaosError(cause.code, `${cause.message}\nIn a run, ${notes.join('; ')}.`, { cause });
     }
@@ -211,6 +228,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   async kill(node: string): Promise<void> {
     await this.disks.thaw(node);
     await this.node(node).kill();
+  }
+
+  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+    return await this.node(node).shutDown(signal);
   }
 
   async restart(node: string): Promise<void> {
@@ -240,7 +261,6 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     };
   }
 
-  /** The name of a service with replicas stands for the first. */
   get powerLossObstacle(): string | undefined {
     return findSharedVolume(
       this.#project,
@@ -249,6 +269,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     );
   }
 
+  /** The name of a service with replicas stands for the first. */
   serviceShell(service: string, variables: Readonly<Record<string, string>>): Shell {
     const ids = Object.keys(this.#project.model.services);
     const id = ids.find((each) => each === service || this.#project.replicaOf(each).service === service);
@@ -289,7 +310,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     const signal = this.stopped;
     const project = this.#project;
     await mkdir(join(directory, 'logs'), { recursive: true });
-    await this.#warnOfDenials();
+    this.#warnOf(await this.#project.caveats());
     await project.createNetworks();
     for (const [id, service] of Object.entries(project.model.services))
       service.ports = (ports.get(id)?.all ?? []).map(
@@ -303,8 +324,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       if (failure === undefined) throw cause;
       throw new ChaosError('environment_failed', `${messageOf(cause)}; ${failure}`, { cause });
     });
-    const containers = await project.containers();
-    const holders = await project.holders();
+    const [containers, holders] = await Promise.all([project.containers(), project.holders()]);
+    signal.throwIfAborted();
+    const others = containers.filter(({ service }) => !ports.has(service));
+    this.#reportLastExits = watchServiceExits(others, this.exits);
     const nodes = [...ports].map(async ([id, { named: own, all }]) => {
       const [clientPort] = own;
       const container = containers.find(({ service }) => service === id)?.id;
@@ -324,23 +347,14 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
         network: this.network,
         exits: this.exits,
         isPodman: this.#parts.isPodman,
+        graceMs: graceMsOf(project.declarationOf(id)),
+        hooks: project.model.services[id] ?? {},
       });
     });
     this.#nodes = await Promise.all(nodes);
     await this.network.attach(this.#nodes.map(({ host }) => host));
-    await Promise.all(
-      this.#nodes.map((node) => {
-        const hasHealthCheck = project.declarationOf(node.id).healthcheck !== undefined;
-        return awaitStart({ node, hasHealthCheck, port: ports.get(node.id)?.named[0]?.port ?? 0 }, signal);
-      }),
-    );
-    const others = containers.filter(({ service }) => !ports.has(service));
-    const described = others.map((other) => ({
-      ...other,
-      declared: project.declarationOf(other.service),
-      holder: holders.find(({ service }) => service === other.service)?.id,
-    }));
-    await awaitOneShotServices(described, signal);
+    await this.#awaitNodes();
+    await this.#awaitSetUps(others, holders);
     const failure = await findFailure(containers);
     if (failure !== undefined) throw new ChaosError('environment_failed', failure);
     for (const node of this.#nodes) node.watch();
@@ -349,13 +363,46 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     );
     this.#running = containers.filter(({ id }) => !stopped.includes(id));
     if (this.#running.length === ports.size) this.bypasses = () => Promise.resolve([]);
-    await this.#warnOfDenials();
+    this.#warnOf(await this.#project.caveats());
   }
 
-  async #warnOfDenials(): Promise<void> {
-    for (const denial of await this.#project.denials()) {
-      if (!this.#denials.has(denial)) warn(denial);
-      this.#denials.add(denial);
+  async #awaitNodes(): Promise<void> {
+    const waits = this.#nodes.map((node) => {
+      const hasHealthCheck = this.#project.declarationOf(node.id).healthcheck !== undefined;
+      const port = this.#parts.ports.get(node.id)?.named[0]?.port ?? 0;
+      const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
+      return [what, awaitStart({ node, hasHealthCheck, port }, this.stopped)] as const;
+    });
+    await this.#awaitAll(new Map(waits));
+  }
+
+  async #awaitSetUps(
+    others: readonly ServiceContainer[],
+    holders: readonly ServiceContainer[],
+  ): Promise<void> {
+    const waits = others.map(({ service, id }) => {
+      const [declared, isSetUp] = [this.#project.declarationOf(service), this.#project.isSetUp(service)];
+      const holder = holders.find((one) => one.service === service)?.id;
+      const what = `${service} to exit${isSetUp === undefined ? ' (a guess; see setUpServices)' : ''}`;
+      return [what, awaitSetUp({ service, id, declared, isSetUp, holder }, this.stopped)] as const;
+    });
+    const guesses = await this.#awaitAll(new Map(waits));
+    this.#warnOf(guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' })));
+  }
+
+  /** Tells the user the names of those that are left. */
+  async #awaitAll<Result>(waits: Map<string, Promise<Result>>): Promise<Result[]> {
+    const tell = (): unknown => waits.size > 0 && this.#parts.onWaiting?.([...waits.keys()].join(', '));
+    tell();
+    return await Promise.all(
+      [...waits].map(([what, wait]) => wait.finally(() => waits.delete(what) && tell())),
+    );
+  }
+
+  #warnOf(caveats: readonly Caveat[]): void {
+    for (const caveat of caveats) {
+      if (!this.#caveats.has(caveat.text)) warn(caveat.text);
+      this.#caveats.set(caveat.text, caveat);
     }
   }
 
@@ -364,15 +411,17 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     try {
       await this.cpu.stop();
       await this.disks.thaw();
-      await Promise.all(this.#nodes.map((node) => node.close()));
+      await Promise.all([...this.#nodes.map((node) => node.close()), this.#reportLastExits()]);
       await this.network.clear().catch(() => undefined);
       const containers = await this.#project.containers();
-      const daemons = this.#running.filter(({ service }) => !this.#parts.ports.has(service));
+      const daemons = this.#running.filter(
+        ({ service }) => !this.#parts.ports.has(service) && this.#project.isSetUp(service) === undefined,
+      );
       const lateExits = await describeLateExits(daemons).catch(() => []);
       // Those that have exited refuse the kill.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
-      await this.#warnOfDenials();
+      this.#warnOf(await this.#project.caveats());
       this.doubts = [...lateExits, ...(await this.#project.suspectedOldData())];
       for (const sentence of this.doubts) warn(sentence);
       await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));

@@ -15,7 +15,7 @@ export interface ComposeModel {
 export interface Service {
   [field: string]: unknown;
   image?: string;
-  build?: Record<string, unknown>;
+  build?: Build;
   pull_policy?: string;
   platform?: string;
   container_name?: string;
@@ -23,7 +23,7 @@ export interface Service {
   domainname?: string;
   user?: string;
   profiles?: string[];
-  depends_on?: Record<string, unknown> | string[];
+  depends_on?: Record<string, Dependency> | string[];
   labels?: Record<string, string>;
   healthcheck?: unknown;
   ports?: (string | number | { target: number | string; published?: number | string; protocol?: string })[];
@@ -36,10 +36,37 @@ export interface Service {
   deploy?: { replicas?: number; resources?: { reservations?: { devices?: unknown } } };
   links?: string[];
   sysctls?: Record<string, unknown>;
-  post_start?: { privileged?: boolean }[];
-  pre_stop?: { privileged?: boolean }[];
+  pre_start?: Hook[];
+  post_start?: Hook[];
+  pre_stop?: Hook[];
+  stop_grace_period?: string;
   secrets?: (string | { source: string })[];
   configs?: (string | { source: string })[];
+}
+
+export interface Build {
+  context?: string;
+  dockerfile?: string;
+  dockerfile_inline?: string;
+  args?: Record<string, unknown>;
+  additional_contexts?: Record<string, string>;
+  tags?: string[];
+}
+
+export interface Hook {
+  command?: string[];
+  user?: string;
+  privileged?: boolean;
+  working_dir?: string;
+  environment?: Record<string, string | null>;
+  /** These two are of `pre_start`. */
+  image?: string;
+  per_replica?: boolean;
+}
+
+export interface Dependency {
+  condition?: string;
+  required?: boolean;
 }
 
 /** A service's container. */
@@ -85,4 +112,21 @@ export function escapeDollars(text: string): string {
 
 export function unescapeDollars(value: string): string {
   return value.replaceAll('$$', '$$');
+}
+
+/** `depends_on` in its long form. */
+export function dependenciesOf({ depends_on: needed = [] }: Service = {}): Record<string, Dependency> {
+  return Array.isArray(needed)
+    ? Object.fromEntries(needed.map((name) => [name, { condition: 'service_started' }]))
+    : needed;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/** Reads a duration such as `1m30s`. */
+export function graceMsOf({ stop_grace_period: period = '10s' }: Service): number {
+  return [...period.matchAll(/([\d.]+)([^\d.]+)/g)].reduce(
+    (all, [, count, unit = '']) => all + Number(count) * (UNIT_MS[unit] ?? 0),
+    0,
+  );
 }

@@ -1,17 +1,21 @@
 import { messageOf } from '../../../../errors.ts';
+import { definedOf } from '../../../../util/defined-of.ts';
 import { pauseFor } from '../../../../util/pause-for.ts';
 import { warn } from '../../../../util/unknown-names.ts';
 import { isStopped, type ContainerState } from '../container-state.ts';
-import type { ProcessCount } from '../../environment.ts';
+import type { ProcessCount, Shutdown } from '../../environment.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
 import { Container } from '../container.ts';
+import { docker } from '../docker/docker-cli.ts';
+import { unescapeDollars, type Service } from './compose-model.ts';
 
 /** A restart that falls between two waits is noticed after this long. */
 const WAIT_MS = 5000;
 const POLL_MS = 200;
+const HOOK_MS = 600_000;
 const CLOSE_ORPHANS = 'ss --kill --tcp state fin-wait-1 state fin-wait-2 state closing state last-ack'.split(
   ' ',
 );
@@ -28,6 +32,9 @@ export interface ComposeNodeOptions {
   /** Runs in the network namespace of the node's holder. */
   readonly shell: Shell;
   readonly isPodman: boolean;
+  readonly graceMs: number;
+  /** Compose runs these, and not the engine, so the runner must when it stops or starts the container. */
+  readonly hooks: Pick<Service, 'post_start' | 'pre_stop'>;
 }
 
 /** The container of a node. Its network namespace, with the cuts in it, outlasts its restarts. */
@@ -110,15 +117,29 @@ export class ComposeNode {
     });
   }
 
+  async shutDown(signal?: AbortSignal): Promise<Shutdown> {
+    return await this.container.enqueue(async () => {
+      this.#isKilled = true;
+      await this.container.servers.finish();
+      if ((await this.#refresh()).runs) await this.#runHooks('pre_stop', signal);
+      const shutdown = await this.container.stop(this.#options.graceMs, signal);
+      this.container.servers.cancel();
+      this.#forgetStart();
+      await this.container.exits.update(undefined, true);
+      return shutdown;
+    });
+  }
+
   async restart(): Promise<void> {
     await this.container.enqueue(async () => {
       // The start would hide an exit since the last refresh.
       if (this.#isKilled || isStopped(await this.#refresh())) await this.container.exits.begin();
       // Connections that could not finish closing, as across a cut, would keep the server from its port.
-      if (!this.runs) await runIn(this.host.network, CLOSE_ORPHANS).catch(() => undefined);
+      const wasDown = !this.runs;
+      if (wasDown) await runIn(this.host.network, CLOSE_ORPHANS).catch(() => undefined);
       await this.container.change(['start'], ({ runs }) => runs);
       this.#isKilled = false;
-      await this.#refresh();
+      if ((await this.#refresh()).runs && wasDown) await this.#runHooks('post_start');
     });
   }
 
@@ -161,6 +182,24 @@ export class ComposeNode {
         await this.container.exits.update();
       })
       .catch(() => undefined);
+  }
+
+  async #runHooks(field: 'post_start' | 'pre_stop', signal?: AbortSignal): Promise<void> {
+    for (const { command = [], user, privileged, working_dir: workdir, environment = {} } of this.#options
+      .hooks[field] ?? []) {
+      const flags = [
+        ...Object.entries(definedOf({ user, privileged, workdir })).map(
+          ([name, value]) => `--${name}=${value}`,
+        ),
+        ...Object.entries(environment).map(
+          ([name, value]) => `--env=${name}${value === null ? '' : `=${value}`}`,
+        ),
+      ];
+      await docker(
+        ['exec', ...flags, this.container.name, ...command].map((word) => unescapeDollars(String(word))),
+        { timeoutMs: HOOK_MS, signal },
+      ).catch((error: unknown) => warn(`${field} of ${this.id} failed: ${messageOf(error)}`));
+    }
   }
 
   async #refresh(): Promise<ContainerState> {

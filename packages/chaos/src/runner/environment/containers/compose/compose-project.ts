@@ -3,6 +3,8 @@ import { dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { describeUnknown } from '../../../../util/unknown-names.ts';
+import { settleAll } from '../../controls/network/settle-all.ts';
+import type { Caveat, EnvironmentOptions } from '../../environment.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
@@ -10,25 +12,29 @@ import { labelsOf, removeLeftovers, removeRun } from '../docker/labels.ts';
 import { howToAllow } from './allow-outside.ts';
 import { checkMounts, checkPublishedPorts } from './check-engine-access.ts';
 import { ComposeCli } from './compose-cli.ts';
-import type { ComposeModel, Service, ServiceContainer } from './compose-model.ts';
+import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from './compose-model.ts';
 import { createNetworks, type Subnet } from './create-networks.ts';
+import { findDifferences, withholdUnknownSections } from './find-differences.ts';
 import { createFolderVolume, describeOldData, type FolderVolume } from './folder-volumes.ts';
 import { helperImage } from './helper-image.ts';
 import { isolateMounts } from './isolate-mounts.ts';
 import { isolateServices } from './isolate-services.ts';
 import { confine, describeBlocked, holdersOf, joinHolders } from './network-holders.ts';
 import { numericUser } from './numeric-user.ts';
+import { isDeclaredSetUp, isNamedLikeSetUp } from './one-shot-services.ts';
 import { ownProjectName } from './own-project-name.ts';
 import { prepareImages, type ImageConfig } from './prepare-images.ts';
 import { readModel } from './read-model.ts';
 import { addAliases } from './service-names.ts';
-import { splitReplicas, type Replica } from './split-replicas.ts';
+import { replicasOf, splitReplicas, type Replica } from './split-replicas.ts';
 
 /** Podman removes a container only after those in its namespaces: a sidecar, then its service, then the holder. */
 const PODMAN_REMOVAL_ROUNDS = 4;
 
-export interface ProjectOptions {
+export interface ProjectOptions extends Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
   readonly files: readonly string[];
+  readonly setUpServices: readonly string[] | undefined;
+  /** If empty: all services that can be nodes, but the set-ups. */
   readonly nodes: readonly string[];
   readonly allowOutside: readonly string[];
   readonly runId: string;
@@ -44,6 +50,7 @@ export class ComposeProject {
   readonly model: ComposeModel;
   /** What differs from the user's file, as sentences. */
   readonly notes: string[] = [];
+  readonly #caveats: Caveat[];
   readonly #options: ProjectOptions;
   readonly #declared: ComposeModel['services'];
   #replicas = new Map<string, Replica>();
@@ -65,57 +72,86 @@ export class ComposeProject {
   readonly #cancelRemovals: (() => void)[] = [];
 
   private constructor(options: ProjectOptions, cli: ComposeCli, model: ComposeModel) {
-    this.#options = options;
     this.#cli = cli;
     this.#removalRounds = options.isPodman ? PODMAN_REMOVAL_ROUNDS : 1;
     this.#name = projectName(options.runId);
     this.#folder = dirname(resolve(options.files[0] ?? ''));
     this.model = model;
     this.#declared = structuredClone(model.services);
+    this.#options = {
+      ...options,
+      nodes: options.nodes.length > 0 ? options.nodes : defaultNodes(model, options.setUpServices),
+    };
+    this.#caveats = findDifferences(model, options.allowOutside);
   }
 
   /** Reads the files, builds or pulls the images, and isolates the services and their mounts. */
   static async load(options: ProjectOptions): Promise<ComposeProject> {
-    const { files, nodes, runId, allowOutside } = options;
+    const { files, nodes, runId, allowOutside, setUpServices = [], signal } = options;
     const cli = await ComposeCli.find();
-    const name = projectName(runId);
-    const model = await readModel(
-      { run: (args) => cli.run(['--project-name', name, ...args]) },
-      files,
-      nodes,
-    );
-    const unknown = allowOutside.find((service) => !Object.hasOwn(model.services, service));
-    if (unknown !== undefined)
-      throw new ChaosError(
-        'bad_arguments',
-        `allowOutside: ${describeUnknown('service', unknown, Object.keys(model.services))}`,
-      );
-    const ownName = await ownProjectName(files, model.name === undefined ? undefined : cli);
+    const run = (args: readonly string[]): Promise<string> =>
+      cli.run(['--project-name', projectName(runId), ...args]);
+    const model = await readModel({ run }, files, nodes);
+    for (const [field, names] of Object.entries({ allowOutside, setUpServices })) {
+      const unknown = names.find((service) => !Object.hasOwn(model.services, service));
+      if (unknown !== undefined)
+        throw new ChaosError(
+          'bad_arguments',
+          `${field}: ${describeUnknown('service', unknown, Object.keys(model.services))}`,
+        );
+    }
+    const both = setUpServices.find((service) => nodes.includes(service));
+    if (both !== undefined)
+      throw new ChaosError('bad_arguments', `setUpServices: ${both} is a node, which must go on running`);
     const project = new ComposeProject(options, cli, model);
-    const onWithheld = (service: string, what: string): void =>
-      void project.#withheld.set(service, [...(project.#withheld.get(service) ?? []), what]);
-    const isolation = { nodes, allowOutside, onWithheld, labels: labelsOf(runId) };
-    project.notes.push(...isolateServices(model, isolation));
-    if (allowOutside.length > 0) project.notes.push(`${allowOutside.join(', ')} may reach outside the run`);
+    const abort = (): void => cli.abort();
+    signal?.addEventListener('abort', abort);
     try {
-      project.#helperImage = await helperImage();
-      await checkPublishedPorts(project.#helperImage);
-      project.#images = await prepareImages(model, (args, env) => project.#compose(name, model, args, env));
-      const { notes, folders } = isolateMounts(model, {
-        ...isolation,
-        projectFolder: project.#folder,
-        scratch: await project.#scratchPath(),
-        imageVolumes: (service) => Object.keys(project.imageOf(service).Volumes ?? {}),
-      });
-      project.notes.push(...notes);
-      project.#folders = folders;
-      project.#replicas = splitReplicas(model, nodes);
-      addAliases(model, project.#replicas, ownName);
+      await project.#isolate(await ownProjectName(files, model.name === undefined ? undefined : cli));
+      return project;
     } catch (error) {
       await project.#scratch?.remove();
       throw error;
+    } finally {
+      signal?.removeEventListener('abort', abort);
     }
-    return project;
+  }
+
+  async #isolate(ownName: string): Promise<void> {
+    const { model } = this;
+    const { nodes, runId, allowOutside } = this.#options;
+    const onWithheld = (service: string, what: string): void =>
+      void this.#withheld.set(service, [...(this.#withheld.get(service) ?? []), what]);
+    const isolation = { nodes, allowOutside, onWithheld, labels: labelsOf(runId) };
+    withholdUnknownSections(model);
+    this.notes.push(...isolateServices(model, isolation));
+    if (allowOutside.length > 0) this.notes.push(`${allowOutside.join(', ')} may reach outside the run`);
+    const scratch = await this.#scratchPath();
+    const images = prepareImages(model, {
+      ...this.#options,
+      project: ownName,
+      scratch,
+      onCaveat: (caveat) => this.#caveats.push(caveat),
+      compose: (args, env) => this.#compose(this.#name, model, args, env),
+    });
+    const helper = helperImage();
+    await settleAll([helper, images]);
+    [this.#helperImage, this.#images] = await Promise.all([helper, images]);
+    const { notes, folders } = isolateMounts(model, {
+      ...isolation,
+      projectFolder: this.#folder,
+      scratch,
+      imageVolumes: (service) => Object.keys(this.imageOf(service).Volumes ?? {}),
+    });
+    this.notes.push(...notes);
+    this.#folders = folders;
+    this.#replicas = splitReplicas(model, nodes);
+    addAliases(model, this.#replicas, ownName);
+  }
+
+  /** Undefined unless the file or the test says whether the service runs once. */
+  isSetUp(service: string): boolean | undefined {
+    return isDeclaredSetUp(this.replicaOf(service).service, this.#declared, this.#options.setUpServices);
   }
 
   /** The services of the model that are nodes: one for each replica. */
@@ -148,7 +184,7 @@ export class ComposeProject {
 
   /** Starts the holders, confines them, and then starts all services, each when those that it depends on are ready. */
   async up(signal: AbortSignal): Promise<void> {
-    const { runId, allowOutside } = this.#options;
+    const { runId, allowOutside, onWaiting } = this.#options;
     const start = async (name: string, model: ComposeModel): Promise<void> => {
       signal.throwIfAborted();
       await this.#compose(name, model, ['up', '--detach', '--no-build']).catch((cause: unknown) => {
@@ -157,14 +193,17 @@ export class ComposeProject {
         });
       });
     };
-    await checkMounts(this.model, this.#helperImage);
-    await this.#copyFolders(signal);
-    await start(`${this.#name}-holder`, holdersOf(this.model, this.#helperImage, labelsOf(runId)));
+    onWaiting?.('the networks and volumes');
+    await settleAll([
+      checkMounts(this.model, this.#helperImage).then(() => this.#copyFolders(signal)),
+      start(`${this.#name}-holder`, holdersOf(this.model, this.#helperImage, labelsOf(runId))),
+    ]);
     const holders = await this.holders();
     this.#confined = holders
       .map(({ id, service }) => ({ id, service: this.replicaOf(service).service }))
       .filter(({ service }) => !allowOutside.includes(service));
-    await confine(this.#confined, this.#subnets);
+    await settleAll([confine(this.#confined, this.#subnets), checkPublishedPorts(this.model, holders)]);
+    onWaiting?.(describeConditions(this.model));
     await start(this.#name, joinHolders(this.model, holders, this.#options.isPodman));
   }
 
@@ -196,13 +235,18 @@ export class ComposeProject {
     ).flat();
   }
 
-  /** What the services were kept from so far, as sentences with the remedy. */
-  async denials(): Promise<string[]> {
-    const withheld = [...this.#withheld].map(
-      ([service, what]) =>
-        `the service ${service} runs without ${what.join(', ')}, which could lead outside the run; ${howToAllow(service)}`,
-    );
-    return [...withheld, ...(await describeBlocked(this.#confined, this.#subnets))];
+  /** How the run differs from the user's project so far, with the remedies. */
+  async caveats(): Promise<Caveat[]> {
+    const withheld = [...this.#withheld].map(([service, what]): Caveat => ({
+      text: `the service ${service} runs without ${what.join(', ')}, which could lead outside the run; ${howToAllow(service)}`,
+      doubts: 'a violation',
+    }));
+    // Many programs look for updates or send statistics.
+    const blocked = (await describeBlocked(this.#confined, this.#subnets)).map((text): Caveat => ({
+      text,
+      doubts: 'nothing',
+    }));
+    return [...this.#caveats, ...withheld, ...blocked];
   }
 
   async containers(): Promise<ServiceContainer[]> {
@@ -251,6 +295,7 @@ export class ComposeProject {
   ): Promise<string> {
     const file = join(await this.#scratchPath(), 'compose.json');
     await writeFile(file, JSON.stringify(model, null, 1));
+    this.#options.signal?.throwIfAborted();
     return await this.#cli.run(
       ['--project-name', name, '--file', file, '--project-directory', this.#folder, ...args],
       env,
@@ -265,4 +310,20 @@ export class ComposeProject {
 
 function projectName(runId: string): string {
   return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
+}
+
+function defaultNodes({ services }: ComposeModel, setUps: readonly string[] | undefined): string[] {
+  return Object.entries(services)
+    .filter(([, service]) => service.network_mode === undefined && replicasOf(service) > 0)
+    .map(([name]) => name)
+    .filter((name) => !(isDeclaredSetUp(name, services, setUps) ?? isNamedLikeSetUp(name)));
+}
+
+/** What `up` waits for. */
+function describeConditions({ services }: ComposeModel): string {
+  const conditions = Object.values(services)
+    .flatMap((service) => Object.entries(dependenciesOf(service)))
+    .filter(([, { condition }]) => condition !== 'service_started')
+    .map(([name, { condition }]) => `${name} to ${condition === 'service_healthy' ? 'be healthy' : 'exit'}`);
+  return ['the services to start', ...new Set(conditions)].join(', ');
 }

@@ -50,9 +50,7 @@ export function isolateMounts(
   const volumes: Record<string, Volume> = {};
   for (const [key, volume] of Object.entries(model.volumes ?? {})) {
     const { external, driver_opts: given } = volume ?? {};
-    // Other options lead to a folder or a server that holds data.
-    const isInMemory = given?.['type'] === 'tmpfs' && !/(^|,)r?bind(,|$)/.test(given['o'] ?? '');
-    volumes[key] = { labels, ...(isInMemory ? { driver_opts: given } : {}) };
+    volumes[key] = { labels, ...(given && isInMemory(volume) && { driver_opts: given }) };
     if (external || given) notes['start empty'].add(`volume ${key}`);
   }
   const sources: string[] = [];
@@ -88,6 +86,7 @@ export function isolateMounts(
     const contents = folders.get(key)?.contents ?? selectContents(path, purposeOf(name, writers, options));
     if (contents.bytes > MAX_COPY_BYTES) {
       notes['are too large to copy, and read-only'].add(shown);
+      options.onWithheld(service, `the right to write to ${shown}`);
       return { ...mount, read_only: true };
     }
     notes[isEmpty(contents) ? 'start empty' : 'are copies'].add(shown);
@@ -155,6 +154,12 @@ export function isolateMounts(
     names.size === 0 ? [] : [`these mounts ${what}: ${listNames([...names])}`],
   );
   return { notes: sentences, folders: [...folders.values()] };
+}
+
+/** Other options lead to a folder or a server that holds data. */
+export function isInMemory(volume: Volume | null): boolean {
+  const { type, o = '' } = volume?.driver_opts ?? {};
+  return type === 'tmpfs' && !/(^|,)r?bind(,|$)/.test(o);
 }
 
 /** Compose mounts the `file` of a secret or a config, even if it is a socket. Returns the paths that were removed. */

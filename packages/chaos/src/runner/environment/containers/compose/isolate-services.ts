@@ -48,6 +48,8 @@ export function isolateServices(model: ComposeModel, options: ServiceOptions): s
     // Podman waits this long even when it removes a container by force.
     service['stop_grace_period'] = '0s';
     delete service.container_name;
+    // Compose has merged it into the labels.
+    delete service['label_file'];
     delete service.profiles;
     delete service.ports;
   }

@@ -2,7 +2,7 @@ import { ChaosError, messageOf } from '../../../../errors.ts';
 import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { settleAll } from '../../controls/network/settle-all.ts';
 import { howToAllow } from './allow-outside.ts';
-import type { ComposeModel, Service, ServiceContainer } from './compose-model.ts';
+import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from './compose-model.ts';
 import type { Subnet } from './create-networks.ts';
 import { egressScript, LIST_BLOCKED, readBlocked } from './egress-filter.ts';
 
@@ -19,10 +19,12 @@ const SHOWN_DESTINATIONS = 5;
 
 /** A project with a holder for each service that has networks, under the name of that service. */
 export function holdersOf(model: ComposeModel, image: string, labels: Record<string, string>): ComposeModel {
-  const holdersBefore = ({ depends_on: needed = [] }: Service = {}): string[] =>
-    (Array.isArray(needed) ? needed : Object.keys(needed)).flatMap((name) =>
+  const holdersBefore = (service?: Service): string[] =>
+    Object.keys(dependenciesOf(service)).flatMap((name) =>
       model.services[name]?.networks ? name : holdersBefore(model.services[name]),
     );
+  const hasFreeAddress = ({ networks = {} }: Service): boolean =>
+    Object.values(networks).some((one) => !one?.ipv4_address);
   const holderOf = (service: Service): Service => ({
     ...Object.fromEntries(Object.entries(service).filter(([field]) => NETWORK_FIELDS.includes(field))),
     image,
@@ -35,7 +37,9 @@ export function holdersOf(model: ComposeModel, image: string, labels: Record<str
     entrypoint: ['sh', '-c', 'sleep 2147483647 & wait'],
     links: (service.links ?? []).filter((link) => model.services[link.replace(/:.*/, '')]?.networks),
     // In another order, the engine could give the fixed address of a service to one that depends on it.
-    depends_on: [...new Set(holdersBefore(service))],
+    depends_on: Object.values(model.services).some(hasFreeAddress)
+      ? [...new Set(holdersBefore(service))]
+      : [],
     // Sockets in TIME_WAIT would keep a restarted server without SO_REUSEADDR from its port.
     sysctls: { 'net.ipv4.tcp_max_tw_buckets': '0', ...sysctlsOf(service, true) },
   });
@@ -55,20 +59,13 @@ export function joinHolders(
   const services = { ...model.services };
   for (const { service: name, id } of holders) {
     const service = services[name] ?? {};
-    const { depends_on: needed = [], links = [] } = service;
-    const started = [
-      ...links.map((link) => link.replace(/:.*/, '')),
-      ...(Array.isArray(needed) ? needed : []),
-    ];
+    const linked = (service.links ?? []).map((link) => link.replace(/:.*/, ''));
     services[name] = {
       ...Object.fromEntries(Object.entries(service).filter(([field]) => !NETWORK_FIELDS.includes(field))),
       ...(isPodman && { hostname: service['hostname'] ?? id.slice(0, 12) }),
       network_mode: `container:${id}`,
       sysctls: sysctlsOf(service, false),
-      depends_on: {
-        ...Object.fromEntries(started.map((other) => [other, { condition: 'service_started' }])),
-        ...(Array.isArray(needed) ? {} : needed),
-      },
+      depends_on: { ...dependenciesOf({ depends_on: linked }), ...dependenciesOf(service) },
     };
   }
   return { ...model, services, networks: {} };

@@ -3,16 +3,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { defineSystem } from '../../define-system.ts';
 import type { Environment } from '../../environment.ts';
-import { docker } from '../docker/docker-cli.ts';
+import { runIn } from '../../shell.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
 import { escapeDollars } from './compose-model.ts';
 import { leftoversOf } from './etcd-image.test.support.ts';
 import { helperImage } from './helper-image.ts';
-import { awaitOneShotServices } from './one-shot-services.ts';
 
 const listenOn = (port: number): string[] => [
   'perl',
@@ -73,34 +73,20 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       await expect(environment.start()).rejects.toThrow(/former exited with code 3.*\n.*no quorum/);
     });
 
-    it('that hang are an error if they are named like a set-up, and else a warning', async () => {
-      const id = await docker([
-        'run',
-        '-d',
-        '--network=none',
-        '--entrypoint=sleep',
-        await helperImage(),
-        '600',
-      ]);
-      const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
-      onTestFinished(async () => {
-        warnings.mockRestore();
-        await docker(['rm', '-f', id]);
+    it('that work without a port are not awaited, and their exits are reported', async () => {
+      const environment = await create({
+        'invoice-creator': ['perl', '-e', 'sleep 1 until -e "/end"; exit 7'],
       });
-      const awaitAs = (service: string): Promise<void> =>
-        awaitOneShotServices(
-          [{ service, id, declared: {}, holder: undefined }],
-          new AbortController().signal,
-          {
-            namedMs: 1,
-            otherMs: 1,
-          },
-        );
-      await expect(awaitAs('db-init')).rejects.toMatchObject({ code: 'environment_failed' });
-      await awaitAs('worker');
-      expect(warnings.mock.calls[0]?.[0]).toContain(
-        'the service worker has neither exited nor opened a port',
-      );
+      const exits: unknown[] = [];
+      environment.watchExits?.((exit) => exits.push(exit));
+      await environment.start();
+      expect(environment.caveats?.[0]?.text).toContain('taken for a worker');
+      await runIn(environment.serviceShell?.('invoice-creator', {}) ?? expect.unreachable(), [
+        'touch',
+        '/end',
+      ]);
+      await until('the exit', () => exits.length > 0);
+      expect(exits).toMatchObject([{ node: 'invoice-creator', exitCode: 7, isOfOtherService: true }]);
     });
   },
 );

@@ -1,17 +1,25 @@
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
 import type { ContainerState } from '../container-state.ts';
-import { awaitOneShotServices, describeLateExits } from './one-shot-services.ts';
+import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
 
-it.each<[string, number[], ContainerState['health'], RegExp]>([
-  ['init', [1, 0, 1], undefined, /^done$/],
-  ['init', [1, 3], undefined, /init has failed 2 times, last with code 3/],
-  ['init', [], 'healthy', /^warned$/],
-  ['worker', [], 'healthy', /^done$/],
-  ['worker', [1], undefined, /^warned$/],
+it.each<[string, boolean | undefined, number[], ContainerState['health'], RegExp]>([
+  ['init', undefined, [1, 0, 1], undefined, /^done$/],
+  [
+    'init',
+    undefined,
+    [1, 3],
+    undefined,
+    /^the service init was taken for a set-up.*failed 2 times, last with code 3/,
+  ],
+  ['init', true, [1, 3], undefined, /^ChaosError.*failed 2 times/],
+  ['init', undefined, [], 'healthy', /^the service init was taken for a set-up/],
+  ['init', false, [], undefined, /^done$/],
+  ['worker', undefined, [], 'healthy', /^done$/],
+  ['invoice-creator', undefined, [], undefined, /taken for a worker/],
 ])(
-  '%s with `restart: always`, the exit codes %j and the health %s ends in %s',
-  async (service, codes, health, expected) => {
+  '%s, declared a set-up: %s, with the exit codes %j and the health %s ends in %s',
+  async (service, isSetUp, codes, health, expected) => {
     const state = { runs: true, restarts: 0, health } as ContainerState;
     const first = [state];
     const engine = {
@@ -20,15 +28,13 @@ it.each<[string, number[], ContainerState['health'], RegExp]>([
       commandsOf: async () => ['python main.py'],
       listens: async () => false,
     };
-    const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    onTestFinished(() => warnings.mockRestore());
-    const outcome = await awaitOneShotServices(
-      [{ service, id: 'id', holder: 'holder', declared: { restart: 'always' } }],
+    const outcome = await awaitSetUp(
+      { service, isSetUp, id: 'id', holder: 'holder', declared: { restart: 'always' } },
       new AbortController().signal,
-      { namedMs: 0, otherMs: 0 },
+      { namedMs: 0, otherMs: 0, steadyMs: 0 },
       engine,
-    ).then(() => (warnings.mock.calls.length > 0 ? 'warned' : 'done'), String);
-    expect(outcome).toMatch(expected);
+    ).catch(String);
+    expect(outcome ?? 'done').toMatch(expected);
   },
 );
 

@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
-
 import { ChaosError, messageOf } from '../../../../errors.ts';
+import type { EnvironmentOptions } from '../../environment.ts';
 import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { ownedTag } from '../docker/image-tags.ts';
 import { builderSettings } from '../docker/image.ts';
 import type { ComposeModel, Service } from './compose-model.ts';
+import { planBuilds, type BuildOptions } from './plan-builds.ts';
 
 const PULL_TIMEOUT_MS = 600_000;
 
@@ -15,8 +15,13 @@ export interface ImageConfig {
   readonly Volumes?: Readonly<Record<string, unknown>> | null;
 }
 
-/** Runs a command of Compose on the model as it is now. */
-type Compose = (args: readonly string[], env: Readonly<Record<string, string>>) => Promise<unknown>;
+/** The values of `pull_policy` with which Compose may pull an image that is there. */
+const REFRESHING = /^(always|refresh|daily|weekly|every_)/;
+
+interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
+  /** Runs a command of Compose on the model as it is now. */
+  compose(args: readonly string[], env: Readonly<Record<string, string>>): Promise<unknown>;
+}
 
 /**
  * Builds or pulls the image of every service, and leaves no `build` in the model. Returns what they declare, by service. Throws
@@ -24,72 +29,78 @@ type Compose = (args: readonly string[], env: Readonly<Record<string, string>>) 
  */
 export async function prepareImages(
   model: ComposeModel,
-  compose: Compose,
+  options: ImageOptions,
 ): Promise<Map<string, ImageConfig>> {
-  const services = Object.entries(model.services);
-  const builders = nameBuilds(services);
-  for (const [image, name] of builders) {
-    // Removing this tag afterwards deletes the previous image, unless the build kept it or it has another tag.
-    const previous = ownedTag('seaworthy-compose');
-    await dockerQuietly(['tag', image, previous]);
-    await compose(['build', name], await builderSettings())
-      .catch((cause: unknown) => {
-        const text = `the image of the service ${name} cannot be built: ${messageOf(cause)}`;
-        throw new ChaosError('environment_unavailable', text, { cause });
-      })
-      .finally(() => dockerQuietly(['image', 'rm', previous]));
+  const built = new Set<string>();
+  for (const names of planBuilds(model, options)) {
+    const images = names.map((name) => model.services[name]?.image ?? '');
+    await build(names, images, options);
+    for (const image of images) built.add(image);
   }
-  const byImage = new Map<string | undefined, ImageConfig>();
-  const configs = new Map<string, ImageConfig>();
-  for (const [name, service] of services) {
-    const config = byImage.get(service.image) ?? (await inspectOrPull(name, service));
-    byImage.set(service.image, config);
-    configs.set(name, config);
+  const byImage = new Map<string, Promise<ImageConfig>>();
+  const configs = Object.entries(model.services).map(async ([name, service]) => {
+    const { image = '' } = service;
+    if (built.has(image)) service.pull_policy = 'never';
+    const config = byImage.get(image) ?? inspectOrPull(name, service, options);
+    byImage.set(image, config);
     delete service.build;
     delete service.pull_policy;
-  }
-  return configs;
+    return [name, await config] as const;
+  });
+  return new Map(await Promise.all(configs));
 }
 
-/**
- * Names each image after how it is built, so that the user's own tags stay as they are, and the next run finds the layers.
- * Returns one service for each image.
- */
-function nameBuilds(services: readonly [string, Service][]): Map<string, string> {
-  const builders = new Map<string, string>();
-  const renamed = new Map<string | undefined, string>();
-  for (const [name, service] of services) {
-    if (service.build === undefined) continue;
-    // These name places to which the result is written.
-    for (const field of ['tags', 'cache_to', 'x-bake']) Reflect.deleteProperty(service.build, field);
-    const hash = createHash('sha256').update(JSON.stringify([service.build, service.platform]));
-    const image = `seaworthy-compose:${hash.digest('hex').slice(0, 12)}`;
-    if (service.image !== undefined) renamed.set(withTag(service.image), image);
-    if (!builders.has(image)) builders.set(image, name);
-    service.image = image;
-  }
-  for (const [, service] of services) {
-    const image = renamed.get(withTag(service.image ?? ''));
-    if (image !== undefined) service.image = image;
-  }
-  return builders;
-}
-
-function withTag(image: string): string {
-  return /:[^/]*$/.test(image) ? image : `${image}:latest`;
-}
-
-async function inspectOrPull(name: string, service: Service): Promise<ImageConfig> {
-  const { image = '', platform, pull_policy: policy } = service;
-  const inspect = (): Promise<string> => docker(['image', 'inspect', '-f', '{{json .Config}}', '--', image]);
+async function build(
+  names: readonly string[],
+  images: readonly string[],
+  options: ImageOptions,
+): Promise<void> {
+  options.onWaiting?.(`the build of ${names.join(', ')}`);
+  // Removing these tags afterwards deletes the previous images, unless the build kept them or they have other tags.
+  const previous = images.map(() => ownedTag('seaworthy-compose'));
+  const [settings] = await Promise.all([
+    builderSettings(),
+    ...images.map((image, at) => dockerQuietly(['tag', image, previous[at] as string])),
+  ]);
   try {
-    const config = await inspect().catch(async () => {
-      if (policy === 'never') throw new Error('its pull_policy is never');
-      const flags = platform === undefined ? [] : ['--platform', platform];
-      await docker(['pull', '--quiet', ...flags, '--', image], { timeoutMs: PULL_TIMEOUT_MS });
-      return await inspect();
+    await options.compose(['build', ...names], settings);
+  } catch (cause) {
+    const text = `the image of the service ${names.join(' or ')} cannot be built: ${messageOf(cause)}`;
+    throw new ChaosError('environment_unavailable', text, { cause });
+  } finally {
+    await dockerQuietly(['image', 'rm', ...previous]);
+  }
+}
+
+async function inspectOrPull(
+  name: string,
+  { image = '', platform, pull_policy: policy = '' }: Service,
+  options: ImageOptions,
+): Promise<ImageConfig> {
+  const inspect = (): Promise<string> => docker(['image', 'inspect', '-f', '{{json .Config}}', '--', image]);
+  const pull = async (): Promise<string> => {
+    if (policy === 'never') throw new Error('its pull_policy is never');
+    options.onWaiting?.(`the pull of ${image}`);
+    const flags = platform === undefined ? [] : ['--platform', platform];
+    await docker(['pull', '--quiet', ...flags, '--', image], {
+      timeoutMs: PULL_TIMEOUT_MS,
+      signal: options.signal,
     });
-    return (JSON.parse(config) as ImageConfig | null) ?? {};
+    return await inspect();
+  };
+  const refresh = async (present: string): Promise<string> => {
+    try {
+      return REFRESHING.test(policy) ? await pull() : present;
+    } catch (error) {
+      options.onCaveat({
+        text: `the service ${name} runs the image ${image} that was there, despite its pull_policy: ${messageOf(error)}`,
+        doubts: 'nothing',
+      });
+      return present;
+    }
+  };
+  try {
+    return (JSON.parse(await inspect().then(refresh, pull)) as ImageConfig | null) ?? {};
   } catch (cause) {
     const text = `the image ${image} of the service ${name} is not there, and cannot be pulled: ${messageOf(cause)}`;
     throw new ChaosError('environment_unavailable', text, { cause });

@@ -4,7 +4,7 @@ import { parseDocument, visit } from 'yaml';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import type { ComposeCli } from './compose-cli.ts';
-import type { ComposeModel, Service } from './compose-model.ts';
+import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
 /** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
 export async function readModel(
@@ -57,7 +57,7 @@ function parseModel(text: string): Partial<ComposeModel> {
   return document.toJS({ maxAliasCount: -1 }) as Partial<ComposeModel>;
 }
 
-/** The wanted services, those without a profile or of an active one, and all that these depend on. */
+/** The wanted services, those without a profile or of an active one, and all that these require. */
 function selectServices(
   services: Readonly<Record<string, Service>>,
   wanted: readonly string[],
@@ -69,9 +69,11 @@ function selectServices(
       names.add(name);
   }
   // Iterating a set also visits what is added meanwhile.
-  for (const name of names) {
-    const needed = services[name]?.depends_on ?? [];
-    for (const other of Array.isArray(needed) ? needed : Object.keys(needed)) names.add(other);
-  }
-  return Object.fromEntries(Object.entries(services).filter(([name]) => names.has(name)));
+  for (const name of names)
+    for (const [other, { required = true }] of Object.entries(dependenciesOf(services[name])))
+      if (required) names.add(other);
+  const selected = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => names.has(name)));
+  for (const service of Object.values(services)) service.depends_on &&= selected(dependenciesOf(service));
+  return selected(services);
 }

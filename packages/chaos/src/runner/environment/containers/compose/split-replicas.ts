@@ -1,5 +1,5 @@
 import { ChaosError } from '../../../../errors.ts';
-import type { ComposeModel, Service } from './compose-model.ts';
+import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
 /** One of the containers of a service in the user's file. */
 export interface Replica {
@@ -35,13 +35,22 @@ export function splitReplicas({ services }: ComposeModel, nodes: readonly string
       throw new ChaosError('bad_arguments', text);
     });
     for (const [index, id] of ids.entries()) {
-      services[id] = structuredClone(service);
+      services[id] = index === 0 ? structuredClone(service) : laterReplica(service, ids[0] as string);
       replicas.set(id, { service: name, number: index + 1, count });
     }
     Reflect.deleteProperty(services, name);
     for (const other of Object.values(services)) redirect(other, name, ids);
   }
   return replicas;
+}
+
+/** Unless a step of `pre_start` is for each replica, it runs once, before any of them starts. */
+function laterReplica(service: Service, first: string): Service {
+  const copy = structuredClone(service);
+  if (copy.pre_start === undefined) return copy;
+  copy.pre_start = copy.pre_start.filter((step) => step.per_replica);
+  copy.depends_on = { ...dependenciesOf(copy), [first]: { condition: 'service_started' } };
+  return copy;
 }
 
 /** As in Compose, a service waits for all replicas of another, and shares namespaces and mounts with the first. */

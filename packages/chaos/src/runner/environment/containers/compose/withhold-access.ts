@@ -11,8 +11,8 @@ const CONFINED_FIELDS = new Set([
   ...NETWORK_FIELDS,
   ...words(`attach blkio_config build cap_drop command configs container_name cpu_count cpu_percent cpu_period
     cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset depends_on deploy develop entrypoint env_file
-    environment group_add healthcheck image init isolation labels logging mem_limit mem_reservation mem_swappiness
-    memswap_limit oom_kill_disable oom_score_adj pids_limit platform post_start pre_stop profiles pull_policy
+    environment group_add healthcheck image init isolation label_file labels logging mem_limit mem_reservation mem_swappiness
+    memswap_limit oom_kill_disable oom_score_adj pids_limit platform post_start pre_start pre_stop profiles pull_policy
     pull_refresh_after read_only restart runtime scale secrets shm_size stdin_open stop_grace_period stop_signal
     storage_opt sysctls tmpfs tty ulimits user volumes volumes_from working_dir`),
 ]);
@@ -31,6 +31,20 @@ const CONFINED_VALUES = new Map<string, RegExp>([
   ['security_opt', /^(no-new-privileges|seccomp|apparmor|label)\b/],
 ]);
 
+/** The remaining fields of the specification. Without them a service can do less, but nothing else. */
+const ACCESS_FIELDS =
+  words(`annotations cgroup_parent credential_spec device_cgroup_rules devices external_links gpus models
+  privileged provider use_api_socket`);
+
+export function isKnownField(field: string): boolean {
+  return (
+    CONFINED_FIELDS.has(field) ||
+    CONFINED_VALUES.has(field) ||
+    ACCESS_FIELDS.includes(field) ||
+    field.startsWith('x-')
+  );
+}
+
 /** Removes the settings with which a service could act outside its container, and returns their names. */
 export function withholdAccess(service: Service): string[] {
   const withheld: string[] = [];
@@ -44,7 +58,11 @@ export function withholdAccess(service: Service): string[] {
     if (open.length < values.length) service[field] = values.filter((value) => !open.includes(value));
     else Reflect.deleteProperty(service, field);
   }
-  for (const hook of [...(service.post_start ?? []), ...(service.pre_stop ?? [])]) {
+  for (const hook of [
+    ...(service.pre_start ?? []),
+    ...(service.post_start ?? []),
+    ...(service.pre_stop ?? []),
+  ]) {
     if (hook.privileged) withheld.push('the privileges of a hook');
     delete hook.privileged;
   }

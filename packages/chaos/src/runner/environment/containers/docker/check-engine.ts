@@ -31,20 +31,22 @@ const checked = new Set<string | undefined>();
  * reaches it at the free `hostPort`. Access to the engine's socket does not imply that.
  */
 export async function checkEngine(image: string, hostPort: number): Promise<void> {
-  await checkPorts((runId) =>
-    probe(runId, image, hostPort).catch((cause: unknown) => {
-      const reason = messageOf(cause).replace(/\s*\n\s*/g, ' ');
-      const message = `the engine cannot run Node.js in the image ${image} (${reason})`;
-      throw new ChaosError('environment_unavailable', message, { cause });
-    }),
+  await checkPorts(() =>
+    inProbeRun((runId) =>
+      probe(runId, image, hostPort).catch((cause: unknown) => {
+        const reason = messageOf(cause).replace(/\s*\n\s*/g, ' ');
+        const message = `the engine cannot run Node.js in the image ${image} (${reason})`;
+        throw new ChaosError('environment_unavailable', message, { cause });
+      }),
+    ),
   );
 }
 
 /** Throws `environment_unavailable` unless `reaches` gets through to a port that it has published. Asks once for each engine. */
-export async function checkPorts(reaches: (runId: string) => Promise<boolean>): Promise<void> {
+export async function checkPorts(reaches: () => Promise<boolean>): Promise<void> {
   const engine = process.env['DOCKER_HOST'];
   if (checked.has(engine)) return;
-  if (!(await inProbeRun(reaches)))
+  if (!(await reaches()))
     throw new ChaosError(
       'environment_unavailable',
       "the ports that the Docker engine publishes cannot be reached at 127.0.0.1 from here (to use containers, run on the engine's machine; a dev container needs --network=host or an engine of its own)",

@@ -3,11 +3,12 @@ import { appendFile } from 'node:fs/promises';
 import { ChaosError } from '../../../../errors.ts';
 import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
 import { emptiedLine } from '../../emptied.ts';
-import type { WipeResult, ProcessStatus, ProcessCount } from '../../environment.ts';
+import type { ProcessCount, ProcessStatus, Shutdown, WipeResult } from '../../environment.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { nodeActions } from '../../node-actions.ts';
 import { LOCAL_SHELL, type NodeHost } from '../../shell.ts';
+import { stopSettingsOf, type StopSettings } from '../../stop-settings.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
 import { Container } from '../container.ts';
 import { Agent } from './agent.ts';
@@ -30,6 +31,8 @@ export interface ContainerPlan {
   readonly runId: string;
   readonly image: string;
   readonly isPodman: boolean;
+  /** Default: that of the image. */
+  readonly stopSignal: string | undefined;
   readonly spec: ContainerSpec;
   readonly command: NodeCommand;
   /** The port of this computer at which clients reach it. */
@@ -149,6 +152,7 @@ export class ContainerNode {
       ...[...this.#plan.hosts].flatMap(([host, at]) => ['--add-host', `${host}:${at}`]),
       ...variables.flatMap(([key, value]) => ['--env', `${key}=${value}`]),
       ...(spec.folder === undefined ? [] : ['--volume', `${spec.folder.here}:${spec.folder.there}:ro`]),
+      ...(this.#plan.stopSignal === undefined ? [] : ['--stop-signal', this.#plan.stopSignal]),
       ...more,
       ...['--entrypoint', program, image, ...args],
     ]);
@@ -204,6 +208,14 @@ export class ContainerNode {
     await this.#plan.disks.thaw(this.id);
     await this.#detach();
     if (!(await this.container.kill())) await this.container.exits.update();
+  }
+
+  async shutDown(system: Partial<StopSettings>, signal?: AbortSignal): Promise<Shutdown> {
+    if (!this.#isStarted) return { wasKilled: false };
+    this.#isStarted = false;
+    await this.#detach();
+    await this.container.exits.update();
+    return await this.container.stop(stopSettingsOf(system).stopGraceMs, signal);
   }
 
   /** Prepares for the end of the container. */

@@ -10,15 +10,18 @@ export interface DockerCallOptions {
   /** Default 30,000. */
   readonly timeoutMs?: number;
   readonly env?: Readonly<Record<string, string>>;
+  /** Kills the command. */
+  readonly signal?: AbortSignal | undefined;
   /** Whether the result includes standard error. */
   readonly both?: boolean;
 }
 
 /** Runs the docker command and returns its output. Throws `environment_failed` with its error message. */
 export async function docker(args: readonly string[], options: DockerCallOptions = {}): Promise<string> {
-  const { timeoutMs = 30_000, env = {}, both = false } = options;
+  const { timeoutMs = 30_000, env = {}, both = false, signal } = options;
   const { stdout, stderr, failure, error } = await runCommand(['docker', ...args], {
     timeoutMs,
+    signal,
     env: { ...process.env, ...env },
     // Ctrl-C ends a build or a wait at once.
     detached: false,

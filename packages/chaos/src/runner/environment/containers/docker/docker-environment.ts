@@ -24,16 +24,17 @@ import type {
   Capability,
   ClockReading,
   ClockSetting,
-  NodePool,
-  WipeResult,
   Environment,
   EnvironmentOptions,
-  ProcessStatus,
   FaultClass,
   Link,
   NodeAddress,
+  NodePool,
   ProcessCount,
+  ProcessStatus,
   Route,
+  Shutdown,
+  WipeResult,
 } from '../../environment.ts';
 import { freePorts } from '../../free-ports.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
@@ -70,7 +71,7 @@ export async function createDockerEnvironment(
     throw new ChaosError('environment_unavailable', `${system.name} has no \`container\` specification`);
   }
   const version = await engineVersion(ENGINE_MS);
-  const image = await prepareImage(system.container.image);
+  const image = await prepareImage(system.container.image, options.signal);
   try {
     // An engine in a virtual machine frees a port late, so the check has one of its own.
     const ports = await freePorts(options.nodes.length + 1, [], options.firstPort);
@@ -216,6 +217,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
 
   async kill(node: string): Promise<void> {
     await this.#enqueue(node, (container) => container.kill());
+  }
+
+  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+    return await this.#enqueue(node, (container) => container.shutDown(this.system, signal));
   }
 
   async restart(node: string): Promise<void> {
@@ -380,6 +385,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     const { id, hostPort } = slot;
     const others = this.#slots.filter((other) => other.id !== id);
     return new ContainerNode({
+      stopSignal: this.system.stopSignal,
       id,
       runId,
       hostPort,

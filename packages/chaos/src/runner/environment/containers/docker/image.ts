@@ -18,7 +18,7 @@ const heldTags = new Map<string, () => void>();
  * SEAWORTHY_BASE_IMAGE, else one that was made offline, else what the Dockerfile says. A built image has a tag of
  * its own, which no other run moves or removes, until {@link releaseImage} or the end of this process.
  */
-export async function prepareImage(image: ContainerImage): Promise<string> {
+export async function prepareImage(image: ContainerImage, signal?: AbortSignal): Promise<string> {
   if ('name' in image) return image.name;
   const base = await baseImage();
   const from = base === undefined ? [] : ['--build-arg', `BASE_IMAGE=${base}`];
@@ -28,6 +28,7 @@ export async function prepareImage(image: ContainerImage): Promise<string> {
   try {
     await docker(['build', '-q', '--force-rm', '-t', tag, ...recipe], {
       timeoutMs: BUILD_TIMEOUT_MS,
+      signal,
       env: await builderSettings(),
     });
     await keepAsCache(repository, recipe, tag);

@@ -1,0 +1,22 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { Worker } from 'bullmq';
+
+import { db, log, redis } from './connections.mjs';
+
+/** Stands for the call of a mail service. */
+const sendReceipt = () => delay(200);
+
+async function charge(job) {
+  const id = crypto.randomUUID();
+  await db.query('INSERT INTO charges VALUES ($1, $2) ON CONFLICT DO NOTHING', [id, job.data.order]);
+  await sendReceipt();
+}
+
+const stalls = { lockDuration: 4000, stalledInterval: 2000, maxStalledCount: 1000 };
+const worker = new Worker('orders', charge, { connection: redis, concurrency: 20, ...stalls }).on(
+  'error',
+  log,
+);
+
+process.on('SIGTERM', () => worker.close().finally(() => process.exit()));

@@ -1,0 +1,32 @@
+import { defineTest } from '@seaworthy/chaos/runner';
+
+const workload = {
+  name: 'orders',
+  generator: ({ unique }) => ({ f: 'order', value: unique() }),
+  final: { f: 'read' },
+  checker(operations) {
+    const charges = operations.find(({ final, type }) => final && type === 'ok').result;
+    const count = ({ value }) => charges.filter((order) => order === value).length;
+    return operations
+      .filter((one) => one.f === 'order' && one.type === 'ok' && count(one) !== 1)
+      .map((one) => ({ sentence: `order ${one.value} was charged ${count(one)} times.`, operations: [one] }));
+  },
+};
+
+const client = ({ url }) => ({
+  async invoke({ f, value }, signal) {
+    const [method, path] = f === 'order' ? ['PUT', `/orders/${value}`] : ['GET', '/charges'];
+    const response = await fetch(url + path, { method, signal });
+    if (!response.ok) throw new Error(await response.text());
+    return { type: 'ok', value: await response.json() };
+  },
+});
+
+export default defineTest({
+  compose: 'compose.yml',
+  nodes: { api: ['api'], worker: ['worker'], queue: ['queue'], db: ['db'] },
+  clientRoles: ['api'],
+  workload,
+  client,
+  rate: 20,
+});

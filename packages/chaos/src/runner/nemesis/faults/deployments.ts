@@ -1,0 +1,91 @@
+// What a deployment does to a node: it gets its stop signal, and its grace period in which to finish its work.
+import { ChaosError } from '../../../errors.ts';
+import { formatDuration } from '../../../util/temporal.ts';
+import type { Fault, FaultContext, FaultState, TargetPlan } from '../fault.ts';
+import type { Evidence } from '../injection.ts';
+import { awaitAnswers, orderNodes, refuseIfEnded } from '../nodes.ts';
+import { ProcessWatch } from '../process-fault.ts';
+import { shuffle } from '../shuffle.ts';
+
+/** Between the first answer of a restarted node and the stop of the next. */
+const READY_MS = 1000;
+
+interface DeploymentState extends FaultState {
+  readonly seen: Evidence[];
+  down?: string | undefined;
+}
+
+const DEPLOYMENT = {
+  colour: '#5b7f3a',
+  // The grace periods are the system's own.
+  timeoutMs: 3_600_000,
+  unsupported: (environment) => {
+    if (environment.name === 'local' && process.platform === 'win32')
+      return 'Windows has no signal that asks a process to stop';
+    return environment.shutDown === undefined ? 'this environment cannot stop a node gracefully' : undefined;
+  },
+  evidence: ({ seen }): Evidence =>
+    seen.find(({ status }) => status !== 'installed') ?? {
+      status: 'installed',
+      evidence: seen.map(({ evidence }) => evidence).join('; '),
+      measured: { stops: seen.length, killed: seen.filter(({ measured }) => measured['wasKilled']).length },
+    },
+  stop: async ({ down }, { environment }) => {
+    if (down !== undefined) await environment.restart(down);
+  },
+} satisfies Partial<Fault<object, DeploymentState>>;
+
+export const gracefulStop: Fault<TargetPlan, DeploymentState> = {
+  ...DEPLOYMENT,
+  name: 'graceful-stop',
+  effects: ['shuts-down'],
+  occupies: ['process'],
+  plan: (context) => ({ target: context.target(0.5) }),
+  prepare: async ({ target }, context) => {
+    const { node, note } = await context.choose(target);
+    return { nodes: [node], description: `${node} stopped gracefully${note}`, seen: [] };
+  },
+  start: (state, context) => shutDown(state.nodes[0] as string, state, context),
+};
+
+export const rollingRestart: Fault<{ readonly order: readonly string[] }, DeploymentState> = {
+  ...DEPLOYMENT,
+  name: 'rolling-restart',
+  effects: ['restarts', 'restarts-in-turn'],
+  occupies: ['*'],
+  isSlow: true,
+  plan: ({ nodes, random }) => ({ order: shuffle(nodes, random) }),
+  prepare: async ({ order }, { environment }) => {
+    const nodes = orderNodes(order, environment);
+    await Promise.all(nodes.map((node) => refuseIfEnded(environment, node)));
+    return { nodes, description: `a rolling restart of ${nodes.join(', ')}`, seen: [] };
+  },
+  start: async (state, context) => {
+    for (const node of state.nodes) {
+      await shutDown(node, state, context);
+      await context.environment.restart(node);
+      state.down = undefined;
+      // As a deployment does, it halts at a node that does not come back.
+      const silence = await awaitAnswers(context, [node]);
+      if (silence !== undefined) throw new ChaosError('environment_failed', `it was halted: ${silence}`);
+      await context.wait(READY_MS);
+      if (context.signal.aborted) return;
+    }
+  },
+};
+
+async function shutDown(node: string, state: DeploymentState, context: FaultContext): Promise<void> {
+  const watch = new ProcessWatch(context.environment, node, 'kill');
+  try {
+    await watch.lookBefore();
+    context.begins();
+    state.down = node;
+    const begin = performance.now();
+    const { wasKilled = true } = (await context.environment.shutDown?.(node, context.signal)) ?? {};
+    const evidence = `${node} ${wasKilled ? 'had to be killed' : 'exited'} ${formatDuration(performance.now() - begin)} after its stop signal`;
+    await watch.lookAtStart();
+    state.seen.push({ ...(await watch.evidence()), evidence, measured: { wasKilled } });
+  } finally {
+    watch.close();
+  }
+}

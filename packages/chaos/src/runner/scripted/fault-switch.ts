@@ -1,0 +1,100 @@
+import { SeededRandom } from '@seaworthy/core';
+
+import { ChaosError } from '../../errors.ts';
+import { pauseFor } from '../../util/pause-for.ts';
+import type { Environment } from '../environment/environment.ts';
+import { callFault, findUnsupported } from '../nemesis/call-fault.ts';
+import { Cuts } from '../nemesis/cuts.ts';
+import type { Fault, FaultContext, FaultState } from '../nemesis/fault.ts';
+import { chooseNode, idsOf } from '../nemesis/nodes.ts';
+import { isOfNetwork, mayOverlap, mayRestart } from '../nemesis/occupancy.ts';
+import { decide } from '../nemesis/timetable.ts';
+
+/** A fault in force. */
+export interface Injection {
+  readonly fault: Fault;
+  readonly state: FaultState;
+  readonly context: FaultContext;
+}
+
+/** Starts and stops faults on request. The test asserts their effects itself, so no evidence is gathered. */
+export class FaultSwitch {
+  readonly active = new Set<Injection>();
+  readonly #environment: Environment;
+  readonly #signal: AbortSignal;
+  #count = 0;
+
+  constructor(environment: Environment, signal: AbortSignal) {
+    this.#environment = environment;
+    this.#signal = signal;
+  }
+
+  /** Starts all of these, or none. */
+  async start(faults: readonly Fault[]): Promise<Injection[]> {
+    const injections: Injection[] = [];
+    for (const fault of faults) injections.push(await this.#prepare(fault));
+    try {
+      for (const injection of injections) {
+        const { fault, state, context } = injection;
+        this.active.add(injection);
+        await callFault(fault, 'start', undefined, () => fault.start(state, context));
+      }
+      return injections;
+    } catch (error) {
+      await this.stop(injections).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Stops those that are active, the last first. Returns the nodes that should now answer again. */
+  async stop(injections: readonly Injection[]): Promise<string[]> {
+    const cuts = Cuts.of(this.#environment);
+    const restarted: string[] = [];
+    for (const injection of injections.filter((one) => this.active.has(one)).reverse()) {
+      const { fault, state, context } = injection;
+      await callFault(fault, 'stop', undefined, () => fault.stop(state, context));
+      this.active.delete(injection);
+      if (!mayRestart(fault)) continue;
+      restarted.push(...state.nodes);
+      if (cuts.any) await cuts.apply();
+    }
+    return restarted;
+  }
+
+  async #prepare(fault: Fault): Promise<Injection> {
+    const [environment, signal] = [this.#environment, this.#signal];
+    const { name, minNodes = 1 } = fault;
+    const obstacle =
+      environment.nodes.length < minNodes
+        ? `it needs at least ${minNodes} nodes`
+        : (await findUnsupported([fault], environment, undefined)).get(name);
+    if (obstacle !== undefined)
+      throw new ChaosError('fault_unsupported', `cannot inject ${name}: ${obstacle}`);
+    const context: FaultContext = {
+      id: `f${++this.#count}`,
+      environment,
+      signal,
+      begins: () => undefined,
+      choose: (target) => chooseNode(environment, target),
+      overlapped: () => this.active.size > 1,
+      wait: (milliseconds) => pauseFor(milliseconds, signal),
+    };
+    // A fixed seed, so that a test gets the same parameters every time.
+    const drawn = decide(
+      { fault },
+      { ...environment.system, nodes: idsOf(environment) },
+      new SeededRandom(1),
+    );
+    const plan = fault.adapt?.(drawn, environment) ?? drawn;
+    const state = await callFault(fault, 'prepare', undefined, () => fault.prepare(plan, context));
+    for (const other of this.active) {
+      const shared = other.state.nodes.find((node) => state.nodes.includes(node));
+      if (shared !== undefined && ![fault, other.fault].some(isOfNetwork) && !mayOverlap(fault, other.fault))
+        throw new ChaosError(
+          'fault_refused',
+          `cannot inject ${name}: heal the ${other.fault.name} of ${shared} first`,
+        );
+    }
+    return { fault, state, context };
+  }
+}

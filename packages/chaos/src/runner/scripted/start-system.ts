@@ -1,0 +1,216 @@
+// Faults in an ordinary test: the environments and the faults of a run, without its workload, plan and verdict.
+import { randomBytes } from 'node:crypto';
+import { mkdir } from 'node:fs/promises';
+import { resolve } from 'node:path';
+
+import { z } from 'zod';
+
+import { ChaosError } from '../../errors.ts';
+import { definedOf } from '../../util/defined-of.ts';
+import { poll } from '../../util/retry.ts';
+import { formatDuration } from '../../util/temporal.ts';
+import { ClientNetwork } from '../clients/network/client-network.ts';
+import type { Environment, Facility } from '../environment/environment.ts';
+import { temporaryFolder, type TemporaryFolder } from '../environment/process/cleanup/temporary-folder.ts';
+import type { ListedFault } from '../nemesis/define-fault.ts';
+import { findRoles, idsOf } from '../nemesis/nodes.ts';
+import { selectFaults } from '../nemesis/select-faults.ts';
+import { awaitNodes } from '../run/await-nodes.ts';
+import { awaitStart } from '../run/await-start.ts';
+import { CallGuard } from '../run/call-guard.ts';
+import { formCluster } from '../run/form-cluster.ts';
+import { guardEnvironment } from '../run/guard-environment.ts';
+import { readRoles } from '../test-file/roles.ts';
+import { parsePlacement, type PlacementField, type TestDefinition } from '../test-file/test-definition.ts';
+import { FaultSwitch, type Injection } from './fault-switch.ts';
+import { aimFault, faultOf, nodesNamed, type FaultTarget } from './aim-fault.ts';
+import { place } from '../test-file/place.ts';
+import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
+
+const CALL_TIMEOUT_MS = 60_000;
+
+/** The fields of a test that say what runs, and where. With `compose`, `nodes` defaults to all services but the set-ups. */
+export interface StartOptions<Port extends string = string> extends Pick<
+  TestDefinition<Port>,
+  PlacementField
+> {
+  /** The faults of disks, clocks and clients that the test will inject. These must be set up before the nodes start. */
+  readonly prepare?: readonly (string | ListedFault)[];
+  /** A folder in whose `logs/` the output of the nodes is kept. Default: a temporary one, which `stop` removes. */
+  readonly directory?: string;
+}
+
+export interface InjectedFault extends AsyncDisposable {
+  /** Resolves when the fault is undone, and its nodes answer again. Further calls do nothing. */
+  heal(): Promise<void>;
+}
+
+/** A system that runs for a test. Its methods fail with a `ChaosError`. */
+export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
+  /** Where the test reaches the nodes. The addresses survive every fault. */
+  readonly nodes: readonly Endpoint<Port>[];
+  /** The node of this name, or the first of this service or role. */
+  node(name: string): Endpoint<Port>;
+  /** Resolves when the fault is in force. A fault such as `kill-all` needs no target. */
+  inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
+  /** Heals all faults. */
+  heal(): Promise<void>;
+  /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
+  stop(): Promise<void>;
+}
+
+/** Starts a system or a compose file, and resolves when its nodes answer. */
+export async function startSystem<Port extends string = string>(
+  options: StartOptions<Port>,
+): Promise<RunningSystem<Port>> {
+  expectRealTimers();
+  const more = { prepare: z.array(z.unknown()).optional(), directory: z.string().min(1).optional() };
+  const placement = parsePlacement('startSystem', options, more);
+  const { compose, nodes = compose === undefined ? undefined : [], startTimeoutMs = 30_000 } = placement;
+  const roles = readRoles({ ...placement, ...definedOf({ nodes }) }, { needsClientRoles: false });
+  const { makeEnvironment } = place(placement, roles);
+  const facilities = selectFaults(options.prepare ?? [], []).faults.flatMap(
+    (fault) => fault.facilities ?? [],
+  );
+  const temporary = options.directory === undefined ? await temporaryFolder('seaworthy-system-') : undefined;
+  const directory = resolve(temporary?.path ?? options.directory ?? '');
+  let system: ScriptedSystem | undefined;
+  try {
+    await mkdir(directory, { recursive: true });
+    const runId = randomBytes(4).toString('hex');
+    const environment = await makeEnvironment({
+      nodes: roles.nodes,
+      runId,
+      directory,
+      facilities,
+      keepData: false,
+    });
+    system = new ScriptedSystem(environment, { facilities, startTimeoutMs, temporary });
+    await system.start();
+    return system;
+  } catch (error) {
+    // The first failure is the one to report.
+    await (system?.stop() ?? temporary?.remove())?.catch(() => undefined);
+    throw error;
+  }
+}
+
+interface Settings {
+  readonly facilities: readonly Facility[];
+  readonly startTimeoutMs: number;
+  readonly temporary: TemporaryFolder | undefined;
+}
+
+class ScriptedSystem implements RunningSystem {
+  readonly #settings: Settings;
+  readonly #guard = new CallGuard();
+  readonly #environment: Environment;
+  readonly #network: ClientNetwork;
+  readonly #faults: FaultSwitch;
+  readonly #stopped = new AbortController();
+  #queue: Promise<unknown> = Promise.resolve();
+  #stopping: Promise<void> | undefined;
+
+  constructor(environment: Environment, settings: Settings) {
+    this.#settings = settings;
+    this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS);
+    this.#network = new ClientNetwork(this.#environment, settings.facilities.includes('clients'));
+    this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
+  }
+
+  get nodes(): Endpoint[] {
+    const routed = this.#network.nodes;
+    return this.#environment.nodes.map((node) => endpointOf(routed.find(({ id }) => id === node.id) ?? node));
+  }
+
+  async start(): Promise<void> {
+    const [environment, { startTimeoutMs }, { signal }] = [this.#environment, this.#settings, this.#stopped];
+    await environment.start();
+    await this.#network.open();
+    await formCluster(environment, startTimeoutMs, signal);
+    await awaitStart(environment, startTimeoutMs, [this.#guard.misuse]);
+    this.#guard.misuse.throwIfAborted();
+    await this.#awaitAnswers(idsOf(environment));
+    const isLed = async (): Promise<boolean> =>
+      environment.system.leadership === 'none' || (await findRoles(environment)).leader !== undefined;
+    if (!(await poll(isLed, { timeoutMs: startTimeoutMs, intervalMs: 100 })))
+      throw new ChaosError('no_leader', `no node became the leader within ${formatDuration(startTimeoutMs)}`);
+    await environment.disks?.sync();
+  }
+
+  node(name: string): Endpoint {
+    const [first] = nodesNamed(this.#environment, name);
+    return this.nodes.find(({ id }) => id === first) as Endpoint;
+  }
+
+  async inject(given: string | ListedFault, target?: FaultTarget): Promise<InjectedFault> {
+    const fault = faultOf(given);
+    const aimed = aimFault(fault, target, this.#environment);
+    if (fault.facilities?.some((facility) => !this.#settings.facilities.includes(facility)) === true)
+      throw new ChaosError(
+        'fault_unsupported',
+        `${fault.name} must be set up before the start: list it in the option prepare`,
+      );
+    const injections = await this.#inTurn(() => {
+      this.#stopped.signal.throwIfAborted();
+      return this.#faults.start(aimed);
+    });
+    const heal = (): Promise<void> => this.#heal(() => injections);
+    return { heal, [Symbol.asyncDispose]: heal };
+  }
+
+  heal(): Promise<void> {
+    return this.#heal(() => [...this.#faults.active]);
+  }
+
+  stop(): Promise<void> {
+    this.#stopped.abort(new ChaosError('interrupted', 'the system was stopped'));
+    return (this.#stopping ??= this.#queue.then(() => this.#stop()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #heal(select: () => readonly Injection[]): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.#stopped.signal.aborted) await this.#awaitAnswers(await this.#faults.stop(select()));
+    });
+  }
+
+  async #stop(): Promise<void> {
+    try {
+      // A fault may have timers, or have changed something outside the environment.
+      await this.#faults.stop([...this.#faults.active]).catch(() => undefined);
+      await this.#network.close().finally(() => this.#environment.stop());
+    } finally {
+      this.#guard.close();
+      await this.#settings.temporary?.remove();
+    }
+  }
+
+  async #awaitAnswers(ids: readonly string[]): Promise<void> {
+    const nodes = this.#environment.nodes.filter(({ id }) => ids.includes(id));
+    const [absent] = await awaitNodes(
+      this.#environment,
+      this.#settings.startTimeoutMs,
+      this.#stopped.signal,
+      nodes,
+    );
+    if (absent !== undefined)
+      throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}`);
+  }
+
+  async #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
+    expectRealTimers();
+    const done = this.#queue.then(act);
+    this.#queue = done.catch(() => undefined);
+    return await done;
+  }
+}
+
+/** A poll would wait for ever. The fake timers of Vitest and Sinon mark their functions so. */
+function expectRealTimers(): void {
+  if ('clock' in setTimeout)
+    throw new ChaosError('bad_test', 'faults need real timers: turn the fake ones off for this call');
+}
