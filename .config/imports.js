@@ -89,6 +89,7 @@ export const LAYERS = {
     'simulator/machine',
     'simulator/engine',
     'runner/index.ts',
+    'runner/scripted',
     'runner/test-file',
     'runner/run',
     'runner/report',

@@ -86,6 +86,9 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     throw new ChaosError('bad_arguments', '--compose: requires --client and --workload, or a test file');
   return {
     ...(Object.keys(place).length > 0 ? placeless : base),
+    // In a workspace, npx changes the working directory.
+    ...(Object.keys(place).length === 0 &&
+      definedOf({ compose: base.compose && [base.compose].flat().map(findPath) })),
     ...place,
     client,
     workload,

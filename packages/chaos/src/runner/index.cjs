@@ -1,4 +1,5 @@
 'use strict';
+/* global __filename */
 // For loaders that cannot `require` an ES module, such as Jest's. The runner is loaded outside their sandbox, since it needs
 // the real process to clean up at its exit, and real timers.
 const real = require('node:vm').runInThisContext('process');

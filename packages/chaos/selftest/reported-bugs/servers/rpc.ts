@@ -41,7 +41,7 @@ export function serve({ host, port }: Address, handlers: Handlers): void {
   });
   server.on('error', (error) => {
     // After an immediate restart the port may still be taken.
-    console.error(error.message);
+    process.stderr.write(`${error.message}\n`);
     if (!server.listening) setTimeout(() => server.listen(port, host), 200);
   });
   server.listen(port, host);

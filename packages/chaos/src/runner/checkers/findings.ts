@@ -24,7 +24,12 @@ export class Findings {
   }
 
   violation(kind: string, violation: CheckerViolation): void {
-    if (this.count(kind) <= KEPT) this.#violations.push(violation);
+    if (this.count(kind) <= KEPT) return void this.#violations.push(violation);
+    // The final reads find losses in any order, and the earliest one dates the run's first violation.
+    const { at = Infinity } = violation;
+    const dated = this.#violations.flatMap((one) => one.at ?? []);
+    if (dated.length > 0 && at < Math.min(...dated))
+      this.#violations[this.#violations.findIndex((one) => one.at === Math.max(...dated))] = violation;
   }
 
   /** Counts an anomaly that the isolation level allows, and keeps the first of its kind. */

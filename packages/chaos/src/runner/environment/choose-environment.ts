@@ -65,6 +65,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     facilities: true,
     onWaiting: true,
     signal: true,
+    startTimeoutMs: true,
     diskMegabytes: true,
   });
   const { system } = options;

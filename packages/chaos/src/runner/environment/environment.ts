@@ -178,6 +178,8 @@ export interface EnvironmentOptions {
   readonly onWaiting?: (what: string) => void;
   /** Ends the building and pulling of images. */
   readonly signal?: AbortSignal | undefined;
+  /** How long the nodes may take to listen. */
+  readonly startTimeoutMs?: number;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
@@ -247,6 +249,8 @@ export interface Environment {
   watchExits?(listener: (exit: NodeExit) => void): void;
   /** Whether the node listens on its first port. Needed for a system without `status`. */
   listens?(node: string): Promise<boolean>;
+  /** @internal False while a health check that the user has declared for the node does not pass. */
+  isHealthy?(node: string): Promise<boolean>;
   /** For a test's own faults: runs programs where the node runs. */
   actions?(node: string): NodeActions;
   /** Runs programs with these variables in a service of a compose file. Throws `bad_arguments` unless the service runs. */

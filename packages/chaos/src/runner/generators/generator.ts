@@ -27,6 +27,8 @@ export interface GeneratorContext {
         readonly kills: number;
         /** Whether a further fault is being injected, which may be in force already. */
         readonly isInjecting: boolean;
+        /** @internal Whether a fault in force may strike again at any moment, as a sequence does. */
+        readonly hasSteps?: boolean;
       }
     | undefined;
 }

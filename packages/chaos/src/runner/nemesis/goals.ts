@@ -25,20 +25,18 @@ const CLOCK_JUMP_MS = 120_000;
 export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[] {
   const each = nodes.map((node) => ({ node }));
   // If the system has a primary that the runner does not know of, that is usually the first node.
-  const leader = leadership === 'none' ? (each[0] ?? 'any node') : 'the leader';
+  const leader: Goal['on'] = leadership === 'none' ? (each[0] ?? 'any node') : 'the leader';
   const kill = { effect: 'stops', what: 'kill' } as const;
   const isolation = { effect: 'isolates', what: 'isolation' } as const;
+  // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
+  const longIsolation = { ...isolation, what: 'long isolation', leastMs: SLOW_ELECTION_MS };
+  const powerLoss = { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' } as const;
   const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
   return [
     { ...isolation, on: leader },
     { ...kill, on: leader },
-    // Only a second recovery shows what the first has left on the disk.
-    {
-      effect: 'loses-unsynced-data',
-      what: 'power loss',
-      on: 'all nodes',
-      presets: [undefined, { isSecond: true }],
-    },
+    ...(leadership === 'none' ? [{ ...longIsolation, on: leader }] : []),
+    powerLoss,
     { ...kill, on: 'all nodes' },
     { effect: 'pauses', what: 'pause', on: leader },
     { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
@@ -48,15 +46,11 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
       { ...kill, on },
       { ...isolation, on },
     ]),
+    // Only a second recovery shows what the first has left on the disk.
+    { ...powerLoss, presets: [{ isSecond: true }] },
     { ...kill, on: 'a majority' },
     { effect: 'shuts-down', what: 'graceful stop', on: leader },
-    // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
-    ...(leadership === 'none' ? each : each.slice(-1)).map((on) => ({
-      ...isolation,
-      what: 'long isolation',
-      on,
-      leastMs: SLOW_ELECTION_MS,
-    })),
+    ...each.slice(leadership === 'none' ? 1 : -1).map((on) => ({ ...longIsolation, on })),
     { effect: 'changes-members', what: 'change of members', on: 'any node' },
     { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node' },
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node' },

@@ -204,13 +204,13 @@ export class Injector {
 
   /** Another fault in force may have left the other nodes without a majority, so that no failover can come. */
   async #hold(active: ActiveFault): Promise<void> {
-    const { feedback, signal } = this.#options;
+    const { feedback } = this.#options;
     const { hold, context, effects, head, failure } = active;
     if (failure !== undefined || this.#active.size > 1) return;
     active.held = (await hold?.(context, effects)) ?? {};
     const mustServe = feedback !== undefined && isTolerated({ ...head, effects }, feedback.tolerates);
     if (mustServe && this.#awaitsService && !context.overlapped())
-      this.#awaitsService = await feedback.awaitService(signal);
+      this.#awaitsService = await feedback.awaitService();
   }
 
   /**

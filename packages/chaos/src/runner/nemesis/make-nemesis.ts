@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
+import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
 import type { ListedFault } from './define-fault.ts';
 import { parseFaultPlan, type FaultPlan } from './fault-plan.ts';
@@ -10,7 +11,7 @@ import { faultsNamed } from './faults/index.ts';
 import { fitPlan, type FittedPlan } from './fit-plan.ts';
 import { followPlan } from './follow-plan.ts';
 import type { Nemesis } from './nemesis.ts';
-import { targetsOf } from './nodes.ts';
+import { peersOf, targetsOf } from './nodes.ts';
 import { planFromGoals, timeForGoals } from './planner.ts';
 import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
 
@@ -94,11 +95,12 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         options.faults === undefined
           ? await withoutFallbacks(faults, environment, run?.callTimeoutMs)
           : faults;
-      const allowed = needed.map((fault) =>
-        keepsMajority !== undefined && selection.optional.includes(fault) && reachesMajority(fault)
-          ? { ...fault, unsupported: () => keepsMajority }
-          : fault,
-      );
+      const allowed = needed.map((fault) => {
+        const obstacle = selection.optional.includes(fault)
+          ? obstacleOfDefault(fault, environment, keepsMajority)
+          : undefined;
+        return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
+      });
       const fitted = await fitPlan(
         (some, times) => planFromGoals(some, { ...planner, ...times }),
         allowed,
@@ -110,6 +112,11 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
       );
       return {
         ...fitted,
+        missing: fitted.missing.map((one) =>
+          isOpenEnded && one.lacksTime === true && given.timeLimitSeconds === undefined
+            ? { ...one, reason: 'no goal needs it, and the seed has chosen others' }
+            : one,
+        ),
         faults: fitted.faults.map((fault) =>
           optional.includes(fault.action.kind) ? { ...fault, isOptional: true } : fault,
         ),
@@ -117,6 +124,17 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
       };
     },
   });
+}
+
+/** Why one of the harsher default faults does not fit. These count a majority among the nodes of one role. */
+function obstacleOfDefault(
+  fault: Fault,
+  environment: Environment,
+  keepsMajority: string | undefined,
+): string | undefined {
+  const hasQuorum = targetsOf(environment).some((node) => peersOf(environment, node).length >= 3);
+  if ((fault.minNodes ?? 1) >= 3 && !hasQuorum) return 'it needs a role with at least 3 nodes';
+  return reachesMajority(fault) ? keepsMajority : undefined;
 }
 
 /** A group of which no kind fits was asked for in vain, like a named fault that does not fit. */

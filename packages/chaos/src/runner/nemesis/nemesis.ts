@@ -30,7 +30,7 @@ export interface RunFeedback {
   /** How many nodes may fail while the system still takes writes; 0 unless the test says so. */
   readonly tolerates: number;
   /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
-  awaitService(signal: AbortSignal): Promise<boolean>;
+  awaitService(): Promise<boolean>;
   /** The names of the goals for which the run is to go on. A run with a time limit has none. */
   unmetGoals(): readonly string[];
   /** Whether the run is to go on because too few operations have succeeded. */

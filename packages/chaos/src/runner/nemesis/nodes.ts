@@ -1,3 +1,4 @@
+import { poll } from '../../util/retry.ts';
 import { askStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
@@ -122,4 +123,17 @@ export function orderNodes(planned: readonly string[], environment: Environment)
   const ids = targetsOf(environment);
   const known = planned.filter((id) => ids.includes(id));
   return [...known, ...ids.filter((id) => !known.includes(id))];
+}
+
+/** Whether the node's health check, if it has one, passes in time. A check runs every 30 s by default. */
+export async function awaitHealth(
+  environment: Environment,
+  node: string,
+  signal: AbortSignal,
+  timeoutMs = 60_000,
+): Promise<boolean> {
+  return (
+    (await poll(() => environment.isHealthy?.(node) ?? true, { timeoutMs, intervalMs: POLL_MS, signal })) ===
+    true
+  );
 }

@@ -14,7 +14,7 @@ import {
   type PartitionTraffic,
   type Traffic,
 } from './partition-evidence.ts';
-import { findRoles } from './nodes.ts';
+import { findRoles, peersOf } from './nodes.ts';
 
 /** `nodes` are those that the partition affects most. */
 export interface PartitionState extends FaultState {
@@ -86,7 +86,10 @@ async function judgePartition(
     during: combine(counted, between, -1),
     // What a link lost before another fault killed one of its ends still counts.
     cut: links.filter(bothEndsRun(probes)),
-    intact: uncut.filter(bothEndsRun([...probes, ...lateProbes])),
+    // The links between the tiers of an application fall silent when a cut stops the requests before them.
+    intact: uncut
+      .filter(bothEndsRun([...probes, ...lateProbes]))
+      .filter(({ from, to }) => peersOf(environment, from).includes(to)),
   };
   const evidence = judgeTraffic(traffic);
   if (evidence.status !== 'installed' || leader === undefined) return evidence;

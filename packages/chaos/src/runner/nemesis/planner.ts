@@ -141,11 +141,13 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   return presets.map((preset) => ({ fault, preset, target, extraMs, goal: nameOfGoal(goal) }));
 }
 
-/** The first drafts that fit into the time. One that differs from an earlier one only in its length replaces that. */
+/** The first drafts that fit into the time. Of two that differ only in their length, the longer one stays. */
 function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft) => number): Draft[] {
   let chosen = new Map<string, Draft>();
   for (const draft of drafts) {
-    const more = new Map(chosen).set(JSON.stringify([draft.fault.name, draft.target, draft.preset]), draft);
+    const key = JSON.stringify([draft.fault.name, draft.target, draft.preset]);
+    if (cost(chosen.get(key) ?? draft) > cost(draft)) continue;
+    const more = new Map(chosen).set(key, draft);
     if (sum([...more.values()].map(cost)) <= withinMs) chosen = more;
   }
   return [...chosen.values()];

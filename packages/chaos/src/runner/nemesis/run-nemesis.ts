@@ -140,9 +140,9 @@ class PlanPlayer {
    * none comes and the test did not ask for the fault, the plan ends: by design, the system may wait for an operator.
    */
   async #awaitServiceAround(fault: ScheduledFault): Promise<void> {
-    const { feedback, signal } = this.#options;
+    const { feedback } = this.#options;
     if (feedback === undefined || !this.#serves || !reachesMajority(this.#faultOf(fault) ?? {})) return;
-    this.#serves = await feedback.awaitService(signal);
+    this.#serves = await feedback.awaitService();
     this.#isAbandoned = !this.#serves && fault.isOptional === true;
   }
 

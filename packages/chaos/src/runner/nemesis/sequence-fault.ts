@@ -59,10 +59,13 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       const { environment } = context;
       const targets = targetsOf(environment);
       const { node } = await context.choose(plan.target);
-      const leader = [node, ...targets].find((one) => peersOf(environment, one).length >= minNodes);
+      // The services of an application take turns, unless the sequence is about a majority.
+      const isOfAll = environment.system.leadership === 'none' && minNodes < 3;
+      const groupOf = (one: string): string[] => (isOfAll ? targets : peersOf(environment, one));
+      const leader = [node, ...targets].find((one) => isOfAll || groupOf(one).length >= minNodes);
       if (leader === undefined)
         throw new ChaosError('fault_unsupported', `it needs a role with at least ${minNodes} nodes`);
-      const nodes = peersOf(environment, leader);
+      const nodes = groupOf(leader);
       return { ...plan, nodes, description, steps: new SequenceSteps(context, nodes, leader), isDue: false };
     },
     start: async (state, context) => {

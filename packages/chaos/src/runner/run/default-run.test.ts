@@ -29,6 +29,11 @@ class Cluster extends ScriptedEnvironment {
     this.onOutage();
   }
 
+  async shutDown(node: string): Promise<{ wasKilled: boolean }> {
+    await this.kill(node);
+    return { wasKilled: false };
+  }
+
   override async restart(node: string): Promise<void> {
     await super.restart(node);
     this.#elect();
@@ -107,6 +112,8 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
   expect(results.remarks?.join()).toContain('all nodes killed at once');
+  const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
+  expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
   expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');
   expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
 });
@@ -206,4 +213,16 @@ it('finds that an add of unknown outcome was read and then lost', async () => {
   });
   const { results } = await run({}, { client, workload: 'counter', nemesis: nemesis({ faults: [] }) });
   expect(results.reasons[0]).toContain('but an earlier read returned');
+});
+
+it('dates a loss by the earliest lost write, and blames no fault if any may have caused it', async () => {
+  const store = new MemoryStore('set');
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
+  const { results } = await run(
+    { setUp },
+    { workload: 'set', client: clientOf((_, operation) => store.apply(operation)) },
+  );
+  expect(results.firstViolationSeconds).toBeLessThan(2);
+  expect(results.reasons[0]).toMatch(/; \d+ more faults; all nodes killed at once/);
+  expect(results.survival?.[0]?.data).toBe('undecided');
 });

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 
 import { EnvironmentWrapper, type MethodName } from '../environment/environment-wrapper.ts';
-import type { Environment } from '../environment/environment.ts';
+import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { NodeStatus } from '../environment/system.ts';
 import type { CallGuard } from './call-guard.ts';
 
@@ -54,12 +54,20 @@ const METHODS: Readonly<Record<string, string>> = {
 } satisfies Partial<Record<MethodName, 'change' | 'query' | 'unguarded'>>;
 
 /** The same environment, in which every asynchronous method, also of its system and its pool, has a deadline. */
-export function guardEnvironment(environment: Environment, guard: CallGuard, timeoutMs: number): Environment {
+export function guardEnvironment(
+  environment: Environment,
+  guard: CallGuard,
+  timeoutMs: number,
+  { facilities = [], startTimeoutMs = 0 }: Pick<EnvironmentOptions, 'facilities' | 'startTimeoutMs'> = {},
+): Environment {
+  // To set clocks, the start waits until the nodes listen with libfaketime.
+  const startMs =
+    environment.startTimeoutMs ?? (facilities.includes('clock') ? startTimeoutMs + timeoutMs : 0);
   const wrapper = EnvironmentWrapper.of(environment);
   wrapper.interceptAll((name, call, args) => {
     const kind = METHODS[name];
     if (kind === 'unguarded') return call();
-    const ownMs = name === 'environment.start' ? (environment.startTimeoutMs ?? 0) : 0;
+    const ownMs = name === 'environment.start' ? startMs : 0;
     const signal = args.find((arg) => arg instanceof AbortSignal);
     const limits = { timeoutMs: Math.max(timeoutMs, ownMs), signal, isQuery: kind !== 'change' };
     if (kind !== undefined) return guard.call(`${name}()`, limits, call);

@@ -91,7 +91,10 @@ describe('a run of an own workload', () => {
     };
     const outcome = await executeExperiment(experiment(workload), { store, stopAtFirstViolation: true });
     const { folder, results } = outcome;
-    expect(results).toMatchObject({ verdict: 'invalid', reasons: ['silence: It answered. Seen on n1 after: slow at 0 ms.'] });
+    expect(results).toMatchObject({
+      verdict: 'invalid',
+      reasons: ['silence: It answered. Seen on n1 after: slow at 0 ms.'],
+    });
     expect(results.checks?.map(({ verdict }) => verdict)).toEqual(['invalid', 'valid']);
     expect(results.faults.windows[0]?.to).not.toBeNull();
     expect(results.firstViolationSeconds).toBeGreaterThan(0);

@@ -49,6 +49,7 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
+  #service: Promise<boolean> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
     this.#experiment = experiment;
@@ -107,7 +108,7 @@ export class NemesisDriver {
       elapsedMs: () => this.#elapsedMs,
       timeLimitMs,
       signal: faults.signal,
-      feedback: this.#feedback(),
+      feedback: this.#feedback(end),
     });
     warnOfUnprovedFaults(tally.nemesisEvents);
     if (!hasReason(this.#problems, 'needs_operator')) {
@@ -128,18 +129,20 @@ export class NemesisDriver {
     const running = (async () => await this.#experiment.nemesis?.run(context))();
     try {
       await Promise.race([running, isOver]);
+      await this.#service;
       await new CallGuard().call('nemesis.run()', { timeoutMs: this.#parts.callTimeoutMs }, () => running);
     } catch (error) {
       this.#problems.push({ code: 'run_failed', message: `the nemesis failed: ${messageOf(error)}` });
     }
   }
 
-  #feedback(): RunFeedback {
+  #feedback(end: AbortSignal): RunFeedback {
     const { tolerates = 0, isOpenEnded = false } = this.#experiment;
     const { tally, recoveryMs } = this.#parts;
     return {
       tolerates,
-      awaitService: (signal) => this.#awaitService(signal),
+      // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
+      awaitService: () => (this.#service = this.#awaitService(end)),
       lacksOperations: () => this.#lacksOperations(),
       unmetGoals: () => {
         const { run, nemesisEvents: events, last } = tally;

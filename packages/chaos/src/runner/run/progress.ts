@@ -38,6 +38,7 @@ export class Progress {
   #mainStart: number | undefined;
   #last = { time: 0, done: 0 };
   #drawn = false;
+  #awaited: string | undefined;
 
   constructor(options: ProgressOptions) {
     this.#options = options;
@@ -56,6 +57,12 @@ export class Progress {
   phase(name: string): void {
     this.#phase = name;
     if (name === 'main') this.#mainStart = this.#options.recorder.now();
+  }
+
+  /** Until the main phase, the line says only this. */
+  awaits(what: string): void {
+    this.#awaited = what;
+    this.#phase = `waiting for ${what}`;
   }
 
   /** Prints a line that stays. */
@@ -90,8 +97,13 @@ export class Progress {
         ? `overtime ${elapsed - timeLimitSeconds} s`
         : `${elapsed}/${timeLimitSeconds} s`;
     const time = this.#phase === 'main' ? inMain : displayText(this.#phase);
+    if (this.#mainStart === undefined && this.#awaited !== undefined)
+      return `${elapsed} s: waiting for ${this.#awaited}`;
     const leader = this.#options.leader?.();
-    const leads = leader === undefined ? 'no leader' : `leader ${leader.node}, term ${leader.term}`;
+    const leads =
+      leader === undefined
+        ? 'no leader'
+        : `leader ${leader.node}${leader.term > 0 ? `, term ${leader.term}` : ''}`;
     const faults = [...this.#faults.values()].map(({ description }) => displayText(description));
     return [
       time.padStart(9),

@@ -10,7 +10,7 @@ import { INTERRUPTED } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
-import { extraWorkloadsOf } from '../compat/experiment-fields.ts';
+import { extraWorkloadsOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
@@ -26,7 +26,7 @@ import { orderedKeysRate, planGroups, type Groups } from './plan-groups.ts';
 import type { Output } from './progress.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
 import { RunFolder } from './run-folder.ts';
-import { OPERATION_TIMEOUT_MS, Run, type RunObserver } from './run.ts';
+import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS, type RunObserver } from './run.ts';
 
 export interface RunOptions {
   /** The folder that holds the folders of all runs. */
@@ -112,7 +112,9 @@ async function runOnce(
   const guard = new CallGuard();
   const { output, signal, stopAtFirstViolation = false } = options;
   let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
+  const startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
   const environmentOptions = {
+    startTimeoutMs,
     signal,
     onWaiting: (what: string) => onWaiting(what),
     nodes: experiment.nodes,
@@ -131,7 +133,7 @@ async function runOnce(
         ? new ChaosError('interrupted', INTERRUPTED.message, { cause: error })
         : error;
     });
-  const environment = guardEnvironment(made, guard, callTimeoutMs);
+  const environment = guardEnvironment(made, guard, callTimeoutMs, environmentOptions);
   // A service with replicas is several nodes.
   const nodes = made.name === 'compose' ? made.nodes.map(({ id }) => id) : experiment.nodes;
   const run = new Run(

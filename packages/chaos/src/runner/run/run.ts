@@ -35,7 +35,7 @@ import { settle } from './settle.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
-const START_TIMEOUT_MS = 30_000;
+export const START_TIMEOUT_MS = 30_000;
 export const OPERATION_TIMEOUT_MS = 2000;
 /** How much of the history stays in memory, in characters of its lines. */
 const KEPT_CHARACTERS = 32 * 1_048_576;
@@ -170,7 +170,7 @@ export class Run {
 
   /** Shows what the run waits for. */
   awaits(what: string): void {
-    this.#progress.phase(`waiting for ${what}`);
+    this.#progress.awaits(what);
   }
 
   async perform(): Promise<void> {
@@ -328,8 +328,11 @@ export class Run {
       this.#progress.print(`${node} never came up: ${why}.`);
     }
     const running = environment.nodes.length - this.#neverUp.size;
-    const leads = leader === undefined ? '' : `; ${leader.node} is the leader in term ${leader.term}`;
-    this.#progress.print(`${running} nodes are running${leads}.`);
+    const leads =
+      leader === undefined
+        ? ''
+        : `; ${leader.node} is the leader${leader.term > 0 ? ` in term ${leader.term}` : ''}`;
+    this.#progress.print(`${running} ${running === 1 ? 'node is' : 'nodes are'} running${leads}.`);
     const plan = await this.faults.plan(this.#needsOperator);
     if (plan !== undefined) await this.#folder.writeJson('plan', plan);
     this.awaits('the clients to connect');

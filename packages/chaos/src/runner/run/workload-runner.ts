@@ -239,7 +239,7 @@ export class WorkloadRunner {
   }
 
   #followFaults(): void {
-    const active = new Set<string>();
+    const active = new Map<string, FaultRecord>();
     this.#changeFaults({});
     this.#options.recorder.subscribe((event) => {
       if (event.process !== 'nemesis' || event.f === 'note') return;
@@ -248,10 +248,13 @@ export class WorkloadRunner {
       if (event.f === 'stop') {
         if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
       } else if (status !== 'skipped' && !active.has(id)) {
-        active.add(id);
+        active.set(id, event.value as FaultRecord);
         begun++;
       }
-      this.#changeFaults({ begun, ended: begun - active.size, kills, isInjecting: false });
+      const hasSteps = [...active.values()].some(
+        (one) => hasEffect(one, 'restarts') || hasEffect(one, 'interrupts-recovery'),
+      );
+      this.#changeFaults({ begun, ended: begun - active.size, kills, hasSteps, isInjecting: false });
     });
   }
 

@@ -9,11 +9,12 @@ import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
+import { warn } from '../../util/unknown-names.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import type { Environment, Facility } from '../environment/environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../environment/process/cleanup/temporary-folder.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
-import { findRoles, idsOf } from '../nemesis/nodes.ts';
+import { awaitHealth, findRoles, idsOf } from '../nemesis/nodes.ts';
 import { selectFaults } from '../nemesis/select-faults.ts';
 import { awaitNodes } from '../run/await-nodes.ts';
 import { awaitStart } from '../run/await-start.ts';
@@ -83,7 +84,7 @@ export async function startSystem<Port extends string = string>(
       runId,
       directory,
       facilities,
-      keepData: false,
+      startTimeoutMs,
     });
     system = new ScriptedSystem(environment, { facilities, startTimeoutMs, temporary });
     await system.start();
@@ -113,7 +114,7 @@ class ScriptedSystem implements RunningSystem {
 
   constructor(environment: Environment, settings: Settings) {
     this.#settings = settings;
-    this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS);
+    this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS, settings);
     this.#network = new ClientNetwork(this.#environment, settings.facilities.includes('clients'));
     this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
   }
@@ -149,7 +150,7 @@ class ScriptedSystem implements RunningSystem {
     if (fault.facilities?.some((facility) => !this.#settings.facilities.includes(facility)) === true)
       throw new ChaosError(
         'fault_unsupported',
-        `${fault.name} must be set up before the start: list it in the option prepare`,
+        `${fault.name} must be set up before the start, if the environment has it at all: list it in the option prepare`,
       );
     const injections = await this.#inTurn(() => {
       this.#stopped.signal.throwIfAborted();
@@ -174,8 +175,24 @@ class ScriptedSystem implements RunningSystem {
 
   #heal(select: () => readonly Injection[]): Promise<void> {
     return this.#inTurn(async () => {
-      if (!this.#stopped.signal.aborted) await this.#awaitAnswers(await this.#faults.stop(select()));
+      if (this.#stopped.signal.aborted) return;
+      const restarted = await this.#faults.stop(select());
+      await this.#awaitAnswers([...restarted, ...(await this.#restartCrashed(restarted))]);
     });
+  }
+
+  /** The next test must not find a node dead that a fault has made crash. Returns the nodes that do not answer. */
+  async #restartCrashed(starting: readonly string[]): Promise<string[]> {
+    const environment = this.#environment;
+    if (this.#faults.active.size > 0) return [];
+    const { answering } = await findRoles(environment);
+    const silent = idsOf(environment).filter((id) => !answering.includes(id) && !starting.includes(id));
+    for (const id of silent) {
+      if ((await environment.processes?.(id))?.running === 0)
+        warn(`${id} has exited by itself, and is started again`);
+      await environment.restart(id);
+    }
+    return silent;
   }
 
   async #stop(): Promise<void> {
@@ -199,6 +216,15 @@ class ScriptedSystem implements RunningSystem {
     );
     if (absent !== undefined)
       throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}`);
+    // A fault in force may well fail a health check.
+    if (this.#faults.active.size > 0) return;
+    const { signal } = this.#stopped;
+    for (const id of ids)
+      if (
+        !(await awaitHealth(this.#environment, id, signal, 2 * this.#settings.startTimeoutMs)) &&
+        !signal.aborted
+      )
+        throw new ChaosError('environment_failed', `the health check of ${id} does not pass`);
   }
 
   async #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {

@@ -26,6 +26,9 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const faults = nemesisOf(test, plan);
   const roles = readRoles(test);
   const { nodes } = roles;
+  // A service may have several replicas.
+  if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
+    throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
   const { system, makeEnvironment } = place(test, roles);
   // The number of operations that must succeed follows from this time, and not from what the goals add to it.
   const leastSeconds = Math.max(

@@ -13,7 +13,7 @@ import { describeLocation, locateViolations, type Location } from './locate-viol
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { judgeRules } from './rules/judge-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
-import { describeSurvival, remarkOnDurability, remarkOnOutages } from './survival.ts';
+import { describeSurvival, remarkOnDurability, remarkOnOutages, remarkOnShutdowns } from './survival.ts';
 import { countElections, findFaults, findLeaderTerms } from './timeline.ts';
 
 /** What is known of a run besides its history. */
@@ -68,14 +68,19 @@ export function concludeRun(findings: RunFindings): Results {
   const ofData = reports
     .filter(({ name }) => name !== 'liveness')
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
-  const isSafe = verdict === 'valid' && [...checks, ...ofWorkload].every(({ counts }) => !counts?.['lost']);
+  const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
+  const isSafe = verdict === 'valid' && lost === 0;
   const first = [...located.values()].reduce((earliest, { time }) => Math.min(earliest, time), Infinity);
   return {
     verdict,
     reasons: causes.map(({ message }) => message),
     causes,
     remarks: [
+      ...(lost > 0 && ruled.waived?.includes('durability') === true
+        ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
+        : []),
       ...remarkOnOutages(tally, faults.windows),
+      ...remarkOnShutdowns(faults.windows),
       ...remarkOnDurability(tally, faults.windows, ofData),
     ],
     survival: describeSurvival(tally, faults.windows, isSafe, ofData),
@@ -105,6 +110,9 @@ function findDoubts(
   }));
   const problems = [...(isTruncated(tally, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
   const doubts = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
+  // Nothing else needs saying about a run that was interrupted while it started.
+  if (hasReason(runErrors, 'interrupted') && tally.phases.has('set-up') && !tally.phases.has('main'))
+    return doubts;
   if (wasStopped !== true)
     doubts.push(...findInconclusiveReasons(facts, requirements, (f) => tally.mostCommonError(f)));
   else if (reports.every(({ verdict }) => verdict !== 'invalid'))

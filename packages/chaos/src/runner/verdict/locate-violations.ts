@@ -16,7 +16,7 @@ export interface Location {
   /** When it showed, and through which node. */
   readonly seenAt: number;
   readonly node: string | undefined;
-  /** The faults that most likely caused it. */
+  /** The faults between those two moments, or else the last ones before. */
   readonly faults: Windows;
 }
 
@@ -41,10 +41,8 @@ export function locateViolations(
       all.findLast(({ final, comparison }) => final !== true && comparison === undefined) ??
       last;
     const before = injected.filter(({ from }) => from <= last.time);
-    // What a much later read misses was most likely lost soon after it was written.
     const since = before.filter(({ to }) => (to ?? Infinity) >= time);
-    const faults =
-      since.length >= NEAREST_FAULTS ? since.slice(0, NEAREST_FAULTS) : before.slice(-NEAREST_FAULTS);
+    const faults = since.length >= NEAREST_FAULTS ? since : before.slice(-NEAREST_FAULTS);
     locations.set(violation, { time, seenAt: last.time, node: last.node, faults });
   }
   return locations;
@@ -74,5 +72,7 @@ export function describeLocation(location: Location | undefined): string {
   const faults = location.faults.map(
     ({ description, from }) => `${displayText(description)} at ${formatDuration(from / 1e6)}`,
   );
+  if (faults.length > NEAREST_FAULTS + 1)
+    faults.splice(1, faults.length - 2, `${faults.length - 2} more faults`);
   return ` Seen${location.node === undefined ? '' : ` on ${location.node}`} after: ${faults.join('; ')}.`;
 }

@@ -41,7 +41,9 @@ export function describeSurvival(
   locations: readonly Location[],
 ): Survival[] {
   const installed = windows.filter(({ status }) => status === 'installed');
-  const violated = new Set(locations.flatMap(({ faults }) => faults.map(classOf)));
+  // A loss that only a much later read reveals may be due to any fault in between.
+  const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));
+  const violated = new Set(suspects.flatMap((classes) => (classes.size <= 2 ? [...classes] : [])));
   return [...new Set(installed.map(classOf))].map((name) => {
     const services = installed.flatMap(
       (fault) => (classOf(fault) === name && availability.byFault.get(fault.id)) || [],
@@ -81,6 +83,16 @@ export function remarkOnDurability(
     return [];
   if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
   return [
-    "The violation showed only after restarts without a running majority. If the system does not promise to survive those, give the test `waive: ['durability']`.",
+    "No read showed the violation before the restarts without a running majority, so these may be its cause. If the system does not promise to survive those, give the test `waive: ['durability']`.",
   ];
+}
+
+/** A program that ignores its stop signal is killed in every deployment. */
+export function remarkOnShutdowns(windows: Windows): string[] {
+  const nodes = new Set(
+    windows.flatMap(({ measured }) => String(measured?.['killedNodes'] ?? '').match(/[^,]+/g) ?? []),
+  );
+  return nodes.size === 0
+    ? []
+    : [`${[...nodes].join(', ')} outlasted the grace period of a graceful stop, and had to be killed.`];
 }

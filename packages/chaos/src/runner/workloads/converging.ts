@@ -53,7 +53,8 @@ export function untilSettled(
       let unread: string[] | undefined;
       return {
         next({ process }) {
-          unread ??= check.keys();
+          // The oldest first, so that a run that stops at a violation finds the earliest loss.
+          unread ??= check.keys().toReversed();
           const unsettled = current.get(process)?.filter((key) => !check.isSettled(key)) ?? [];
           if (mustPause.delete(process) && unsettled.length > 0) return { waitMs: REREAD_MS };
           const keys = unsettled.length > 0 ? unsettled : unread.splice(-keysPerRead);

@@ -1,4 +1,5 @@
 'use strict';
+/* global __filename */
 // Leads the TCP connections of a Node.js process to the nodes of a run, under the names and addresses that these
 // advertise. Every driver that is written in JavaScript connects through `Socket.prototype.connect`, with or without TLS.
 // The runner installs the hook in its own process. A client program preloads this file, with the routes in CHAOS_ROUTES.

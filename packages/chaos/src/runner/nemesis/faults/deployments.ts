@@ -3,7 +3,7 @@ import { ChaosError } from '../../../errors.ts';
 import { formatDuration } from '../../../util/temporal.ts';
 import type { Fault, FaultContext, FaultState, TargetPlan } from '../fault.ts';
 import type { Evidence } from '../injection.ts';
-import { awaitAnswers, orderNodes, refuseIfEnded } from '../nodes.ts';
+import { awaitAnswers, awaitHealth, orderNodes, refuseIfEnded } from '../nodes.ts';
 import { ProcessWatch } from '../process-fault.ts';
 import { shuffle } from '../shuffle.ts';
 
@@ -24,11 +24,14 @@ const DEPLOYMENT = {
       return 'Windows has no signal that asks a process to stop';
     return environment.shutDown === undefined ? 'this environment cannot stop a node gracefully' : undefined;
   },
-  evidence: ({ seen }): Evidence =>
+  evidence: ({ nodes, seen }): Evidence =>
     seen.find(({ status }) => status !== 'installed') ?? {
       status: 'installed',
       evidence: seen.map(({ evidence }) => evidence).join('; '),
-      measured: { stops: seen.length, killed: seen.filter(({ measured }) => measured['wasKilled']).length },
+      measured: {
+        stops: seen.length,
+        killedNodes: nodes.filter((_, at) => seen[at]?.measured['wasKilled']).join(),
+      },
     },
   stop: async ({ down }, { environment }) => {
     if (down !== undefined) await environment.restart(down);
@@ -68,6 +71,7 @@ export const rollingRestart: Fault<{ readonly order: readonly string[] }, Deploy
       // As a deployment does, it halts at a node that does not come back.
       const silence = await awaitAnswers(context, [node]);
       if (silence !== undefined) throw new ChaosError('environment_failed', `it was halted: ${silence}`);
+      await awaitHealth(context.environment, node, context.signal);
       await context.wait(READY_MS);
       if (context.signal.aborted) return;
     }
@@ -84,7 +88,11 @@ async function shutDown(node: string, state: DeploymentState, context: FaultCont
     const { wasKilled = true } = (await context.environment.shutDown?.(node, context.signal)) ?? {};
     const evidence = `${node} ${wasKilled ? 'had to be killed' : 'exited'} ${formatDuration(performance.now() - begin)} after its stop signal`;
     await watch.lookAtStart();
-    state.seen.push({ ...(await watch.evidence()), evidence, measured: { wasKilled } });
+    state.seen.push({
+      ...(await watch.evidence()),
+      evidence,
+      measured: { wasKilled: wasKilled && !context.signal.aborted },
+    });
   } finally {
     watch.close();
   }

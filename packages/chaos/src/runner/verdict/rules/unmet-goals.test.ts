@@ -32,7 +32,7 @@ function untested(...faults: readonly (readonly [Effect, string, number])[]): st
 it('names the nodes that a class of fault missed, and the classes that were not tried', () => {
   expect(untested(['stops', 'n2', 10], ['pauses', 'n1', 15], ['stops', 'n1', 30])).toEqual([
     'no kill hit the leader, all nodes, n3, a majority',
-    'not tried: isolation, power loss, clock fault, quick sequence, change of members, slow or lossy link, disk fault',
+    'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault',
   ]);
 });
 

@@ -34,7 +34,7 @@ export class TransferGenerator implements OperationSource {
       this.#answered.clear();
     }
     // Outside a run, nothing tells the generator of answers.
-    const isDoubtful = faults !== undefined && !this.#answered.has(process);
+    const isDoubtful = faults !== undefined && (faults.hasSteps === true || !this.#answered.has(process));
     if (!isDoubtful) this.#pendingSinceMs.set(process, timeMs);
     const accounts = isDoubtful ? PROBE_ACCOUNTS : this.#accounts;
     const from = random.below(accounts);

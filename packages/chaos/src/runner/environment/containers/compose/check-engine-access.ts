@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { ChaosError } from '../../../../errors.ts';
 import { poll } from '../../../../util/retry.ts';
 import { checkPorts, FORWARD_MS, mountObstacle } from '../docker/check-engine.ts';
-import { docker } from '../docker/docker-cli.ts';
+import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { unescapeDollars, type ComposeModel, type ServiceContainer } from './compose-model.ts';
 
 // A dev container or a CI job may have the engine's socket, and share neither its loopback nor its files.
@@ -46,4 +46,14 @@ export async function checkMounts(model: ComposeModel, image: string): Promise<v
   if (obstacle === undefined) return;
   const message = `the engine does not see a file that a service mounts (${obstacle}); share the project's folder and the temporary folder (TMPDIR) with the engine at the same paths, or run on its machine`;
   throw new ChaosError('environment_unavailable', message);
+}
+
+/** Clients reach the nodes through ports that are published on loopback. */
+export async function expectLocalEngine(): Promise<void> {
+  const endpoint = await dockerQuietly(['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
+  if (/^(tcp|ssh):\/\/(?!(localhost|127\.0\.0\.1)(:|$))/.test(endpoint))
+    throw new ChaosError(
+      'environment_unavailable',
+      `a compose file needs an engine on this computer, not ${endpoint}`,
+    );
 }

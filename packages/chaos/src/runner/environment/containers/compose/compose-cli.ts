@@ -1,3 +1,5 @@
+import { stripVTControlCharacters } from 'node:util';
+
 import { ChaosError } from '../../../../errors.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { ProcessTree } from '../../process/process-tree.ts';
@@ -44,8 +46,10 @@ export class ComposeCli {
     });
     release();
     if (failure === undefined) return stdout;
+    // The classic builder prints the output of the failed step on the standard output.
     throw new Error(
-      causeIn(failure) || `Compose ended with ${code === null ? 'a signal' : `exit code ${code}`}`,
+      causeIn(args.includes('build') ? stripVTControlCharacters(`${stdout}\n${failure}`) : failure) ||
+        `Compose ended with ${code === null ? 'a signal' : `exit code ${code}`}`,
     );
   }
 

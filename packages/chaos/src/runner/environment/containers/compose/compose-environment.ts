@@ -2,7 +2,7 @@
 // isolated copy of the project. The images are the user's own, so every fault acts from outside: the
 // engine kills and pauses, and links are cut in a helper container that holds the node's network.
 import { mkdir } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 
 import { z } from 'zod';
 
@@ -12,11 +12,10 @@ import { describeUnknown, warn } from '../../../../util/unknown-names.ts';
 import { BaseEnvironment } from '../../base-environment.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
-import { defineSystem } from '../../define-system.ts';
 import { NodeDisks, type DiskHost, type PlainDirectory } from '../../controls/disk/node-disks.ts';
 import { containerState, isStopped } from '../container-state.ts';
 import { besideContainer, containerTail } from '../docker/container-disks.ts';
-import { docker, dockerQuietly, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
+import { docker, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
 import type {
   Bypass,
   Capability,
@@ -35,10 +34,12 @@ import type { TrafficControl } from '../../controls/network/traffic.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
 import { awaitStart, findFailure } from './await-start.ts';
+import { expectLocalEngine } from './check-engine-access.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
 import { graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
+import { deriveSystem } from './derive-system.ts';
 import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
 import { nodeRoutes } from './node-routes.ts';
@@ -119,26 +120,6 @@ export async function createComposeEnvironment(options: ComposeOptions): Promise
   });
 }
 
-/** Clients reach the nodes through ports that are published on loopback. */
-async function expectLocalEngine(): Promise<void> {
-  const endpoint = await dockerQuietly(['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
-  if (/^(tcp|ssh):\/\/(?!(localhost|127\.0\.0\.1)(:|$))/.test(endpoint))
-    throw new ChaosError(
-      'environment_unavailable',
-      `a compose file needs an engine on this computer, not ${endpoint}`,
-    );
-}
-
-/** Named after the folder of the file, as Compose names a project. */
-function deriveSystem(file: string, ports: NodePorts['named']): SystemUnderTest {
-  return defineSystem({
-    name: basename(dirname(resolve(file))) || 'compose',
-    ports: Object.fromEntries(
-      ports.map(({ name, port, protocol }) => [name, `${port}/${protocol}` as const]),
-    ),
-  });
-}
-
 interface Parts extends ComposeOptions {
   readonly system: SystemUnderTest;
   readonly isPodman: boolean;
@@ -182,8 +163,11 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#parts = parts;
     this.#project = parts.project;
     this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
-    const [bare] = [...this.#volumes].find(([, mounts]) => mounts.length === 0) ?? [];
-    const obstacle = bare === undefined ? undefined : `the service ${bare} has no volume of its own`;
+    const bare = parts.nodes.filter((id) => this.#volumes.get(id)?.length === 0);
+    const obstacle =
+      bare.length === parts.nodes.length ? `the service ${bare[0]} has no volume of its own` : undefined;
+    if (obstacle === undefined && bare.length > 0 && parts.facilities?.includes('disk') === true)
+      this.description += `; disk faults reach no file of ${bare.join(', ')}, for lack of a volume`;
     this.disks = new NodeDisks(parts, (node) => this.#diskHost(node), obstacle);
   }
 
@@ -252,6 +236,11 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
 
   async listens(node: string): Promise<boolean> {
     return await this.node(node).listens();
+  }
+
+  async isHealthy(node: string): Promise<boolean> {
+    if (this.#project.declarationOf(node).healthcheck === undefined) return true;
+    return ((await this.node(node).container.state()).health || 'healthy') === 'healthy';
   }
 
   actions(node: string): NodeActions {

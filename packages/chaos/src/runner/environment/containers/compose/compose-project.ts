@@ -8,7 +8,7 @@ import type { Caveat, EnvironmentOptions } from '../../environment.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
-import { labelsOf, removeLeftovers, removeRun } from '../docker/labels.ts';
+import { labelsOf, projectName, removeLeftovers, removeRun } from '../docker/labels.ts';
 import { howToAllow } from './allow-outside.ts';
 import { checkMounts, checkPublishedPorts } from './check-engine-access.ts';
 import { ComposeCli } from './compose-cli.ts';
@@ -306,10 +306,6 @@ export class ComposeProject {
     this.#scratch ??= await temporaryFolder('seaworthy-compose-');
     return this.#scratch.path;
   }
-}
-
-function projectName(runId: string): string {
-  return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
 }
 
 function defaultNodes({ services }: ComposeModel, setUps: readonly string[] | undefined): string[] {

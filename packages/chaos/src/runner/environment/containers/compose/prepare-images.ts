@@ -63,7 +63,7 @@ async function build(
     ...images.map((image, at) => dockerQuietly(['tag', image, previous[at] as string])),
   ]);
   try {
-    await options.compose(['build', ...names], settings);
+    await options.compose(['build', '--force-rm', ...names], settings);
   } catch (cause) {
     const text = `the image of the service ${names.join(' or ')} cannot be built: ${messageOf(cause)}`;
     throw new ChaosError('environment_unavailable', text, { cause });

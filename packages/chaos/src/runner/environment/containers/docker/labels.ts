@@ -27,19 +27,21 @@ export function labelFlags(runId: string): string[] {
 
 /** Removes the containers of a run with their volumes, and its networks. */
 export async function removeRun(runId: string, owner = thisOwner()): Promise<void> {
-  for (const { list, remove } of KINDS) {
-    const found = lines(await docker([...list, ...idsOf(runId, owner)]));
+  for (const { list, remove } of removalsOf(runId, owner)) {
+    const found = lines(await docker(list));
     if (found.length > 0) await docker([...remove, ...found]);
   }
 }
 
 /** Like {@link removeRun}, for a process that is about to exit. Returns whether there was anything to remove. */
 export function removeRunNow(runId: string, owner: string): boolean {
-  return KINDS.map(({ list, remove }) => {
-    const found = lines(dockerNow([...list, ...idsOf(runId, owner)]));
-    if (found.length > 0) dockerNow([...remove, ...found]);
-    return found.length > 0;
-  }).includes(true);
+  return removalsOf(runId, owner)
+    .map(({ list, remove }) => {
+      const found = lines(dockerNow(list));
+      if (found.length > 0) dockerNow([...remove, ...found]);
+      return found.length > 0;
+    })
+    .includes(true);
 }
 
 /** Removes what is left of runs whose process has certainly ended; returns the ids of those runs. */
@@ -58,6 +60,18 @@ export async function removeLeftovers(): Promise<string[]> {
   return runs;
 }
 
-function idsOf(runId: string, owner: string): string[] {
-  return ['-q', '--filter', `label=${OWNER}=${owner}/${runId}`];
+/** Of the run's copy of a compose project. */
+export function projectName(runId: string): string {
+  return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
+}
+
+/** The commands that list and remove what belongs to a run, in their order. */
+function removalsOf(runId: string, owner: string): Record<'list' | 'remove', readonly string[]>[] {
+  const of = ({ list, remove }: (typeof KINDS)[number], ...labels: string[]) => ({
+    list: [...list, '-q', ...labels.flatMap((label) => ['--filter', `label=${label}`])],
+    remove,
+  });
+  // Compose does not give a service's labels to the containers of its `pre_start`.
+  const hooks = of(KINDS[0], `com.docker.compose.project=${projectName(runId)}`, 'com.docker.compose.hook');
+  return [hooks, ...KINDS.map((kind) => of(kind, `${OWNER}=${owner}/${runId}`))];
 }

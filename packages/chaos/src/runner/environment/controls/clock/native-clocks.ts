@@ -34,7 +34,7 @@ interface NodeClock {
 }
 
 const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && printf %s "$file" && break; done; true`;
-/** A node that does not listen after this long is taken to hang in libfaketime. */
+/** A node that does not listen in the time for its start, by default this, is taken to hang in libfaketime. */
 const START_MS = 15_000;
 const POLL_MS = 100;
 /** libfaketime cannot change the rate of a running program without a jump, so a drift is a series of offsets. */
@@ -167,7 +167,10 @@ export class NativeClocks {
       if (await this.#access.listens(node)) return 'listens';
       return (await this.#access.host(node).pids()).length === 0 ? 'ended' : undefined;
     };
-    return (await poll(look, { timeoutMs: START_MS, intervalMs: POLL_MS })) === 'listens';
+    return (
+      (await poll(look, { timeoutMs: this.#options.startTimeoutMs ?? START_MS, intervalMs: POLL_MS })) ===
+      'listens'
+    );
   }
 
   #clock(node: string): NodeClock {
