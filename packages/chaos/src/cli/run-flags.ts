@@ -65,7 +65,7 @@ export function addRun(program: Command): Command {
     .optionsGroup('Faults:')
     .option(
       '--nemesis <list>',
-      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: all that fit)`,
+      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: those that the goals need)`,
     )
     .option(
       '--time-limit <duration>',

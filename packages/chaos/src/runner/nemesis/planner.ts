@@ -34,7 +34,7 @@ export interface GoalOptions {
 type PlannerOptions = TimetableOptions & GoalOptions;
 
 /** A run without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
-const FURTHER_KINDS = 3;
+const FURTHER_KINDS = 2;
 
 /** A usual fault lasts at least this long. */
 const SHORTEST_MS = 2000;
@@ -164,7 +164,11 @@ function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
     (fault: Fault) => fault.reach === 'majority',
     () => true,
   ];
-  const stageOf = ({ fault }: Draft): number => stages.findIndex((has) => has(fault));
+  // Kills come before power losses, so that they show whether the system recovers from an outage by itself.
+  const losesPower = (fault: Fault): boolean =>
+    reachesMajority(fault) && fault.effects?.includes('loses-unsynced-data') === true;
+  const stageOf = ({ fault }: Draft): number =>
+    stages.findIndex((has) => has(fault)) + (losesPower(fault) ? stages.length : 0);
   const first = drafts.filter((draft) => stageOf(draft) === 0).slice(-1);
   return [...new Set([...first, ...shuffle(drafts, random)])].sort((a, b) => stageOf(a) - stageOf(b));
 }

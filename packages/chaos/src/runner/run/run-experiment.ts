@@ -82,11 +82,12 @@ export async function executeExperiment(
   checkRunOptions(options);
   checkExperiment(experiment);
   const outcome = await runOnce(experiment, options, extensions);
-  const { verdict, causes } = outcome.results;
+  const { verdict, causes, crashes = [], faults } = outcome.results;
   const outage = causes?.find(({ code }) => code === 'needs_operator');
   if (outage === undefined || verdict === 'invalid' || options.signal?.aborted === true) return outcome;
   // The earlier faults have no verdict without final reads, which only a new cluster can answer.
-  const afterOutage = `In a first run (${outcome.folder.path}), ${outage.message}. It may wait for an operator by design, so this run keeps a majority running. To demand a recovery, name kill-all.`;
+  const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
+  const afterOutage = `In a first run (${outcome.folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`;
   options.output?.write(`${afterOutage}\n`);
   return await runOnce(experiment, options, extensions, afterOutage);
 }

@@ -144,7 +144,10 @@ function firstViolation(
   { firstViolationSeconds }: Results,
 ): string[] {
   if (firstViolationSeconds === undefined) return [];
-  const stopped = stoppedAtSeconds === undefined ? '' : ', which was stopped there';
+  // A lost write may show long after it was made.
+  const when = (seconds: number): string =>
+    seconds - firstViolationSeconds < 10 ? 'there' : `at ${formatDuration(seconds * 1000)}`;
+  const stopped = stoppedAtSeconds === undefined ? '' : `, which was stopped ${when(stoppedAtSeconds)}`;
   return [`Violation:  the first one ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`];
 }
 

@@ -31,7 +31,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly workload: BuiltInWorkloadName | Workload;
   /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
   readonly isolation?: IsolationLevelName;
-  /** Names of faults and of their groups, and faults of your own. Default: all that fit. */
+  /** Names of faults and of their groups, and faults of your own. Default: those that the goals need. */
   readonly nemesis?: NonNullable<NemesisOptions['faults']> | Nemesis;
   /** How many, or their names, also by role; with `compose`, names of services. Default: 3, or one for each host of `ssh`. */
   readonly nodes?: number | readonly string[] | Readonly<Record<string, number | readonly string[]>>;

@@ -9,7 +9,7 @@ import { describeViolation } from './describe-findings.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { HistoryTally } from './history-tally.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
-import { describeLocation, locateViolations, type Location } from './locate-violations.ts';
+import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { judgeRules } from './rules/judge-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
@@ -63,10 +63,14 @@ export function concludeRun(findings: RunFindings): Results {
     reports.flatMap(({ violations }) => violations),
     faults.windows,
   );
+  const crashes = (ruled.crashes ?? []).filter(({ isAtStart }) => !isAtStart);
+  for (const [at, violation] of reports.findLast(({ name }) => name === 'crashes')?.violations.entries() ??
+    [])
+    if (crashes[at] !== undefined) located.set(violation, locateMoment(crashes[at].time, faults.windows));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const { verdict, causes } = conclude(reports, located, findDoubts(findings, facts, reports, endedEarly));
   const ofData = reports
-    .filter(({ name }) => name !== 'liveness')
+    .filter(({ name }) => name !== 'liveness' && name !== 'crashes')
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
   const isSafe = verdict === 'valid' && lost === 0;

@@ -48,6 +48,14 @@ export function locateViolations(
   return locations;
 }
 
+/** For a violation without operations, such as a crash. */
+export function locateMoment(time: number, windows: Windows): Location {
+  const faults = windows
+    .filter(({ status, from }) => status !== 'skipped' && from <= time)
+    .slice(-NEAREST_FAULTS);
+  return { time, seenAt: time, node: undefined, faults };
+}
+
 /** By the index of its invocation: the answer to each of these operations, or else the invocation. */
 function findEvents(
   history: Iterable<HistoryEvent>,

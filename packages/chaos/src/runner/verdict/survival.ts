@@ -83,7 +83,7 @@ export function remarkOnDurability(
     return [];
   if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
   return [
-    "No read showed the violation before the restarts without a running majority, so these may be its cause. If the system does not promise to survive those, give the test `waive: ['durability']`.",
+    "No read showed the violation before the restarts without a running majority, so these may be its cause. If the system promises no durability, give the test `waive: ['durability']`. If it must only survive single faults, `nemesis: ['single']`.",
   ];
 }
 

@@ -73,7 +73,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: memberEmpty, group: 'membership', isSingle: true },
   { fault: partitionBridge, group: 'partition', isSingle: true },
   { fault: partitionFlapping, group: 'partition', isSingle: true },
-  { fault: killAll, builtOn: [kill], fallbackFor: powerLossAll },
+  { fault: killAll, builtOn: [kill] },
   { fault: defaultLatency, group: 'network', isSingle: true },
   { fault: jitter(), group: 'network', isSingle: true },
   { fault: loss(), group: 'network', isSingle: true },

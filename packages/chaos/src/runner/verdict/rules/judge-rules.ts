@@ -1,4 +1,5 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
+import { hasEffect } from '../../compat/stored/fault-names.ts';
 import { reachesMajority } from '../../history/effects.ts';
 import type { Rule } from '../../history/run-notes.ts';
 import type { HistoryTally } from '../history-tally.ts';
@@ -21,10 +22,7 @@ export function judgeRules(
   const { run, liveness, comparison } = tally;
   if (run === undefined) return {};
   const crashes = findCrashes(tally.nemesisEvents);
-  // A server that waits for an operator may refuse to start.
-  const excusedFrom = mayNeedOperator
-    ? (facts.faults.windows.findLast(reachesMajority)?.from ?? Infinity)
-    : Infinity;
+  const excusedFrom = mayNeedOperator ? startOfExcuse(facts.faults.windows, run.nodes) : Infinity;
   const general: Partial<Record<Rule | 'availability', CheckerResult | false>> = {
     convergence: comparison.nodes.asked.length > 0 && comparison.result(tally.readers()),
     // A run that ended early has not waited for the recovery.
@@ -50,6 +48,16 @@ export function judgeRules(
     exits: findCrashes(tally.nemesisEvents, 'exit'),
     exposure: describeExposure(run, tally, facts, rules),
   };
+}
+
+/** A server that waits for an operator may refuse to start. One that has come back from a total outage before does not wait. */
+function startOfExcuse(windows: Results['faults']['windows'], nodes: readonly string[]): number {
+  const { from = Infinity } = windows.findLast(reachesMajority) ?? {};
+  const hasComeBack = windows.some(
+    (fault) =>
+      fault.from < from && fault.status === 'installed' && hasEffect(fault, 'stops') && fault.reach === 'all',
+  );
+  return hasComeBack || nodes.length === 1 ? Infinity : from;
 }
 
 /** Whether the history so far violates a rule, whatever follows. */
