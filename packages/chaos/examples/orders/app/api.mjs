@@ -23,4 +23,8 @@ const server = createServer((request, response) =>
   ),
 ).listen(8080);
 
-process.on('SIGTERM', () => server.close(() => process.exit()));
+process.on('SIGTERM', () => {
+  server.close(() => process.exit());
+  // A busy client never closes its connection.
+  setTimeout(() => server.closeAllConnections(), 2000);
+});

@@ -10,6 +10,8 @@ import { runNemesis } from './run-nemesis.ts';
 export interface RunPlan extends FittedPlan {
   /** The kinds that stem from a group or the default, so that the run can be valid without those that do not fit. */
   readonly implied: readonly string[];
+  /** The kinds that need not take effect, beside the faults that are marked so. */
+  readonly dispensable?: readonly string[];
   readonly durationMs?: number;
 }
 
@@ -24,8 +26,10 @@ export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities'> {
 }
 
 /** The kinds that must take effect. */
-export function requiredKinds({ faults, missing, implied }: RunPlan): string[] {
-  const required = faults.filter(({ isOptional }) => isOptional !== true);
+export function requiredKinds({ faults, missing, implied, dispensable = [] }: RunPlan): string[] {
+  const required = faults.filter(
+    ({ isOptional, action }) => isOptional !== true && !dispensable.includes(action.kind),
+  );
   // A run in which no fault took effect is never valid.
   const planned = (required.length > 0 ? required : faults).map(({ action }) => action.kind);
   return [

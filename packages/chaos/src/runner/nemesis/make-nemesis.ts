@@ -121,6 +121,8 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
           optional.includes(fault.action.kind) ? { ...fault, isOptional: true } : fault,
         ),
         implied: impliedKinds(selection, fitted),
+        dispensable:
+          options.faults === undefined ? dispensableKinds(selection, fitted, environment, isOpenEnded) : [],
       };
     },
   });
@@ -135,6 +137,21 @@ function obstacleOfDefault(
   const hasQuorum = targetsOf(environment).some((node) => peersOf(environment, node).length >= 3);
   if ((fault.minNodes ?? 1) >= 3 && !hasQuorum) return 'it needs a role with at least 3 nodes';
   return reachesMajority(fault) ? keepsMajority : undefined;
+}
+
+/** The default faults that may fail to take effect through no fault of the system. */
+function dispensableKinds(
+  { optional }: FaultSelection,
+  { faults }: FittedPlan,
+  { nodes }: Environment,
+  isOpenEnded: boolean,
+): string[] {
+  // On a slow machine, the time may be up before the harsh faults.
+  const late = isOpenEnded ? [] : optional.filter(({ isSlow }) => isSlow).map(({ name }) => name);
+  if (new Set(nodes.map(({ role }) => role)).size < 2) return late;
+  // Many services never talk to each other, so a fault that no goal has aimed may hit only unused links.
+  const aimed = faults.filter(({ goal }) => goal !== undefined).map(({ action }) => action.kind);
+  return [...late, ...faults.map(({ action }) => action.kind).filter((kind) => !aimed.includes(kind))];
 }
 
 /** A group of which no kind fits was asked for in vain, like a named fault that does not fit. */

@@ -138,6 +138,10 @@ it('goes on until enough operations have succeeded, unless it has a time limit',
   ]);
 });
 
+it('makes up for its outages even if it has a time limit', async () => {
+  expect((await run({}, { isOpenEnded: false, minOperations: 500 })).results.reasons).toEqual([]);
+});
+
 it('leaves out the partitions of nodes that never talk to each other, unless one is named', async () => {
   const silent: Traits = { setUp: (cluster) => (cluster.sends = () => false) };
   const { results, experiment } = await run(silent);

@@ -4,6 +4,7 @@ import { messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import type { Environment } from '../environment/environment.ts';
+import { reachesMajority } from '../history/effects.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
@@ -182,16 +183,15 @@ export class NemesisDriver {
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */
   #lacksOperations(): boolean {
     const { tally, recorder, recoveryMs, minOperations } = this.#parts;
+    // A run with a time limit makes up for the outages that it has caused.
+    const hadOutage = findFaults(tally.nemesisEvents).windows.some(reachesMajority);
+    const overtimeMs =
+      this.#experiment.isOpenEnded === true ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
     const succeeded = countSucceeded(tally.operations());
-    const reachable = (succeeded * (this.timeLimitSeconds * 1000 + OVERTIME_MS.openEnded)) / this.#elapsedMs;
+    const reachable = (succeeded * (this.timeLimitSeconds * 1000 + overtimeMs)) / this.#elapsedMs;
     const isStalled =
       tally.availability.triedAt >= 0 && (recorder.now() - tally.availability.servedAt) / 1e6 > recoveryMs;
-    return (
-      this.#experiment.isOpenEnded === true &&
-      succeeded < minOperations() &&
-      reachable >= minOperations() &&
-      !isStalled
-    );
+    return overtimeMs > 0 && succeeded < minOperations() && reachable >= minOperations() && !isStalled;
   }
 
   #call<Result>(
