@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
+
+import { keyAt, newKey, PASSWORD, PREFIX, times, TTL_MS, VALUE } from './data.mjs';
+
+const KEYS_PER_TRANSACTION = 1000;
+const CHURN = { revisions: 100, keys: 10 };
+/** 10,000 users, roles or tokens are the server's limit, so root's and those of the rows count towards the size. */
+const RESERVED_NAMES = 3;
+
+export async function addKeys(server) {
+  const { native, sizes } = server;
+  await inParallel(Math.ceil(sizes.keys / KEYS_PER_TRANSACTION), 4, (batch) => {
+    const first = batch * KEYS_PER_TRANSACTION;
+    const length = Math.min(KEYS_PER_TRANSACTION, sizes.keys - first);
+    return native.putMany(times(length, (at) => [keyAt(first + at), VALUE]));
+  });
+  // The first range also builds the sorted index, which no row should pay for.
+  assert.equal(await native.count({ prefix: PREFIX }), sizes.keys);
+  server.pastRevision = (await native.get(keyAt(0))).revision;
+  await churn(server);
+}
+
+/** Makes the past differ from the present all over the key space, by as many writes at each size. */
+async function churn(server) {
+  const oddKey = () => keyAt(2 * randomInt(server.sizes.keys >> 1) + 1);
+  for (let done = 0; done < CHURN.revisions; done++) {
+    await server.native.putMany(times(CHURN.keys, () => [newKey(server), VALUE]));
+    await server.native.deleteMany(new Set(times(CHURN.keys, oddKey)));
+  }
+}
+
+/** Each lease has one key. */
+export async function addLeases(server) {
+  const { native, http, sizes } = server;
+  await inParallel(sizes.leases - 1, 64, (at) => native.put(`leased-${at}`, VALUE, { ttlMs: TTL_MS }));
+  server.lease = (await http.post('/v1/leases', { ttlMs: TTL_MS })).lease;
+  await native.put('leased', VALUE, { lease: server.lease });
+  assert.equal((await native.leases()).length, sizes.leases);
+}
+
+/** Opens watches that no write touches, on one stream. `toRange` turns a key into what is watched. */
+export async function addWatches(server, toRange) {
+  server.watchStream ??= server.etcd.stream('Watch');
+  await inParallel(server.sizes.watches, 64, async () => {
+    server.watchStream.send({ create_request: toRange(newKey(server)) });
+    const { created, canceled, cancel_reason } = await server.watchStream.next();
+    assert.ok(created && !canceled, cancel_reason);
+  });
+}
+
+/** Each user has a role and a token, but no password, which would take long to hash. */
+export async function addUsers({ http, sizes }) {
+  await inParallel(sizes.users - RESERVED_NAMES, 32, async (at) => {
+    const [user, role] = [`user-${at}`, `role-${at}`];
+    await http.post('/v1/roles', { name: role, permissions: [{ prefix: PREFIX, access: 'readwrite' }] });
+    await http.post('/v1/users', { name: user, roles: [role] });
+    await http.post('/v1/tokens', { user });
+  });
+}
+
+/** From here on the server's clients are root's, and those in `user` are an ordinary user's. */
+export async function enableAccessControl(server) {
+  const { access } = server.native;
+  await access.setUser('root', { password: PASSWORD, roles: ['root'] });
+  const [root, user] = [await access.createToken('root'), await access.createToken('user-0')];
+  await access.enable();
+  server.user = { ...(await server.connect(user.token)), token: user.token };
+  Object.assign(server, await server.connect(root.token));
+}
+
+async function inParallel(count, workers, run) {
+  let next = 0;
+  const work = async () => {
+    while (next < count) await run(next++);
+  };
+  await Promise.all(times(workers, work));
+}

@@ -1,0 +1,27 @@
+import { parseArgs } from 'node:util';
+
+/** The rows need full pages in the second half of the keys, and a few users of their own. */
+const MINIMUM = { keys: 1000, leases: 1, watches: 1, users: 5 };
+
+export function readFlags() {
+  const { values } = parseArgs({
+    options: {
+      keys: { type: 'string', default: '20000,2000000' },
+      leases: { type: 'string', default: '100,10000' },
+      watches: { type: 'string', default: '100,10000' },
+      users: { type: 'string', default: '100,10000' },
+      only: { type: 'string', multiple: true },
+      dir: { type: 'string' },
+    },
+  });
+  const [small, large] = [{}, {}];
+  for (const [name, minimum] of Object.entries(MINIMUM)) {
+    const sizes = values[name].split(',').map(Number);
+    if (sizes.length !== 2 || !sizes.every((size) => Number.isInteger(size) && size >= minimum))
+      throw new RangeError(
+        `--${name}: expected SMALL,LARGE, whole numbers from ${minimum}, got ${values[name]}`,
+      );
+    [small[name], large[name]] = sizes;
+  }
+  return { small, large, only: values.only, dir: values.dir };
+}

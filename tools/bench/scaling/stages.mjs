@@ -1,0 +1,42 @@
+import { prefixRange } from './clients/etcd.mjs';
+import { addKeys, addLeases, addUsers, addWatches, enableAccessControl } from './fill.mjs';
+import { ACCESS } from './rows/access.mjs';
+import { LEASES } from './rows/leases.mjs';
+import { LOCKS } from './rows/locks.mjs';
+import { COMPACTION, MONITORING, WHOLE_STORE } from './rows/maintenance.mjs';
+import { PAGES } from './rows/pages.mjs';
+import { GETS, READS } from './rows/reads.mjs';
+import { variant } from './rows/row.mjs';
+import { WATCHES } from './rows/watches.mjs';
+import { PUTS, WRITES } from './rows/writes.mjs';
+
+/** Each stage adds to what the servers hold, so the first in which an operation grows points to the cause. */
+const STAGES = [
+  { setUp: addKeys, rows: [...READS, ...PAGES, ...WRITES] },
+  { setUp: addLeases, rows: [...variant(PUTS, 'beside leases'), ...LEASES] },
+  {
+    setUp: (server) => addWatches(server, (key) => ({ key: Buffer.from(key) })),
+    rows: variant(PUTS, 'beside idle watches on keys'),
+  },
+  {
+    setUp: (server) => addWatches(server, prefixRange),
+    rows: [...variant(PUTS, 'beside idle watches on prefixes'), ...WATCHES, ...LOCKS],
+  },
+  { setUp: addUsers, rows: [...MONITORING, ...COMPACTION, ...WHOLE_STORE] },
+  {
+    setUp: enableAccessControl,
+    rows: [
+      ...variant([...GETS, ...PUTS], 'with access control', (server) => ({ ...server, ...server.user })),
+      ...ACCESS,
+    ],
+  },
+];
+
+/** The rows whose names contain one of the texts, in the stages that lead up to the last of them. */
+export function selectStages(texts = ['']) {
+  const isSelected = ({ name }) => texts.some((text) => name.includes(text));
+  const stages = STAGES.map(({ setUp, rows }) => ({ setUp, rows: rows.filter(isSelected) }));
+  const last = stages.findLastIndex(({ rows }) => rows.length > 0);
+  if (last === -1) throw new RangeError(`--only: no row has ${texts.join(' or ')} in its name`);
+  return stages.slice(0, last + 1);
+}

@@ -1,0 +1,14 @@
+export function tableHead(small, large) {
+  const sizes = Object.keys(small).map((name) => `${small[name]} and ${large[name]} ${name}`);
+  return `Server CPU per operation with ${sizes.join(', ')}\n\n${line('', ['small µs', 'large µs', 'ratio'])}`;
+}
+
+export function tableLine({ row, seconds, ratio, grows }) {
+  const figures = [...seconds.map((each) => (each * 1e6).toFixed(0)), ratio.toFixed(2)];
+  const notes = [row.per && `per item (${row.per})`, grows && 'GROWS'].filter(Boolean);
+  return [line(row.name, figures), ...notes].join('  ');
+}
+
+function line(name, cells) {
+  return name.padEnd(60) + cells.map((cell) => cell.padStart(10)).join('');
+}
