@@ -77,7 +77,17 @@ function withBlanks(args) {
   }, []);
 }
 
-function positive(flag, text) {
+/** The values of `choices` that a repeatable flag names, with commas between the names; all without the flag. */
+export function chosen(flag, texts, choices) {
+  const known = Object.keys(choices);
+  const names = texts?.flatMap((text) => text.split(',')) ?? known;
+  for (const name of names)
+    if (!known.includes(name))
+      throw new RangeError(`${flag}: expected some of ${known.join(', ')}, got ${name}`);
+  return known.filter((name) => names.includes(name)).map((name) => choices[name]);
+}
+
+export function positive(flag, text) {
   const value = Number(text);
   if (!(value > 0 && Number.isFinite(value)))
     throw new RangeError(`${flag}: expected a number above 0, got ${text}`);

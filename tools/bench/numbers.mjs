@@ -1,5 +1,7 @@
 export const MIB = 1 << 20;
 
+export const inMib = (bytes) => `${Math.round(bytes / MIB)} MiB`;
+
 export function median(values) {
   return [...values].sort((a, b) => a - b)[values.length >> 1];
 }

@@ -35,13 +35,14 @@ async function findEtcdctl(program) {
 }
 
 /** Starts the process of one of the `members`. */
-export function spawnEtcd(program, directory, { name, port, peer }, members) {
+export function spawnEtcd(program, directory, { name, port, peer }, members, flags = []) {
   const cluster = members.map((member) => `${member.name}=${member.peer}`).join(',');
   return spawnProgram(program, [
     ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
     ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
     ...['--listen-client-urls', `http://127.0.0.1:${port}`],
     ...['--advertise-client-urls', `http://127.0.0.1:${port}`],
+    ...flags,
   ]);
 }
 

@@ -21,11 +21,11 @@ function encodeVarint(value) {
   return Buffer.from(bytes);
 }
 
-function bytesField(field, bytes) {
+export function bytesField(field, bytes) {
   return Buffer.concat([varint((field << 3) | BYTES), varint(bytes.length), bytes]);
 }
 
-function numberField(field, value) {
+export function numberField(field, value) {
   return Buffer.concat([varint((field << 3) | VARINT), varint(value)]);
 }
 
