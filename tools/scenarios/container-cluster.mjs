@@ -34,12 +34,17 @@ export class ContainerCluster {
     this.#ports = ports;
   }
 
+  /** `NODES`, and for each further port a node that may join them. */
+  get nodes() {
+    return this.#ports.map((_, at) => `n${at + 1}`);
+  }
+
   get endpoints() {
     return this.#ports.map((port) => `127.0.0.1:${port}`);
   }
 
   endpointOf(node) {
-    return this.endpoints[NODES.indexOf(node)];
+    return this.endpoints[this.nodes.indexOf(node)];
   }
 
   /** The name of a node's container, and of its volume. */
@@ -74,7 +79,7 @@ export class ContainerCluster {
   /** Removes containers, data and network. It is synchronous, so that it also works when the process exits. */
   remove = () => {
     process.off('exit', this.remove);
-    const names = NODES.map((node) => this.container(node));
+    const names = this.nodes.map((node) => this.container(node));
     spawnSync('docker', ['rm', '-f', ...names]);
     spawnSync('docker', ['volume', 'rm', ...names]);
     spawnSync('docker', ['network', 'rm', this.#name]);

@@ -1,5 +1,6 @@
 // Fills clusters in containers of 512 MiB in different ways: writes must be refused, and no server may be killed for lack of memory.
 // npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
+//   [--value-bytes 64,4096: one run of the scenario saturate for each]
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -9,10 +10,13 @@ import { parseArgs } from 'node:util';
 import { createClient } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
 
-import { MIB } from '../bench/numbers.mjs';
+import { positive } from '../bench/flags.mjs';
+import { inMib, MIB } from '../bench/numbers.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
 import { NODES, offlineBaseImage } from './container-cluster.mjs';
 import { Containers } from './memory/containers.mjs';
+import { lists } from './memory/lists.mjs';
+import { saturate } from './memory/saturate.mjs';
 
 const BUNDLE = fileURLToPath(
   new URL('../../packages/kv-server/bundle/seaworthy-server.mjs', import.meta.url),
@@ -21,13 +25,14 @@ const { values: options } = parseArgs({
   options: {
     only: { type: 'string', multiple: true },
     mebibytes: { type: 'string', default: '512' },
+    'value-bytes': { type: 'string', default: '64,4096,65536,262144,524288,1048576' },
     port: { type: 'string' },
     // The bundle of an earlier release, which then writes the store that is too large.
     old: { type: 'string' },
   },
 });
 const MEBIBYTES = Number(options.mebibytes);
-const inMib = (bytes) => `${Math.round(bytes / MIB)} MiB`;
+const VALUE_SIZES = options['value-bytes'].split(',').map((text) => positive('--value-bytes', text));
 
 /** Runs `write(0)`, `write(1)` and so on, `width` at a time, until `count` are done or the store is full. Resolves with their number. */
 async function repeat({ write, width }, count = Infinity) {
@@ -178,27 +183,33 @@ const SCENARIOS = {
       await say('read and deleted');
     },
   },
+  saturate: { nodes: NODES.length + 1, variants: VALUE_SIZES, run: saturate },
+  lists: { run: lists },
 };
 
-async function play(name, { first, run }, directory) {
+async function play(name, { first, run, nodes = NODES.length }, variant, directory) {
   const ports =
-    options.port === undefined ? await freePorts(3) : NODES.map((_, at) => Number(options.port) + at);
+    options.port === undefined
+      ? await freePorts(nodes)
+      : Array.from({ length: nodes }, (_, at) => Number(options.port) + at);
   const image = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
   const cluster = new Containers(image, ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
-  const kv = createClient({ endpoints: cluster.endpoints, timeoutMs: 90_000 });
+  const kv = createClient({ endpoints: cluster.endpoints.slice(0, NODES.length), timeoutMs: 90_000 });
   const began = performance.now();
   const say = async (text) => {
-    for (const node of NODES) await cluster.measure(node);
+    for (const node of cluster.launched) await cluster.measure(node);
     const seconds = ((performance.now() - began) / 1000).toFixed(0).padStart(4);
     console.log(`${name.padEnd(8)}${seconds} s  peak ${inMib(cluster.peakBytes)}  ${text}`);
   };
   try {
     await cluster.create(first);
-    await run({ cluster, kv, say, directory });
+    await run({ cluster, kv, say, directory, mebibytes: MEBIBYTES }, variant);
   } catch (error) {
     process.exitCode = 1;
-    const states = await Promise.all(NODES.map((node) => cluster.stateOf(node).catch(() => 'removed')));
-    console.error(`${name} failed; the servers are: ${states.join(', ')}`, error);
+    const states = await Promise.all(
+      cluster.nodes.map((node) => cluster.stateOf(node).catch(() => 'removed')),
+    );
+    console.error(`${[name, variant].join(' ').trim()} failed; the servers are: ${states.join(', ')}`, error);
   } finally {
     cluster.remove();
     await kv.close();
@@ -207,5 +218,6 @@ async function play(name, { first, run }, directory) {
 
 for (const name of options.only ?? Object.keys(SCENARIOS)) {
   assert.ok(Object.hasOwn(SCENARIOS, name), `--only takes one of ${Object.keys(SCENARIOS).join(', ')}`);
-  await inDirectory(undefined, (directory) => play(name, SCENARIOS[name], directory));
+  for (const variant of SCENARIOS[name].variants ?? [undefined])
+    await inDirectory(undefined, (directory) => play(name, SCENARIOS[name], variant, directory));
 }

@@ -7,10 +7,12 @@ import { until } from '@seaworthy/test-support';
 
 import { ContainerCluster, docker, NODES, PEERS } from '../container-cluster.mjs';
 
-/** Three servers in containers that have a memory limit and no swap. */
+/** Servers in containers that have a memory limit and no swap. */
 export class Containers extends ContainerCluster {
   /** The most resident memory that a server had, in bytes. It includes the code of Node.js, which the container may not be charged for. */
   peakBytes = 0;
+  /** The nodes that were ever started. */
+  launched = new Set();
   #image;
   #defaults;
 
@@ -28,8 +30,14 @@ export class Containers extends ContainerCluster {
 
   /** Starts new containers on the data of `nodes`, and waits until they are ready. */
   async start(nodes, options) {
-    await Promise.all(nodes.map((node) => this.#run(node, { ...this.#defaults, ...options })));
+    await Promise.all(nodes.map((node) => this.launch(node, options)));
     await Promise.all(nodes.map((node) => this.#untilReady(node)));
+  }
+
+  /** Starts a container without waiting for its server. A node that is not among `NODES` joins them. */
+  async launch(node, options) {
+    await this.#run(node, { ...this.#defaults, ...options });
+    this.launched.add(node);
   }
 
   /** Kills servers, none of which may have ended before, and keeps their data. */
@@ -78,11 +86,14 @@ export class Containers extends ContainerCluster {
   }
 
   #run(node, { bundle, mebibytes, flags = [] }) {
+    const membership = NODES.includes(node)
+      ? ['--cluster', PEERS]
+      : ['--join', NODES.map((peer) => `${peer}:7500`).join(',')];
     return this.run(node, [
       ...['--memory', `${mebibytes}m`, '--memory-swap', `${mebibytes}m`, '-v', `${bundle}:/server.mjs:ro`],
       ...[this.#image, 'node', '/server.mjs', '--insecure', '--data-dir', '/data'],
       ...['--listen-clients', '0.0.0.0:7400', '--listen-peers', '0.0.0.0:7500'],
-      ...['--advertise-clients', `http://${this.endpointOf(node)}`, '--cluster', PEERS, ...flags],
+      ...['--advertise-clients', `http://${this.endpointOf(node)}`, ...membership, ...flags],
     ]);
   }
 

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+
+import { inMib, MIB } from '../../bench/numbers.mjs';
+import { fill, withGrpc } from './fill.mjs';
+
+const LISTS = 10;
+const VALUE_BYTES = 4096;
+
+/** Together the answers are as large as the memory of the node, which has to serve them all. */
+export async function lists({ cluster, say, mebibytes }) {
+  const keys = Math.floor((mebibytes * MIB) / LISTS / VALUE_BYTES);
+  await fill(cluster, { from: 0, to: keys, valueBytes: VALUE_BYTES });
+  await say(`filled with ${inMib(keys * VALUE_BYTES)}`);
+  const list = async (client) => assert.equal((await client.range()).entries.length, keys);
+  const outcomes = await Promise.allSettled(
+    Array.from({ length: LISTS }, () => withGrpc(cluster, 'n1', list)),
+  );
+  const failures = outcomes.filter(({ status }) => status === 'rejected');
+  await say(`${LISTS - failures.length} of ${LISTS} concurrent lists succeeded`);
+  if (failures.length > 0) throw failures[0].reason;
+}

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+
+import { until, withDeadline } from '@seaworthy/test-support';
+
+import { inMib } from '../../bench/numbers.mjs';
+import { NODES } from '../container-cluster.mjs';
+import { fillQuota, withGrpc } from './fill.mjs';
+import { startOverwriting } from './overwrite.mjs';
+
+const QUOTA_SHARE = 0.95;
+const LEAST_MS = 10_000;
+const MOST_MS = 900_000;
+const POLL_MS = 2000;
+const JOINER = 'n4';
+
+/** Overwrites a nearly full store as fast as it allows, during a join and a backup, and then restarts all nodes. */
+export async function saturate(place, valueBytes) {
+  const { cluster, say } = place;
+  const { keys, used, quota } = await fillQuota(cluster, QUOTA_SHARE, valueBytes);
+  await say(`${keys} values of ${valueBytes} B use ${inMib(used)} of ${inMib(quota)}`);
+
+  const stop = startOverwriting(cluster, keys, valueBytes);
+  const over = new AbortController();
+  let totals;
+  try {
+    await cluster.launch(JOINER);
+    const work = Promise.all([
+      untilVoter(place, over.signal),
+      backUp(place, keys, over.signal),
+      pause(LEAST_MS),
+    ]);
+    await withDeadline(
+      'the join and the backup',
+      Promise.race([work, failWhenOneEnds(cluster, over.signal)]),
+      { timeoutMs: MOST_MS },
+    );
+  } finally {
+    over.abort();
+    totals = await stop();
+  }
+  const { bytes, errors, retries } = totals;
+  await say(
+    `overwrote ${inMib(bytes.native)} natively and ${inMib(bytes.grpc)} by gRPC, ` +
+      `which retried ${retries} times; errors: ${JSON.stringify(errors)}`,
+  );
+  assert.ok(bytes.native > 0 && bytes.grpc > 0, 'a client could write nothing');
+
+  await cluster.kill(cluster.nodes);
+  await cluster.start(cluster.nodes);
+  for (const node of cluster.nodes) {
+    const read = () => withGrpc(cluster, node, (client) => client.range({ limit: 1 }));
+    const { count } = await until(`a read at ${node}`, read, { retryOnError: true });
+    assert.equal(count, keys, `${node} has ${count} of ${keys} keys`);
+  }
+  await say('killed and restarted with all keys');
+}
+
+async function failWhenOneEnds(cluster, signal) {
+  for (;;) {
+    await pause(POLL_MS, undefined, { signal });
+    for (const node of cluster.nodes) await cluster.measure(node);
+  }
+}
+
+async function untilVoter({ cluster, say }, signal) {
+  const votes = async () => {
+    const { members } = JSON.parse((await cluster.request(NODES[0], '/v1/members')).body);
+    return members.some(({ name, role }) => name === JOINER && role === 'voter');
+  };
+  while (!(await votes().catch(() => false))) await pause(POLL_MS, undefined, { signal });
+  await say(`${JOINER} has joined and votes`);
+}
+
+async function backUp({ kv, say, directory }, keys, signal) {
+  for (let retries = 0; ; retries++) {
+    const header = await kv.backup(join(directory, 'backup'), { signal }).catch(async (error) => {
+      await pause(POLL_MS, undefined, { signal });
+      await say(`the backup failed: ${error.message}`);
+    });
+    if (header === undefined) continue;
+    assert.equal(header.keys, keys, 'the backup lacks keys');
+    return say(`backed up; retries: ${retries}`);
+  }
+}
