@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { Rounds } from './parts/rounds.mjs';
-import { compareWithOther, confirmedRegressions } from './ratios.mjs';
+import { compareWithOther, confirmedRegressions, QUIET_FIGURES } from './ratios.mjs';
 import { compareWithTargets } from './targets.mjs';
 
 const figures = (...all) => ({ all, median: all[0] });
@@ -63,6 +63,38 @@ describe('compareWithOther', () => {
     const slow = compare([50, 200, 50]);
     expect(confirmedRegressions(slow, slow)).toEqual([slow[0]]);
     expect(confirmedRegressions(slow, compare([100, 400, 100], [20, 20, 20]))).toEqual([]);
+  });
+});
+
+describe('compareWithOther, of a quiet cluster', () => {
+  const compare = (changes) => {
+    const release = { percent: 2, MiB: 200, p50: 1, errors: 0 };
+    const systems = { seaworthy: { ...release, ...changes }, other: release };
+    const measured = new Rounds();
+    for (const [name, { percent, MiB, p50, errors }] of Object.entries(systems))
+      for (const failed of [0, errors, 0]) {
+        measured.add('idle', { name }, { percent, MiB });
+        measured.add('puts', { name }, { p50, errors: failed });
+      }
+    return compareWithOther(measured.rows(), 0.15, QUIET_FIGURES);
+  };
+
+  it.each([
+    [{}, ['alike', 'alike', 'alike']],
+    [{ percent: 3 }, ['WORSE', 'alike', 'alike']],
+    [{ percent: 1, MiB: 250 }, ['better', 'WORSE', 'alike']],
+    [{ p50: 1.3 }, ['alike', 'alike', 'WORSE']],
+    [{ p50: 0.5, errors: 1 }, ['alike', 'alike', 'WORSE']],
+  ])('judges %j as %j', (changes, expected) => {
+    expect(compare(changes).map(({ verdict }) => verdict)).toEqual(expected);
+  });
+
+  it('confirms only the figure that is worse twice', () => {
+    const confirmed = confirmedRegressions(
+      compare({ percent: 3, p50: 2 }),
+      compare({ percent: 3, MiB: 300 }),
+    );
+    expect(confirmed).toMatchObject([{ load: 'idle', figure: 'CPU, % of a core' }]);
   });
 });
 

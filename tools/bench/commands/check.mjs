@@ -1,13 +1,15 @@
 // Whether anything became slower: measures this checkout and the last release in alternating rounds. Ends with 1 if a
-// load is worse by more than the tolerance, and again so on new clusters.
+// figure is worse by more than the tolerance, and again so on new clusters.
 // npx nx run tools:bench-check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
-//   [--dir DIRECTORY]
+//   [--only native,etcd-api,quiet: the last is idle CPU, idle memory and latency] [--dir DIRECTORY]
 import { parseArgs } from 'node:util';
 
+import { chosen } from '../flags.mjs';
 import { buildLastRelease } from '../last-release.mjs';
 import { measureLoads, wantedGroups } from '../loads.mjs';
 import { measureEtcdApi } from '../parts/etcd-api.mjs';
-import { compareWithOther, confirmedRegressions } from '../ratios.mjs';
+import { measureQuiet } from '../parts/quiet.mjs';
+import { compareWithOther, confirmedRegressions, QUIET_FIGURES } from '../ratios.mjs';
 import { withWorkplace } from '../workplace.mjs';
 
 const LENGTHS = { rounds: 7, seconds: 1, heatSeconds: 8, warmupSeconds: 1 };
@@ -16,17 +18,24 @@ const THROUGH_ETCD_API = [
   'linearizable get 256 B, 1000 in flight',
   'transactions of 3 operations',
 ];
+const PARTS = {
+  native: { measure: measureBasicLoads },
+  'etcd-api': { measure: (options) => measureEtcdApi(options, THROUGH_ETCD_API) },
+  quiet: { measure: measureQuiet, figures: QUIET_FIGURES },
+};
 
 const { values: flags } = parseArgs({
   options: {
     tolerance: { type: 'string', default: '0.15' },
     against: { type: 'string' },
+    only: { type: 'string', multiple: true },
     dir: { type: 'string' },
     // Still accepted, for scripts that pass them.
     store: { type: 'boolean' },
     etcd: { type: 'string' },
   },
 });
+const parts = chosen('--only', flags.only, PARTS);
 const tolerance = Number(flags.tolerance);
 if (!(tolerance > 0 && tolerance < 1))
   throw new RangeError(`--tolerance: expected a number above 0 and below 1, got ${flags.tolerance}`);
@@ -52,11 +61,16 @@ await withWorkplace(flags.dir, async (workplace) => {
 });
 
 async function compare(options) {
+  const lines = [];
+  for (const { measure, figures } of parts)
+    lines.push(...compareWithOther(await measure(options), tolerance, figures));
+  console.table(lines);
+  return lines;
+}
+
+async function measureBasicLoads(options) {
   const rows = [];
   for (const group of wantedGroups(({ sets }) => sets.includes('basic')))
     rows.push(...(await measureLoads(group, options)));
-  rows.push(...(await measureEtcdApi(options, THROUGH_ETCD_API)));
-  const lines = compareWithOther(rows, tolerance);
-  console.table(lines);
-  return lines;
+  return rows;
 }
