@@ -58,6 +58,17 @@ describe('a clock fault', () => {
     });
   });
 
+  it('counts a drift that a busy node took up late', async () => {
+    const late: Report = (skewMs) => ({
+      wallMs: Date.now() + skewMs,
+      monotonicMs: performance.now() + Math.max(0, skewMs - 900),
+    });
+    expect(await skew(DRIFT, late)).toMatchObject({
+      status: 'installed',
+      measured: { monotonicOffsetMs: 2100 },
+    });
+  });
+
   it('on the wall clock needs no monotonic clock', async () => {
     const wallOnly: Report = (skewMs) => ({ wallMs: Date.now() + skewMs }) as NodeStatus['clock'];
     expect(await skew(JUMP, wallOnly)).toMatchObject({ status: 'installed' });

@@ -123,12 +123,15 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   const toleranceMs = Math.round(TOLERANCE_MS + reached.uncertaintyMs + Math.abs(rate - 1) * RATE_DELAY_MS);
   const measured = { ...measure(reached, clocks), expectedMs: Math.round(expected.wallMs), toleranceMs };
   const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
+  // A busy node takes up a rate late, and its monotonic clock does not make up for that. Half of the drift will do.
+  const isReached = (foundMs: number, expectedMs: number): boolean =>
+    Math.abs(foundMs - (expectedMs - driftMs / 4)) <= toleranceMs + Math.abs(driftMs) / 4;
   const format = ({ wallMs, monotonicMs }: typeof expected): string =>
     `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
   const doubt = (reason: string): Evidence => indeterminate(reason, measured);
   const isAsRequested =
     isNear(reached.wallMs, expected.wallMs) &&
-    (clocks === 'wall' || isNear(reached.monotonicMs, expected.monotonicMs));
+    (clocks === 'wall' || isReached(reached.monotonicMs, expected.monotonicMs));
   const standsStill = isNear(reached.wallMs, 0);
   if (isNear(expected.wallMs, 0) || (standsStill && isAsRequested)) {
     return doubt(

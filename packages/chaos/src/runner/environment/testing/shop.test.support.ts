@@ -51,7 +51,10 @@ for line in sys.stdin:
   return ['python3', '-c', program];
 }
 
-export async function runShop(fields: Partial<TestDefinition>): Promise<RunOutcome> {
+export async function runShop(
+  fields: Partial<TestDefinition>,
+  stopAtFirstViolation = false,
+): Promise<RunOutcome> {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-shop-'));
   onTestFinished(() => rm(store, { recursive: true }));
   return await defineTest({
@@ -68,5 +71,5 @@ export async function runShop(fields: Partial<TestDefinition>): Promise<RunOutco
     operationTimeoutMs: 10_000,
     seed: 1,
     ...fields,
-  }).run({ store });
+  }).run({ store, stopAtFirstViolation });
 }

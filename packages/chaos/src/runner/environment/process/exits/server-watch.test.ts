@@ -44,6 +44,7 @@ it.each<[string, number, Poll[]]>([
   ['workers come and go', 0, [[[7], [1, 2]], [[7], [1, 3]], [[7], [1, 4]]]],
   ['workers with a socket each replace each other', 0, [[[7, 8], [1, 2, 3]], [[8, 9], [1, 3, 4]], [[9, 10], [1, 4, 5]]]],
   ['the server opens its port anew, after a helper has ended', 0, [[[7], [1, 2, 3]], [[7], [1, 2]], [[8], [1, 2]]]],
+  ['the engine restarts the whole node', 0, [[[7], [1, 2]], [[8], [3, 4]]]],
   ['the whole node ends, which its environment reports', 0, [[[7], [1, 2]], [[], []]]],
 ])('when %s, the watch reports %i exits', async (_, expected, polls) => {
   expect(await exitsIn(polls)).toBe(expected);

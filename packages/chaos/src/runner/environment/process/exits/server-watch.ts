@@ -32,6 +32,8 @@ interface Start {
   readonly servers: Map<number, Server>;
   readonly over: AbortController;
   hasOneProcess: boolean;
+  /** All processes, as they were last listed. */
+  pids: readonly number[];
 }
 
 /**
@@ -56,7 +58,7 @@ export class ServerWatch {
   begin(): void {
     this.cancel();
     if (!this.#exits.isWatched) return;
-    const start: Start = { servers: new Map(), over: new AbortController(), hasOneProcess: false };
+    const start: Start = { servers: new Map(), over: new AbortController(), hasOneProcess: false, pids: [] };
     this.#start = start;
     void this.#poll(start);
   }
@@ -103,6 +105,9 @@ export class ServerWatch {
       over.abort();
     } else if (sockets !== undefined) {
       start.hasOneProcess = pids.length === 1 && sockets.length > 0;
+      // Without a survivor the whole node was restarted, as by Docker, and its environment reports that.
+      if (node.isCommandWatched() && !pids.some((pid) => start.pids.includes(pid))) servers.clear();
+      start.pids = pids;
       const ports = update(servers, sockets, pids, holdersOf);
       if (ports.length > 0)
         await this.#report(`the server of ${node.id} on port ${ports.join(' and ')} exited inside the node`);
