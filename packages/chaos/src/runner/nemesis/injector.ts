@@ -79,6 +79,8 @@ export class Injector {
   /** The first call of a fault that timed out. It may still act at any time, so the run is inconclusive. */
   #hang: ChaosError | undefined;
   #awaitsRestart: boolean;
+  /** Whether a node was restarted, perhaps during another fault, and has not been waited for. */
+  #hasRestarted = false;
   #awaitsService = true;
 
   constructor(options: InjectorOptions) {
@@ -218,8 +220,9 @@ export class Injector {
    * that has no majority and nothing to lose. A node that stays down is waited for only once.
    */
   async #awaitRestart({ effects, context }: ActiveFault): Promise<void> {
-    const wasDown = effects.includes('stops') || effects.includes('shuts-down');
-    if (!this.#awaitsRestart || !wasDown || this.#active.size > 0) return;
+    this.#hasRestarted ||= effects.includes('stops') || effects.includes('shuts-down');
+    if (!this.#awaitsRestart || !this.#hasRestarted || this.#active.size > 0) return;
+    this.#hasRestarted = false;
     this.#awaitsRestart = (await awaitAnswers(context)) === undefined;
   }
 

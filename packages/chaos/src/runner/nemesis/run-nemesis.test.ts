@@ -48,6 +48,22 @@ describe('a nemesis', () => {
     expect(lines.filter(({ f }) => f === 'start').map(({ atMs }) => atMs)).toEqual(starts);
   });
 
+  it('waits for a node that was restarted during another fault, once that has ended', async () => {
+    const environment = new ScriptedEnvironment();
+    environment.restart = () => Promise.resolve();
+    const during = (nowMs: number): void => void (nowMs >= 12_000 && environment.down.clear());
+    const plan = [
+      { id: 'f1', startMs: 1000, stopMs: 6000, action: { kind: 'pause', target: LEADER } },
+      { id: 'f2', startMs: 2000, stopMs: 4000, action: { kind: 'kill', target: LEADER } },
+      { id: 'f3', startMs: 7000, stopMs: 9000, action: { kind: 'pause', target: LEADER } },
+    ];
+    const { lines } = await play(environment, plan, during, undefined, undefined, {
+      awaitsRestart: true,
+      spreads: true,
+    });
+    expect(lines.findLast(({ f }) => f === 'start')?.atMs).toBeGreaterThan(12_000);
+  });
+
   it('cuts off the node that leads at injection time', async () => {
     const environment = new ScriptedEnvironment();
     let seen = 0;
