@@ -7,6 +7,8 @@ import { logIndex, term, type Entry } from '../raft/types.ts';
 import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';
 import { Applier, type ApplierPace } from './applier.ts';
 
+const NO_LOG = { store: { read: () => Promise.resolve(null) }, durable: () => logIndex(0) };
+
 it('frees the entries of a long replay as it applies them', async () => {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
@@ -17,7 +19,13 @@ it('frees the entries of a long replay as it applies them', async () => {
   };
   const ignore = (): void => undefined;
   const events = { onApplied: ignore, onRestored: ignore, onError: ignore };
-  const applier = new Applier(machine, { clock: new VirtualClock(), sliceMs: 50 }, logIndex(0), events);
+  const applier = new Applier(
+    machine,
+    { clock: new VirtualClock(), sliceMs: 50 },
+    logIndex(0),
+    NO_LOG,
+    events,
+  );
   const replay = (): WeakRef<Entry>[] => {
     const entries = Array.from({ length: 2_000 }, (_, at): Entry => {
       return { index: logIndex(at + 1), term: term(1), kind: 'command', data: new Uint8Array(1) };
@@ -31,6 +39,41 @@ it('frees the entries of a long replay as it applies them', async () => {
   collectGarbage();
   expect(applier.applied).toBe(1_024);
   expect(entries.filter((entry) => entry.deref() !== undefined).length).toBeLessThan(1_000);
+});
+
+it('keeps little of a long backlog in memory, and reads the durable rest from the log', async () => {
+  const [clock, data] = [new VirtualClock(), new Uint8Array(1_048_576)];
+  const entryAt = (index: number): Entry => ({
+    index: logIndex(index),
+    term: term(1),
+    kind: 'command',
+    data,
+  });
+  const [read, applied]: [number[], unknown[]] = [[], []];
+  const store = { read: async (from: number) => (read.push(from), [entryAt(from)]) };
+  const machine = {
+    apply: (entries: readonly Entry[]) => entries.map(({ index }) => index),
+    restore: () => Promise.resolve(),
+  };
+  const applier = new Applier(
+    machine,
+    { clock, sliceMs: 50 },
+    logIndex(0),
+    { store, durable: () => logIndex(90) },
+    {
+      onApplied: (_commands, results) => applied.push(...results),
+      onRestored: () => undefined,
+      onError: (error) => applied.push(error),
+    },
+  );
+  const all = Array.from({ length: 100 }, (_, at) => at + 1);
+  for (const index of all) applier.enqueue([entryAt(index)], true);
+  expect(applier.queuedBytes).toBe(100 * data.length);
+  for (const _ of all) {
+    clock.runDeferred();
+    await settlePromises();
+  }
+  expect([applied, read, applier.queuedBytes]).toEqual([all, all.slice(8, 90), 0]);
 });
 
 /** An applier whose machine takes as many milliseconds for a command as its byte says, plus `callMs` for each batch. */
@@ -57,7 +100,7 @@ class Timed {
       return entries.map(({ index }) => index);
     };
     const machine = { apply, restore: () => Promise.resolve() };
-    this.applier = new Applier(machine, { clock, sliceMs: 50, applyGate }, logIndex(0), {
+    this.applier = new Applier(machine, { clock, sliceMs: 50, applyGate }, logIndex(0), NO_LOG, {
       onApplied: (_commands, results) => this.results.push(...results),
       onRestored: () => undefined,
       onError: (error) => this.errors.push(error),

@@ -1,16 +1,15 @@
 import { RaftError } from '../errors.ts';
-import type { Clock, StateMachine } from '../ports/index.ts';
-import { commandBytes } from '../raft/bytes.ts';
+import type { Clock, LogStore, StateMachine } from '../ports/index.ts';
 import { invariant } from '../raft/invariant.ts';
-import type { Entry, LogIndex, LogPosition, SnapshotMeta } from '../raft/types.ts';
+import { logIndex, type Entry, type LogIndex, type LogPosition, type SnapshotMeta } from '../raft/types.ts';
 import { ApplyBudget } from './apply-budget.ts';
 import { applyCommands } from './apply-commands.ts';
+import { ApplyQueue } from './apply-queue.ts';
 import type { NodeOptions } from './types.ts';
 import { isPromise } from './values.ts';
 
-/** Entries, and bytes of them, that are applied before anything else gets its turn. */
-const MAX_ENTRIES = 1_024;
-const MAX_BYTES = 512 * 1024;
+/** Bytes that are read from the log at a time. */
+const READ_BYTES = 4 * 1_048_576;
 
 type Machine<Result> = Pick<StateMachine<Result>, 'apply' | 'restore'>;
 
@@ -18,6 +17,13 @@ type Machine<Result> = Pick<StateMachine<Result>, 'apply' | 'restore'>;
 export interface ApplierPace extends Pick<NodeOptions<unknown>, 'clock' | 'applyGate'> {
   /** After applying for so long, it lets timers and messages through. */
   readonly sliceMs: number;
+}
+
+/** Where an {@link Applier} finds committed entries that are not in memory. */
+export interface ApplierLog {
+  readonly store: Pick<LogStore, 'read'>;
+  /** The index up to which entries can be read. */
+  durable(): LogIndex;
 }
 
 /** What an {@link Applier} tells. */
@@ -36,9 +42,9 @@ export class Applier<Result> {
   readonly #budget: ApplyBudget;
   readonly #gate: ApplierPace['applyGate'];
   readonly #events: ApplierEvents<Result>;
-  /** What is committed and not applied: one list for each turn, so that a long replay frees its entries as it goes. */
-  #queue: (readonly Entry[])[] = [];
-  #queuedBytes = 0;
+  readonly #log: ApplierLog;
+  #queue = new ApplyQueue();
+  #isReading = false;
   #applied: LogIndex;
   #scheduled = false;
   #isHeld = false;
@@ -47,7 +53,14 @@ export class Applier<Result> {
   #restoring = 0;
   #restored: Promise<void> = Promise.resolve();
 
-  constructor(machine: Machine<Result>, pace: ApplierPace, applied: LogIndex, events: ApplierEvents<Result>) {
+  constructor(
+    machine: Machine<Result>,
+    pace: ApplierPace,
+    applied: LogIndex,
+    log: ApplierLog,
+    events: ApplierEvents<Result>,
+  ) {
+    this.#log = log;
     this.#machine = machine;
     this.#clock = pace.clock;
     this.#budget = new ApplyBudget(pace.sliceMs);
@@ -62,13 +75,24 @@ export class Applier<Result> {
 
   /** Bytes of commands that are committed and wait to be applied. */
   get queuedBytes(): number {
-    return this.#queuedBytes;
+    return this.#queue.bytes;
+  }
+
+  /** Queues the entries up to `through`, which were committed before this start. They wait for {@link resume}. */
+  enqueueStored(through: LogIndex): void {
+    if (through > this.#applied)
+      this.#queue.addStored({ from: logIndex(this.#applied + 1), through, bytes: 0 });
+  }
+
+  resume(): void {
+    if (!this.#scheduled && !this.#queue.isEmpty) this.#schedule();
   }
 
   /** Takes what is committed, and applies it: now, or with `later` when the work at hand is done. */
   enqueue(entries: readonly Entry[], later: boolean): void {
     if (entries.length === 0) return;
-    this.#add(entries);
+    this.#queue.add(entries);
+    if (this.#queue.isTooLarge && this.#restoring === 0) this.#queue.spill(this.#log.durable());
     if (this.#scheduled || this.#restoring > 0) return;
     // One turn of the event loop may bring many messages that commit entries.
     if (later || this.#budget.isSpent) this.#schedule();
@@ -78,13 +102,12 @@ export class Applier<Result> {
   /** Drops what is queued and replaces the state by a snapshot's. */
   async restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#restoring++;
-    this.#replaceQueue([]);
+    this.#queue = new ApplyQueue();
     const before = this.#restored;
     this.#restored = before.then(() => this.#machine.restore(chunks));
     await this.#restored;
     this.#restoring--;
     this.#applied = meta.index;
-    this.#replaceQueue(this.#queue.flat().filter((entry) => entry.index > meta.index));
     this.#events.onRestored(meta);
     if (!this.#scheduled) this.#applyTurn();
   }
@@ -92,21 +115,6 @@ export class Applier<Result> {
   /** Applies nothing more: after a stop, the program may close what its state machine writes to. */
   stop(): void {
     this.#isStopped = true;
-  }
-
-  #replaceQueue(entries: readonly Entry[]): void {
-    this.#queue = [];
-    this.#queuedBytes = 0;
-    this.#add(entries);
-  }
-
-  #add(entries: readonly Entry[]): void {
-    for (let start = 0; start < entries.length;) {
-      const end = endOfTurn(entries, start);
-      this.#queue.push(end - start === entries.length ? entries : entries.slice(start, end));
-      start = end;
-    }
-    this.#queuedBytes += commandBytes(entries);
   }
 
   #schedule(): void {
@@ -120,14 +128,30 @@ export class Applier<Result> {
   #applyTurn(): void {
     this.#scheduled = false;
     if (this.#restoring > 0 || this.#isHeld || this.#isStopped) return;
-    const entries = this.#queue.shift();
-    if (entries === undefined) return;
-    if (this.#queue.length > 0) this.#schedule();
+    const entries = this.#queue.take();
+    if (entries === null) return this.#read();
+    this.resume();
     try {
       this.#apply(entries);
     } catch (error) {
       this.#events.onError(error);
     }
+  }
+
+  #read(): void {
+    const queue = this.#queue;
+    const { unread } = queue;
+    if (unread === null || this.#isReading) return;
+    this.#isReading = true;
+    this.#log.store
+      .read(unread.from, unread.through, READ_BYTES)
+      .then((entries) => {
+        this.#isReading = false;
+        // A snapshot may have replaced the log meanwhile.
+        if (queue === this.#queue) queue.fill(entries ?? []);
+        this.resume();
+      })
+      .catch((error: unknown) => this.#events.onError(error));
   }
 
   /** Applies as many of `entries` as the budget and the gate allow, and puts the others back. */
@@ -150,13 +174,12 @@ export class Applier<Result> {
     } while (end < entries.length && !this.#budget.isSpent);
 
     if (end < entries.length) {
-      this.#queue.unshift(entries.slice(end));
+      this.#queue.putBack(entries.slice(end));
       if (!this.#scheduled && !this.#isHeld) this.#schedule();
     }
     const applied = headOf(entries, 0, end);
     const last = applied.at(-1);
     if (last === undefined) return;
-    this.#queuedBytes -= commandBytes(applied);
     this.#applied = last.index;
     this.#events.onApplied(commandsIn(applied), results, last);
   }
@@ -191,15 +214,6 @@ function headOf(entries: readonly Entry[], start: number, count: number): readon
 
 function commandsIn(entries: readonly Entry[]): readonly Entry[] {
   return entries.every(isCommand) ? entries : entries.filter(isCommand);
-}
-
-/** Where to stop in `entries`, so that no more than a turn's worth is applied from `start` on; one entry at least. */
-function endOfTurn(entries: readonly Entry[], start: number): number {
-  const limit = Math.min(entries.length, start + MAX_ENTRIES);
-  let bytes = 0;
-  let end = start;
-  while (end < limit && bytes < MAX_BYTES) bytes += (entries[end++] as Entry).data.length;
-  return end;
 }
 
 function isCommand({ kind }: Entry): boolean {

@@ -24,7 +24,7 @@ import { withCheckedRestore } from './restore.ts';
 import { applierPaceOf, maxUnappliedBytesOf, raftConfigOf, tickMsOf } from './settings.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
-import { Snapshots, type SnapshotHost } from './snapshots.ts';
+import { snapshotPositionOf, Snapshots, type SnapshotHost } from './snapshots.ts';
 import { Ticker } from './ticker.ts';
 import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
@@ -81,7 +81,8 @@ export class RaftNode<Result> {
     const electionMs = config.electionTicks * tickMsOf(options);
     this.#guard = new DataLossGuard(this.#raft, options, warn, electionMs);
     const machine = withCheckedRestore(options.stateMachine, warn);
-    this.#applier = new Applier(machine, applierPaceOf(options, electionMs), this.#raft.snapshotIndex, {
+    const log = { store: options.logStore, durable: () => this.#raft.view().durable };
+    this.#applier = new Applier(machine, applierPaceOf(options, electionMs), this.#raft.snapshotIndex, log, {
       onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
       onRestored: (last) => {
         this.#proposals.passed(last, true);
@@ -89,6 +90,7 @@ export class RaftNode<Result> {
       },
       onError: (error) => this.#fail(error),
     });
+    this.#applier.enqueueStored(this.#raft.view().commit);
     this.#proposals = new Proposals(
       {
         step: (input) => this.#step(input),
@@ -103,7 +105,7 @@ export class RaftNode<Result> {
       emit: (event) => this.#emit(event),
       fail: (error) => this.#fail(error),
       isHalted: () => this.#halted,
-      applied: () => this.#appliedPosition(),
+      applied: () => snapshotPositionOf(this.#raft, this.#applier.applied),
       schedule: this.#schedule,
       onRested: () => this.#snapshotIfDue(),
       newestSnapshot: () => this.#raft.snapshot,
@@ -131,6 +133,7 @@ export class RaftNode<Result> {
     this.#ticker.start();
     // Deferred, so that the caller of `startNode` has the node before it applies anything.
     if (this.#options.committed) this.#options.clock.defer(() => this.#step({ type: 'replay' }));
+    this.#applier.resume();
   }
 
   /** Replicates a copy of `command`. Resolves with the state machine's answer once it was applied here; rejects with a `RaftError`. */
@@ -463,12 +466,6 @@ export class RaftNode<Result> {
     if (!this.#schedule.isDue(this.#applier.applied - this.#raft.snapshotIndex)) return;
     // So much may have been applied meanwhile that the next one is due, and nothing may come after it to notice.
     void this.#snapshots.take().then(() => this.#snapshotIfDue());
-  }
-
-  #appliedPosition(): ReturnType<SnapshotHost['applied']> {
-    const index = this.#applier.applied;
-    const term = this.#raft.termAt(index);
-    return term === undefined ? null : { index, term, configuration: this.#raft.configurationAt(index) };
   }
 
   #install(sequence: number, from: NodeId, meta: SnapshotMeta): void {

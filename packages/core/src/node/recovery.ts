@@ -1,12 +1,12 @@
 import { RaftError } from '../errors.ts';
-import type { LogStore, SnapshotStore, StateMachine } from '../ports/index.ts';
+import type { LogStore, StateMachine } from '../ports/index.ts';
 import type { Restored } from '../raft/state.ts';
 import { TermRuns } from '../raft/term-runs.ts';
-import { logIndex, type LogIndex, type SnapshotMeta } from '../raft/types.ts';
+import { logIndex, type Entry, type LogIndex, type LogPosition, type SnapshotMeta } from '../raft/types.ts';
 import type { StoredLog } from '../ports/log-store.ts';
 import { applyCommands } from './apply-commands.ts';
 import { restore } from './restore.ts';
-import type { NodeWarning } from './types.ts';
+import type { NodeOptions, NodeWarning } from './types.ts';
 
 /** Bytes of the log that are read and applied at a time. */
 const REPLAY_BYTES = 512 * 1024;
@@ -22,13 +22,11 @@ export interface Recovered extends Restored {
  * the log needs a snapshot that is not there.
  */
 export async function recover(
-  logStore: LogStore,
-  snapshotStore: SnapshotStore,
-  stateMachine: StateMachine<unknown>,
+  { logStore, snapshotStore, stateMachine, committed }: NodeOptions<unknown>,
   warn: (warning: NodeWarning) => void = () => undefined,
 ): Promise<Recovered> {
   const snapshot = await snapshotStore.latest();
-  const loaded = await logStore.load(snapshot?.index ?? logIndex(0));
+  const loaded = await loadLog(logStore, snapshot?.index ?? logIndex(0), committed);
   const stored = await withTermOf(snapshot, loaded, logStore);
   const { base } = stored;
   if (base.index > (snapshot?.index ?? 0)) {
@@ -64,6 +62,37 @@ export async function recover(
   };
 }
 
+/** Loads the log. Committed entries stay on the disk until they are applied, so that a long log needs little memory. */
+async function loadLog(logStore: LogStore, snapshot: LogIndex, committed?: LogPosition): Promise<StoredLog> {
+  const stored = await logStore.load(logIndex(Math.max(snapshot, committed?.index ?? 0)));
+  const { omitted, ...rest } = stored;
+  if (omitted === undefined) return stored;
+  const mayOmit = committed !== undefined && omitted.configurations !== undefined && holds(stored, committed);
+  const through = logIndex(Math.max(snapshot, stored.base.index, mayOmit ? committed.index : 0));
+  if (omitted.through <= through) return stored;
+  // The node may have to remove the entries after that, or cannot tell its members without them.
+  const pieces = [];
+  for await (const piece of readLog(logStore, through + 1, omitted.through)) pieces.push(piece);
+  const entries = [...pieces, stored.entries].flat();
+  if (through === stored.base.index) return { ...rest, entries };
+  const terms = omitted.terms.filter(({ first }) => first <= through);
+  const configurations = omitted.configurations?.filter(({ index }) => index <= through) ?? [];
+  return { ...rest, entries, omitted: { through, terms, configurations } };
+}
+
+async function* readLog(
+  logStore: LogStore,
+  from: number,
+  through: LogIndex,
+): AsyncIterable<readonly Entry[]> {
+  for (let next = from; next <= through;) {
+    const entries = (await logStore.read(logIndex(next), through, REPLAY_BYTES)) ?? [];
+    if (entries.length === 0) throw new RaftError('corrupt_state', `entry ${next} of the log cannot be read`);
+    yield entries;
+    next += entries.length;
+  }
+}
+
 /** The same chunks, or null if they hold no byte. */
 async function withBytes(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array> | null> {
   const source = chunks[Symbol.asyncIterator]();
@@ -81,12 +110,9 @@ async function withBytes(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterab
 
 /** An empty snapshot may stand for a state that was never written. The log gives the right state in either case. */
 async function replay(logStore: LogStore, machine: StateMachine<unknown>, through: LogIndex): Promise<void> {
-  for (let next = 1; next <= through;) {
-    const entries = (await logStore.read(logIndex(next), through, REPLAY_BYTES)) ?? [];
-    if (entries.length === 0) throw new RaftError('corrupt_state', `entry ${next} of the log cannot be read`);
+  for await (const entries of readLog(logStore, 1, through)) {
     const commands = entries.filter(({ kind }) => kind === 'command');
     if (commands.length > 0) applyCommands(machine, commands);
-    next += entries.length;
   }
 }
 
@@ -105,7 +131,7 @@ async function withTermOf(
   return { ...stored, hardState };
 }
 
-function holds({ base, omitted, entries }: StoredLog, { index, term }: SnapshotMeta): boolean {
+function holds({ base, omitted, entries }: StoredLog, { index, term }: LogPosition): boolean {
   if (index === base.index) return term === base.term;
   const loadedAfter = omitted?.through ?? base.index;
   const found =

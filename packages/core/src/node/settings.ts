@@ -83,10 +83,11 @@ function check(options: NodeOptions<unknown>): void {
 /** Fails with `invalid_argument` where nothing stored names the members, and the voters that were named are others. */
 export function checkMembership(
   { id, voters }: Pick<NodeOptions<unknown>, 'id' | 'voters'>,
-  { snapshot, entries }: Restored,
+  { snapshot, omitted, entries }: Restored,
 ): void {
   if (voters.length === 0 || voters.includes(id)) return;
   if (snapshot !== null || entries.some(({ kind }) => kind === 'configuration')) return;
+  if ((omitted?.configurations ?? []).length > 0) return;
   throw invalid(
     `${id} is not among the voters ${voters.join(', ')}; a node that will be added needs an empty list`,
   );

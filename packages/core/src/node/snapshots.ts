@@ -3,6 +3,7 @@ import type { Cancel } from '../ports/clock.ts';
 import type { SnapshotOffer } from '../ports/transport.ts';
 import type { Effect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
+import type { Raft } from '../raft/raft.ts';
 import type { Configuration, LogIndex, NodeId, SnapshotMeta, Term } from '../raft/types.ts';
 import { capture } from './capture.ts';
 import { paced } from './paced.ts';
@@ -247,4 +248,10 @@ export class Snapshots {
 /** Whether a store says that nothing came of a write, and that a later one may succeed. */
 function isRetryable(error: unknown): boolean {
   return error instanceof Error && 'retryable' in error && error.retryable === true;
+}
+
+/** See {@link SnapshotHost.applied}. */
+export function snapshotPositionOf(raft: Raft, index: LogIndex): ReturnType<SnapshotHost['applied']> {
+  const term = raft.termAt(index);
+  return term === undefined ? null : { index, term, configuration: raft.configurationAt(index) };
 }

@@ -132,7 +132,8 @@ describe('a node that starts from a large snapshot', () => {
     const entries = Array.from({ length: 90 }, (_, at) => ({ ...commandAt(at + 2, 1), data: mib }));
     const hardState = { term: term(1), votedFor: null };
     logStore.load = () => Promise.resolve({ hardState, base: meta, entries });
-    logStore.append = () => Promise.resolve();
+    logStore.append = (write) => Promise.resolve(void entries.push(...(write.entries as typeof entries)));
+    logStore.read = (from, through) => Promise.resolve(entries.slice(from - 2, through - 1));
     const stateMachine: StateMachine<unknown> = new Counter();
     stateMachine.restore = async (chunks) => {
       for await (const chunk of chunks) void chunk;

@@ -12,9 +12,7 @@ export async function startNode<Result>(options: NodeOptions<Result>): Promise<R
   // What is wrong with the options is told before anything is opened.
   const warnings = checkOptions(options);
   raftConfigOf(options);
-  const restored = await recover(options.logStore, options.snapshotStore, options.stateMachine, (warning) =>
-    warnings.push(warning),
-  );
+  const restored = await recover(options, (warning) => warnings.push(warning));
   checkMembership(options, restored);
   const node = new RaftNode(options, { ...restored, committed: options.committed });
   await node.run(warnings);

@@ -35,7 +35,7 @@ const UNNEEDED_BYTES = 4 * 1024 * 1024;
 export interface Restored {
   readonly hardState: HardState;
   readonly base: LogPosition;
-  /** Set where entries behind the base were not loaded; none of them is after the snapshot. */
+  /** Set where entries behind the base were not loaded; those after the snapshot are committed, and no effect hands them over. */
   readonly omitted?: OmittedEntries;
   readonly entries: readonly Entry[];
   /** The snapshot that the state machine was restored from; the log holds its position, or begins after it. */
@@ -105,29 +105,29 @@ export class RaftState {
     this.snapshot = snapshot;
     this.#lost = stillLost(restored.lost ?? null, this.log.last);
     this.#salvaged = restored.salvaged ?? [];
-    this.commit = snapshot?.index ?? logIndex(0);
-    this.#committedBeforeStart = committed && this.log.contains(committed) ? committed.index : this.commit;
+    const applied = snapshot?.index ?? logIndex(0);
+    this.#committedBeforeStart = committed && this.log.contains(committed) ? committed.index : applied;
+    this.commit = logIndex(Math.max(applied, this.log.lastOutOfMemory));
     invariant(
-      this.log.lastOutOfMemory <= this.commit,
-      `entries up to ${this.log.lastOutOfMemory} were not loaded, the snapshot is at ${this.commit}`,
+      this.commit <= Math.max(applied, this.#committedBeforeStart),
+      `entries up to ${this.commit} were not loaded, the snapshot is at ${applied}`,
     );
     invariant(
-      this.log.base.index <= this.commit,
-      `the log begins after ${this.log.base.index}, beyond the snapshot at ${this.commit}`,
+      this.log.base.index <= applied,
+      `the log begins after ${this.log.base.index}, beyond the snapshot at ${applied}`,
     );
     invariant(
       snapshot === null || this.log.contains(snapshot),
-      `the log does not hold the snapshot's position ${this.commit}`,
+      `the log does not hold the snapshot's position ${applied}`,
     );
     invariant(
       this.log.last.term <= this.hardState.term,
       `the log reaches term ${this.log.last.term}, the hard state only ${this.hardState.term}`,
     );
-    this.#configurations = new ConfigurationHistory(
-      snapshot?.configuration ?? config.bootstrap,
-      this.commit,
-      entries,
-    );
+    this.#configurations = new ConfigurationHistory(snapshot?.configuration ?? config.bootstrap, applied, [
+      ...(restored.omitted?.configurations ?? []),
+      ...entries,
+    ]);
     this.#noteMembers();
     // A leader's lease may rest on this node's silence; it does not remember whether it promised any (thesis §6.4.1).
     this.#ticksSinceLeader = config.leaseMs === null ? Number.POSITIVE_INFINITY : 0;

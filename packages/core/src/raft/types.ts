@@ -51,6 +51,8 @@ export interface OmittedEntries {
   readonly through: LogIndex;
   /** Ascending; the first begins at the entry behind the base. */
   readonly terms: readonly TermRun[];
+  /** Those of the entries that hold a configuration. Without this list, a node loads all entries after its snapshot at once. */
+  readonly configurations?: readonly Entry[];
 }
 
 /** What a node lost that had a damaged log. */

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
+import { logIndex, nodeId, type LogPosition } from '../raft/types.ts';
 import type { Member } from './lab-cluster.test.support.ts';
 import { ledgers, one, type Ledger, type LedgerCluster } from './lab-ledger.test.support.ts';
 
@@ -79,4 +80,27 @@ describe('what is stored', () => {
     const [first] = cluster.members;
     for (const { machine } of cluster.members) expect(machine.lines).toEqual(first?.machine.lines);
   });
+});
+
+it.each([
+  ['leaves committed entries on the disk until it applies them', 0],
+  ['loads the whole log if that lacks the position given as committed', 1],
+])('a restarted node %s, and knows the members that they added', async (_, beyond) => {
+  const options: { committed?: LogPosition } = {};
+  cluster = await ledgers(1, { node: options });
+  await one(cluster, 'first');
+  const member = await cluster.elected();
+  await cluster.finished(
+    member.node?.changeMembership([{ type: 'add-learner', id: nodeId('n9') }]) as Promise<unknown>,
+  );
+  const index = await one(cluster, 'x'.repeat(10_000));
+  options.committed = {
+    index: logIndex(index + beyond),
+    term: member.node?.status().term as LogPosition['term'],
+  };
+  await cluster.restart(member);
+  expect((member.node?.inspect().view.logMemoryBytes ?? 0) > 10_000).toBe(beyond > 0);
+  expect(member.node?.status().configuration.learners).toEqual(['n9']);
+  await one(cluster, 'last');
+  expect(member.machine.texts.map(({ length }) => length)).toEqual([5, 10_000, 4]);
 });

@@ -122,7 +122,11 @@ function omittedOf(entries: readonly Entry[]): OmittedEntries | null {
   if (last === undefined) return null;
   const terms = new TermRuns();
   for (const { index, term } of entries) terms.add(index, term);
-  return { through: last.index, terms: terms.runs };
+  return {
+    through: last.index,
+    terms: terms.runs,
+    configurations: entries.filter(({ kind }) => kind === 'configuration'),
+  };
 }
 
 function whyNoWrite({ base, entries: stored }: Disk, entries: readonly Entry[]): string | null {

@@ -1,5 +1,7 @@
 import type { Cancel, Clock, ProposalOutcome, ReadOutcome } from '@seaworthy/core';
 
+import { alignedDelay } from '../util/every.ts';
+
 /** Interval for checking the members' levels. */
 const CHECK_MS = 200;
 /** Delay before a retry after `busy`. */
@@ -78,7 +80,8 @@ export class LevelMonitor {
     const known = Math.min(newestLevel, memberLevel());
     if (known > level) this.#propose(node, levelEntry(known));
     else if (level < newestLevel) this.#later(CHECK_MS, () => this.#check(node));
-    else if (recheckMs !== null) this.#later(recheckMs, () => this.#check(node));
+    else if (recheckMs !== null)
+      this.#later(alignedDelay(this.#options.clock, recheckMs), () => this.#check(node));
   }
 
   #propose(node: Leader, entry: Uint8Array): void {

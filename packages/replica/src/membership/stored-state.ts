@@ -30,16 +30,17 @@ export async function readStoredState(
 ): Promise<StoredState> {
   const snapshot = await snapshotStore.latest();
   const { hardState, base, omitted, entries, lost } = await load(snapshot?.index ?? (0 as LogIndex));
-  const found = entries
+  const unloaded = omitted?.configurations?.filter(({ index }) => index > (snapshot?.index ?? 0)) ?? [];
+  const found = [...unloaded, ...entries]
     .filter(({ kind }) => kind === 'configuration')
     .map(({ data }) => decodeConfiguration(data))
     .findLast((decoded): decoded is Configuration => typeof decoded !== 'string');
   const newest = found ?? snapshot?.configuration ?? null;
-  const isEmpty = snapshot === null && base.index === 0 && entries.length === 0;
+  const isEmpty = snapshot === null && base.index === 0 && omitted === undefined && entries.length === 0;
   const logState = {
     term: Math.max(hardState.term, snapshot?.term ?? 0),
     lastIndex: Math.max(entries.at(-1)?.index ?? omitted?.through ?? base.index, snapshot?.index ?? 0),
-    lastTerm: Math.max(entries.at(-1)?.term ?? base.term, snapshot?.term ?? 0),
+    lastTerm: Math.max(entries.at(-1)?.term ?? omitted?.terms.at(-1)?.term ?? base.term, snapshot?.term ?? 0),
   };
   return {
     isBlank: isEmpty && (lost?.term ?? hardState.term) === 0,

@@ -240,7 +240,11 @@ export class Member<Result> {
     const { log, storage } = ports;
     membership.attachNetwork(network);
     await network.open();
-    const stored = await readStoredState((omitThrough) => log.preload(omitThrough), storage.snapshotStore);
+    const { committed } = membership.rollbackGuard.marks;
+    const stored = await readStoredState(
+      (snapshot) => log.preload(snapshot, committed.index),
+      storage.snapshotStore,
+    );
     if (this.#options.waitToBeAdded && membership.memberIdentity === null) {
       await membership.start();
       await this.#takePart(ports, this.#options.id, []);

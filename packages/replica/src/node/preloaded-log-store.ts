@@ -1,4 +1,14 @@
-import type { Entry, LogIndex, LogPosition, LogStore, LogWrite, StoredLog } from '@seaworthy/core';
+import {
+  RaftError,
+  type Entry,
+  type LogIndex,
+  type LogPosition,
+  type LogStore,
+  type LogWrite,
+  type StoredLog,
+} from '@seaworthy/core';
+
+const READ_BYTES = 1_048_576;
 
 /** Wraps a log store, so that the checks before a start and the Raft node share one reading of the log. */
 export class PreloadedLogStore implements LogStore {
@@ -11,10 +21,30 @@ export class PreloadedLogStore implements LogStore {
     this.#store = store;
   }
 
-  /** Loads the log before the node starts; the node's `load` then reuses the result. */
-  preload(omitThrough: LogIndex): Promise<StoredLog> {
-    this.#loaded = this.#store.load(omitThrough);
+  /**
+   * Loads the log before the node starts; the node's `load` then reuses the result. Of the entries up to `committed`, only
+   * the configurations are kept in memory.
+   */
+  preload(snapshot: LogIndex, committed: LogIndex = snapshot): Promise<StoredLog> {
+    this.#loaded = this.#store
+      .load(committed > snapshot ? committed : snapshot)
+      .then((log) => this.#withConfigurations(log, snapshot));
     return this.#loaded;
+  }
+
+  /** A custom store need not list the configurations among the entries that it omits. */
+  async #withConfigurations(log: StoredLog, snapshot: LogIndex): Promise<StoredLog> {
+    const { base, omitted } = log;
+    if (omitted === undefined || omitted.configurations !== undefined) return log;
+    const configurations: Entry[] = [];
+    for (let next = Math.max(snapshot, base.index) + 1; next <= omitted.through;) {
+      const entries = (await this.read(next as LogIndex, omitted.through, READ_BYTES)) ?? [];
+      if (entries.length === 0)
+        throw new RaftError('corrupt_state', `entry ${next} of the log cannot be read`);
+      configurations.push(...entries.filter(({ kind }) => kind === 'configuration'));
+      next += entries.length;
+    }
+    return { ...log, omitted: { ...omitted, configurations } };
   }
 
   load(omitThrough?: LogIndex): Promise<StoredLog> {

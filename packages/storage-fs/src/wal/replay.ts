@@ -77,11 +77,14 @@ export class Replay {
   get stored(): StoredLog {
     const through = Math.min(this.#omitThrough, this.#last.index);
     const terms = this.#terms.runs.filter(({ first }) => first <= through);
+    const configurations = this.#configurations.filter(
+      ({ index }) => index > this.#base.index && index <= through,
+    );
     return {
       hardState: this.#hardState,
       base: this.#base,
       entries: this.#entries,
-      ...(through > this.#base.index && { omitted: { through: logIndex(through), terms } }),
+      ...(through > this.#base.index && { omitted: { through: logIndex(through), terms, configurations } }),
       ...(this.#lost !== null && { lost: this.#lost }),
     };
   }
