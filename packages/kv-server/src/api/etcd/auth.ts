@@ -275,9 +275,7 @@ class EtcdAuth {
 
   get #isRootSeen(): boolean {
     const { access } = this.#store.machine;
-    if (access.roles.has(ROOT)) return true;
-    for (const { roles } of access.users.values()) if (roles.includes(ROOT)) return true;
-    return false;
+    return access.roles.has(ROOT) || access.roots.size > 0;
   }
 
   #user(name: string): { readonly roles: readonly string[] } {

@@ -60,6 +60,8 @@ export class Access {
   #revision = 0;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, PermissionText[]>();
+  /** The names of the users who have each role. */
+  readonly #holders = new Map<string, Set<string>>();
   readonly #tokens = new Tokens();
   /** A cache of each user's effective rights, cleared when a user or role changes. */
   readonly #rights = new Map<string, Rights>();
@@ -71,7 +73,7 @@ export class Access {
     access.#isOn = isOn;
     access.#isStrict = isStrict;
     access.#revision = revision;
-    for (const [name, user] of users) access.#users.set(name, user);
+    for (const [name, user] of users) access.#putUser(name, user);
     for (const [name, permissions] of roles) access.#roles.set(name, permissions);
     for (const [id, token] of tokens) access.#tokens.add(id, token);
     return access;
@@ -114,6 +116,16 @@ export class Access {
 
   get tokens(): ReadonlyMap<string, Token> {
     return this.#tokens.all;
+  }
+
+  /** @internal The names of the users with the role root. */
+  get roots(): ReadonlySet<string> {
+    return this.#holders.get(ROOT) ?? new Set();
+  }
+
+  /** @internal The ids of a user's tokens, without the logins. */
+  tokensOf(user: string): readonly string[] {
+    return this.#tokens.of(user);
   }
 
   /** What a user may do; null where there is no such user. */
@@ -170,7 +182,7 @@ export class Access {
   ): void {
     switch (change.do) {
       case 'enable':
-        this.#keepRoot(this.#users);
+        requireRoot(this.roots.size);
         this.#isOn = true;
         this.#isStrict = change.strict ?? this.#isStrict;
         return;
@@ -179,7 +191,7 @@ export class Access {
         return;
       case 'create-root':
         if (this.#users.size > 0) throw new Refused('already_exists', 'the cluster has users already');
-        this.#users.set(ROOT, { password: change.password, roles: [ROOT] });
+        this.#putUser(ROOT, { password: change.password, roles: [ROOT] });
         this.#isOn = true;
         this.#isStrict = change.strict ?? this.#isStrict;
         return;
@@ -188,11 +200,10 @@ export class Access {
       case 'delete-user': {
         const { name } = change;
         if (!this.#users.has(name)) throw new Refused('user_not_found', `there is no user ${name}`);
-        const left = new Map(this.#users);
-        left.delete(name);
-        if (this.#isOn) this.#keepRoot(left);
-        this.#users.delete(name);
-        this.#tokens.deleteAll(({ user }) => user === name);
+        if (this.#isOn) requireRoot(this.#rootsBeside(name));
+        this.#putUser(name, null);
+        this.#tokens.deleteLoginsOf(name);
+        for (const id of this.#tokens.of(name)) this.#tokens.delete(id);
         return;
       }
       case 'set-user-role': {
@@ -208,11 +219,14 @@ export class Access {
         return this.#setRole(change);
       case 'delete-role': {
         // etcd's clients create the role root explicitly. Deleting it would revoke it from every user.
-        if (change.name === ROOT && this.#isOn) this.#keepRoot(new Map());
+        if (change.name === ROOT && this.#isOn) requireRoot(0);
         if (!this.#roles.delete(change.name))
           throw new Refused('role_not_found', `there is no role ${change.name} that could be deleted`);
-        for (const [name, user] of this.#users)
-          this.#users.set(name, { ...user, roles: user.roles.filter((role) => role !== change.name) });
+        for (const name of [...(this.#holders.get(change.name) ?? [])]) {
+          const user = this.#users.get(name) as User;
+          this.#putUser(name, { ...user, roles: user.roles.filter((role) => role !== change.name) });
+        }
+        this.#holders.delete(change.name);
         return;
       }
       case 'add-token':
@@ -236,10 +250,9 @@ export class Access {
       password: password === undefined ? (before?.password ?? null) : password,
       roles: [...new Set(roles ?? before?.roles ?? [])].sort(),
     };
-    if (this.#isOn) this.#keepRoot(new Map(this.#users).set(name, user));
-    this.#users.set(name, user);
-    if (password !== undefined)
-      this.#tokens.deleteAll((token) => token.user === name && token.isLogin === true);
+    if (this.#isOn && !user.roles.includes(ROOT)) requireRoot(this.#rootsBeside(name));
+    this.#putUser(name, user);
+    if (password !== undefined) this.#tokens.deleteLoginsOf(name);
   }
 
   #addToken(
@@ -276,11 +289,24 @@ export class Access {
     this.#roles.set(name, permissions);
   }
 
-  /** Requires a user with the role root; without one, access could never be changed again. */
-  #keepRoot(users: ReadonlyMap<string, User>): void {
-    for (const { roles } of users.values()) if (roles.includes(ROOT)) return;
-    throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);
+  /** Null deletes the user. */
+  #putUser(name: string, user: User | null): void {
+    for (const role of this.#users.get(name)?.roles ?? []) this.#holders.get(role)?.delete(name);
+    for (const role of user?.roles ?? [])
+      this.#holders.set(role, (this.#holders.get(role) ?? new Set<string>()).add(name));
+    if (user === null) this.#users.delete(name);
+    else this.#users.set(name, user);
   }
+
+  #rootsBeside(name: string): number {
+    return this.roots.size - (this.roots.has(name) ? 1 : 0);
+  }
+}
+
+/** Without a user with the role root, access could never be changed again. */
+function requireRoot(roots: number): void {
+  if (roots === 0)
+    throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);
 }
 
 function checkCapacity(names: ReadonlyMap<string, unknown>, name: string, count = names.size): void {

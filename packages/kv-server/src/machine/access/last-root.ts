@@ -32,13 +32,13 @@ const MAY_END: ReadonlySet<AccessChange['do']> = new Set([
 ] as const);
 
 /** Logins do not count, as they end with their password. */
-function rootCredentials({ users, tokens }: Access, now: number): readonly RootCredential[] {
-  const roots = new Map([...users].filter(([, { roles }]) => roles.includes(ROOT)));
+function rootCredentials(access: Access, now: number): readonly RootCredential[] {
   const credentials: RootCredential[] = [];
-  for (const [user, { password }] of roots) if (password !== null) credentials.push({ user, token: null });
-  for (const [token, { user, endsAt, isLogin }] of tokens)
-    if (roots.has(user) && isLogin !== true && (endsAt === null || endsAt > now))
-      credentials.push({ user, token });
+  for (const user of access.roots) {
+    if (access.users.get(user)?.password !== null) credentials.push({ user, token: null });
+    for (const token of access.tokensOf(user))
+      if ((access.tokens.get(token)?.endsAt ?? Infinity) > now) credentials.push({ user, token });
+  }
   return credentials;
 }
 

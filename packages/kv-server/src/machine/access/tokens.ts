@@ -14,6 +14,8 @@ export class Tokens {
   readonly #all = new Map<string, Token>();
   /** The ids of each user's logins, oldest first. */
   readonly #logins = new Map<string, string[]>();
+  /** The ids of each user's other tokens. */
+  readonly #others = new Map<string, Set<string>>();
   #loginCount = 0;
   /** No token but a login expires before this log time. */
   #nextExpiry = Infinity;
@@ -30,6 +32,7 @@ export class Tokens {
     this.delete(id);
     this.#all.set(id, token);
     if (token.isLogin !== true) {
+      this.#others.set(token.user, (this.#others.get(token.user) ?? new Set<string>()).add(id));
       this.#nextExpiry = Math.min(this.#nextExpiry, token.endsAt ?? Infinity);
       return;
     }
@@ -46,8 +49,21 @@ export class Tokens {
       logins.splice(this.#positionIn(logins, id), 1);
       if (logins.length === 0) this.#logins.delete(token.user);
       this.#loginCount--;
+    } else if (token !== undefined) {
+      const others = this.#others.get(token.user) as Set<string>;
+      others.delete(id);
+      if (others.size === 0) this.#others.delete(token.user);
     }
     return this.#all.delete(id);
+  }
+
+  /** The ids of a user's tokens, without the logins. */
+  of(user: string): readonly string[] {
+    return [...(this.#others.get(user) ?? [])];
+  }
+
+  deleteLoginsOf(user: string): void {
+    for (const id of this.#logins.get(user)?.toReversed() ?? []) this.delete(id);
   }
 
   deleteAll(isOver: (token: Token) => boolean): void {
