@@ -11,17 +11,23 @@ import { Headroom } from './headroom.ts';
 
 const MIB = 1_048_576;
 
-it('counts what all work under way has reserved, until it ends or fails', async () => {
+it('counts what work has reserved, until it fails', async () => {
   const headroom = new Headroom(512 * MIB, () => 200 * MIB);
-  await headroom.during(async (reserve) => {
-    reserve(150 * MIB);
-    const other = headroom.during((reserveMore) => {
-      reserveMore(150 * MIB);
-      return Promise.reject(new Error(String(headroom.isExhausted)));
-    });
-    await expect(other).rejects.toThrow('true');
-    expect(headroom.isExhausted).toBe(false);
-  });
+  const work = headroom.withReservation(300 * MIB, () =>
+    Promise.reject(new Error(String(headroom.isExhausted))),
+  );
+  await expect(work).rejects.toThrow('true');
+  expect(headroom.isExhausted).toBe(false);
+});
+
+it('is exhausted by resident memory that no object accounts for', () => {
+  const at = (resident: number): boolean =>
+    new Headroom(
+      512 * MIB,
+      () => 200 * MIB,
+      () => resident * MIB,
+    ).isExhausted;
+  expect([at(400), at(480)]).toEqual([false, true]);
 });
 
 it('begins as much work as memory allows, and once it has run out only the last few that wait, one by one', async () => {

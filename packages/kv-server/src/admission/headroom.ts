@@ -5,6 +5,8 @@ const UNCOUNTED_BYTES = 64 * 1_048_576;
 /** The allocator wastes some of the rest, and memory grows between two checks. */
 const USABLE_SHARE = 0.9;
 
+/** The kernel's limit also covers the allocator's waste, which only the resident memory shows. */
+const RESIDENT_SHARE = 0.9;
 // The thresholds that the comment of `Headroom` explains.
 const SHORT_SHARE = 0.75;
 const ANSWERS_SHARE = 0.5;
@@ -13,17 +15,16 @@ const FEW_WAITING = 16;
 const LONG_ANSWER_BYTES = 65_536;
 const GRACE_BYTES = 16 * 1_048_576;
 
-type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
-
 /**
  * Memory-based admission control for work whose size no option limits (long answers and open backups), so
  * that it cannot get the process killed. A server has one. The thresholds are shares of the usable memory, in
  * two stages:
  *
- * - Memory is short above `SHORT_SHARE`, which leaves running work space to grow. Long ranges of etcd's API
+ * - Memory is short above `SHORT_SHARE`, which leaves running work space to grow. Sorted ranges of etcd's API
  *   are queued. Read answers of `LONG_ANSWER_BYTES` or more are refused after `GRACE_BYTES` of them, which
  *   lets reads in flight finish.
- * - Memory is exhausted above 100 %. Long ranges are refused, and open backups end.
+ * - Memory is exhausted above 100 %, or when the resident memory is near the limit. Sorted ranges are refused, and
+ *   open backups and long answers end.
  *
  * A store that fills the memory by itself must still be read and backed up. So one range may always run and
  * `FEW_WAITING` may wait; answers are refused only if more than `ANSWERS_SHARE` is in use beside the store,
@@ -33,6 +34,8 @@ type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
 export class Headroom {
   readonly #usableBytes: number;
   readonly #used: () => number;
+  readonly #resident: () => number;
+  readonly #maxResidentBytes: number;
   #reserved = 0;
   /** Bytes of the long answers since memory became short. */
   #overdrawn = 0;
@@ -40,14 +43,22 @@ export class Headroom {
   readonly #waiting: { readonly bytes: number; readonly begin: () => void }[] = [];
 
   /** `memoryBytes` is the server's memory limit; without it nothing is refused. Tests replace `used`. */
-  constructor(memoryBytes = Infinity, used: () => number = usedBytes) {
+  constructor(memoryBytes = Infinity, used: () => number = usedBytes, resident?: () => number) {
+    this.#resident = resident ?? (() => 0);
+    this.#maxResidentBytes = memoryBytes * RESIDENT_SHARE;
     this.#usableBytes = (memoryBytes - UNCOUNTED_BYTES) * USABLE_SHARE;
-    this.#used = used;
+    // Pages that were returned to the kernel count as used until the next garbage collection.
+    this.#used = resident === undefined ? used : () => Math.min(used(), resident() - UNCOUNTED_BYTES);
+  }
+
+  /** Whether the resident memory is near the limit. */
+  get isNearLimit(): boolean {
+    return this.#maxResidentBytes < Infinity && this.#resident() > this.#maxResidentBytes;
   }
 
   /** Whether used plus reserved memory exceeds the usable memory. */
   get isExhausted(): boolean {
-    return this.#usableBytes < Infinity && this.#used() + this.#reserved > this.#usableBytes;
+    return this.#usableBytes < Infinity && (this.spareBytes < 0 || this.isNearLimit);
   }
 
   /** The usable memory that is neither used nor reserved. */
@@ -67,7 +78,8 @@ export class Headroom {
     if (bytes < LONG_ANSWER_BYTES || this.#usableBytes === Infinity) return true;
     const used = this.#used();
     const isShort =
-      used > this.#usableBytes * SHORT_SHARE && used - store.heldBytes > this.#usableBytes * ANSWERS_SHARE;
+      used - store.heldBytes > this.#usableBytes * (this.isNearLimit ? BACKUPS_SHARE : ANSWERS_SHARE) &&
+      (used > this.#usableBytes * SHORT_SHARE || this.isNearLimit);
     this.#overdrawn = isShort ? this.#overdrawn + bytes : 0;
     return this.#overdrawn <= GRACE_BYTES;
   }
@@ -78,16 +90,16 @@ export class Headroom {
   }
 
   /**
-   * Like {@link during}, with `bytes` reserved from the start. Waits until they fit, or no other work is
+   * Runs `work` with `bytes` reserved. Waits until they fit, or no other work is
    * running. Returns null without running `work` if memory is exhausted and the queue is long: finished
    * answers may not have been sent yet.
    */
-  async withReservation<T>(bytes: number, work: Work<T>): Promise<T | null> {
+  async withReservation<T>(bytes: number, work: () => Promise<T>): Promise<T | null> {
     if (this.#isOverrun) return null;
     if (this.#waiting.length > 0 || !this.#tryReserve(bytes))
       await new Promise<void>((begin) => this.#waiting.push({ bytes, begin }));
     try {
-      return this.#isOverrun ? null : await this.during(work);
+      return this.#isOverrun ? null : await work();
     } finally {
       this.#reserved -= bytes;
       while (this.#waiting[0] !== undefined && this.#tryReserve(this.#waiting[0].bytes))
@@ -102,21 +114,5 @@ export class Headroom {
       this.#used() + this.#reserved + bytes <= this.#usableBytes * SHORT_SHARE;
     if (fits) this.#reserved += bytes;
     return fits;
-  }
-
-  /**
-   * Runs `work`, which calls `reserve` for the bytes that it is about to need. They are released when it
-   * ends.
-   */
-  async during<T>(work: Work<T>): Promise<T> {
-    let own = 0;
-    try {
-      return await work((bytes) => {
-        own += bytes;
-        this.#reserved += bytes;
-      });
-    } finally {
-      this.#reserved -= own;
-    }
   }
 }

@@ -26,7 +26,7 @@ const MIN_QUOTA_BYTES = 4 * MIB;
 export interface NodeBuffers {
   readonly maxRequestMemoryBytes: number;
   readonly maxLogMemoryBytes: number;
-  /** A node that starts reads the whole log since its newest snapshot into memory. */
+  /** A node that starts reads into memory the part of its log that it does not know to be committed. */
   readonly snapshotEveryBytes?: number;
 }
 

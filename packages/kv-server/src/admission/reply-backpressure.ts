@@ -19,6 +19,10 @@ export class ReplyBackpressure {
     this.#hasCapacity = hasCapacity;
   }
 
+  get isWaiting(): boolean {
+    return this.#done < this.#waiting.length;
+  }
+
   /** Calls `run`, in FIFO order, once the connection has capacity. */
   readonly take = (run: RunQuery): void => {
     if (this.#isClosed) run(false);

@@ -10,6 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { bodyOf, bytes, editedSnapshot, put, Replica } from '../testing/replica.ts';
 import { encodeLevel } from './entries/level.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
+import { PageMemory } from './keys/page-memory.ts';
 import { bornAt, MAX_VERSION } from './keys/record-page.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { KvStateMachine } from './kv-state-machine.ts';
@@ -107,15 +108,15 @@ describe('the version of a key', () => {
   });
 });
 
-it('keeps records on more than 2^19 pages', () => {
+it('keeps records on so many pages that their locations need more than 32 bits', () => {
   // Each large record has a page to itself. The pages that only take up numbers share their memory.
-  const value = new Uint8Array(16_400);
-  const shared = Buffer.allocUnsafeSlow(16_464);
+  const value = new Uint8Array(65_600);
+  const shared = new ArrayBuffer(65_664);
   const records = new RecordPages(Infinity);
-  onTestFinished(() => void vi.unstubAllGlobals());
-  vi.stubGlobal('Buffer', { allocUnsafeSlow: () => shared });
-  for (let page = 0; page < 2 ** 19; page++) records.add(bornAt(1, 0), 1, [value]);
-  vi.unstubAllGlobals();
+  const allocate = vi.spyOn(PageMemory.prototype, 'allocate').mockReturnValue(shared);
+  onTestFinished(() => allocate.mockRestore());
+  for (let page = 0; page < 2 ** 17; page++) records.add(bornAt(1, 0), 1, [value]);
+  allocate.mockRestore();
   const store = new KeyValueStore([1, 2], 0, records);
   store.keepHistory();
   for (const fill of [1, 2]) store.write(KEY, value.fill(fill), 0);

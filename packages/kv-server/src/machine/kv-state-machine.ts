@@ -84,6 +84,11 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** @internal Called at an entry at which all replicas digest their state. */
   onCheckpoint: (index: number) => void = () => undefined;
 
+  /** @internal Called after entries were applied. */
+  onApplied: () => void = () => undefined;
+  /** @internal The bytes of the entries that this process has applied. */
+  appliedBytes = 0;
+
   /** `secret` keeps clients from choosing keys that make the store slow; each process should draw its own by chance. */
   constructor(secret: HashSecret = [0, 0], layout: StateLayout = {}) {
     this.#secret = secret;
@@ -191,18 +196,16 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   apply(entries: readonly Entry[]): readonly Replies[] {
     const { revision } = this;
-    const replies = this.#applyAll(entries);
-    if (this.revision > revision) this.onChange();
-    return replies;
-  }
-
-  #applyAll(entries: readonly Entry[]): readonly Replies[] {
-    return entries.map((entry) => {
+    const replies = entries.map((entry) => {
       if (entry.index <= this.#lastIndex)
         throw new RangeError(`entry ${entry.index} comes after entry ${this.#lastIndex}`);
       this.#lastIndex = entry.index;
+      this.appliedBytes += entry.data.length;
       return isBatch(entry.data) ? this.#applyBatch(entry) : [this.#apply(entry)];
     });
+    if (this.revision > revision) this.onChange();
+    this.onApplied();
+    return replies;
   }
 
   /** Index of the newest entry that was applied. */

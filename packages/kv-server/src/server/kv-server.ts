@@ -35,6 +35,7 @@ import { Accounts } from '../service/auth/accounts.ts';
 import { RootCreator } from '../service/auth/root-creator.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
+import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
@@ -73,6 +74,7 @@ export class KvServer {
   readonly #certificates: Certificates[] = [];
   #stopped: Promise<void> | null = null;
   #reads: ReadMonitor | null = null;
+  #stopReclaiming: (() => void) | null = null;
   #hasEnded = false;
   /** The calls of `ready` that wait for a leader. */
   readonly #onceLed: (() => void)[] = [];
@@ -153,6 +155,11 @@ export class KvServer {
   /** @internal The feature level of the cluster, as far as this node has applied the log. */
   get featureLevel(): number {
     return this.#stateMachine.level;
+  }
+
+  /** @internal The memory of keys, values and history. */
+  get storeBytes(): number {
+    return this.#stateMachine.heldBytes;
   }
 
   /** @internal Whether the node belongs to a cluster, or did until it was removed. */
@@ -258,6 +265,7 @@ export class KvServer {
     const monitor = this.#monitor;
     return {
       stateMachine: this.#stateMachine,
+      wrapSnapshot: (take) => this.#service.memoryGuard.paceSnapshot(take),
       traits: {
         release: VERSION,
         newestLevel: NEWEST_LEVEL,
@@ -296,6 +304,11 @@ export class KvServer {
         monitor.node = node;
         this.#service.attach(node);
         monitor.reads = this.#reads = new ReadMonitor(node, this.#options.clock);
+        this.#stopReclaiming = reclaimWhenIdle(
+          this.#options.clock,
+          this.#service.bulkThrottle,
+          this.#stateMachine,
+        );
         this.#wakeReady();
         this.#rootCreator?.start();
         const { network, membership } = this.#member;
@@ -370,6 +383,7 @@ export class KvServer {
   #endReady(): void {
     this.#hasEnded = true;
     this.#reads?.stop();
+    this.#stopReclaiming?.();
     this.#wakeReady();
   }
 

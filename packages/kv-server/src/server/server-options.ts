@@ -34,6 +34,7 @@ import type { StateLayout } from '../machine/state-layout.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
+import { residentBytes, usedBytes } from '../util/used-bytes.ts';
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
@@ -271,7 +272,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     ...(memoryBytes === undefined ? {} : buffersFor(memoryBytes)),
     ...options,
     limits,
-    headroom: new Headroom(memoryBytes),
+    headroom: new Headroom(memoryBytes, usedBytes, residentBytes),
     stateMemory: memoryBytes === undefined ? null : stateMemoryOf(memoryBytes, options),
     id: nodeId(options.nodeId),
   };

@@ -1,8 +1,9 @@
-import { CommandReader, encodeCommand, encodeTransaction, stampChecked } from '@seaworthy/client/wire';
+import { CommandReader, stampChecked } from '@seaworthy/client/wire';
 import type { ErrorCode, ErrorReply, Limits, Operation, Reply, WatchRequest } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
+import { MemoryGuard } from '../admission/memory-guard.ts';
 import { RateLimiter } from '../admission/rate-limiter.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/request-memory.ts';
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
@@ -39,14 +40,13 @@ import { readBody, type BodyRequest } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import type { KvServiceOptions } from './service-options.ts';
-import { SortedIndexBuilder } from './sorted-index-builder.ts';
+import { emptyTransaction, SortedIndexBuilder } from './sorted-index-builder.ts';
 import { guardWatch } from './watch/guard-watch.ts';
 import { StallDetector } from './watch/stall-detector.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
 import { whyUnwatchable } from './watch/why-unwatchable.ts';
 
 export const DEFAULT_MAX_IN_FLIGHT = 131_072;
-const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
 
 /**
  * Executes encoded commands. Every API calls it, so that all requests are parsed, limited and authorised
@@ -69,7 +69,10 @@ export class KvService extends DeprecatedMethods {
   readonly #leaderTasks: LeaderTasks;
   readonly #watches: Watches;
   readonly #stalls: StallDetector;
-  readonly #scans: ScanScheduler;
+  /** @internal */
+  readonly scans: ScanScheduler;
+  /** @internal */
+  readonly memoryGuard: MemoryGuard;
   readonly #sortedIndex: SortedIndexBuilder;
   readonly #guard: AccessGuard;
   /** Authorises administrative actions, which are not store commands. */
@@ -92,6 +95,7 @@ export class KvService extends DeprecatedMethods {
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;
     this.bulkThrottle = new BulkThrottle(options.clock, options.maxQueueDelayMs);
     this.memory = new RequestMemory(options.clock, memoryBytes, this.bulkThrottle);
+    this.memoryGuard = new MemoryGuard(options);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.handoverGate = new HandoverGate(options.clock);
     this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
@@ -106,7 +110,7 @@ export class KvService extends DeprecatedMethods {
       isNeeded: () => this.#watches.waiting > 0,
       onChange: (isStalled) => this.#watches.stall(isStalled),
     });
-    this.#scans = new ScanScheduler(options.clock, this.bulkThrottle);
+    this.scans = new ScanScheduler(options.clock, this.bulkThrottle);
     this.#tracer = options.tracer ?? null;
     const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
@@ -122,6 +126,7 @@ export class KvService extends DeprecatedMethods {
     this.#batcher = new WriteBatcher({
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
+      memoryGuard: this.memoryGuard,
       gate: this.handoverGate,
       done: this.writesDone,
       // Only the leader stamps log time. A forwarded write carries none; the leader's ticker advances it
@@ -129,13 +134,11 @@ export class KvService extends DeprecatedMethods {
       logTime: () => (this.#leads ? this.#leaderTasks.stamp() : 0),
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
-      onRead: (read, outcome) => {
-        if (outcome.ok) this.#answer(read);
-        else this.#refuseFor(read.respond, outcome.error);
-      },
+      onRead: (read, outcome) =>
+        outcome.ok ? this.#answer(read) : this.#refuseFor(read.respond, outcome.error),
     });
     this.#sortedIndex = new SortedIndexBuilder(options.clock, options.stateMachine, (done) =>
-      this.#write('txn', encodeCommand({ op: 'txn', body: EMPTY_TRANSACTION }), done, TRUSTED),
+      this.#write('txn', emptyTransaction(), done, TRUSTED),
     );
   }
 
@@ -322,7 +325,7 @@ export class KvService extends DeprecatedMethods {
       };
       return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
-    const whenDue: WhenWritable = usesOrder ? (run) => this.#scans.take(whenWritable, run) : whenWritable;
+    const whenDue: WhenWritable = usesOrder ? (run) => this.scans.take(whenWritable, run) : whenWritable;
     const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
     const go = (): void => (isSerializable ? this.#answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);

@@ -1,3 +1,4 @@
+import { encodeCommand, encodeTransaction } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -69,4 +70,9 @@ export class SortedIndexBuilder {
     this.#isWorking = false;
     for (const run of this.#waiting.splice(0)) run();
   }
+}
+
+/** The command that tells all replicas to build their index. */
+export function emptyTransaction(): Uint8Array {
+  return encodeCommand({ op: 'txn', body: encodeTransaction({ if: [], then: [], else: [] }) });
 }

@@ -4,6 +4,7 @@ import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { ByteSemaphore } from '../admission/byte-semaphore.ts';
 import { LoadShedder, type LoadShedderOptions, type Ticket } from '../admission/load-shedder.ts';
+import type { MemoryGuard } from '../admission/memory-guard.ts';
 import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -22,6 +23,8 @@ const LARGE_WRITE_SHEDDING: LoadShedderOptions = {
 /** Bytes in flight per semaphore: each MiB occupies the disk, the peers and this process for a while. */
 const MAX_COST_IN_FLIGHT = 2 * 1_048_576;
 
+/** Bytes in flight in the lane without a semaphore, while the writes are slowed for lack of memory. */
+const MAX_SLOWED_LIGHT_BYTES = 262_144;
 /** A transaction that scans more keys would delay other writes, and takes the lane for wide transactions. */
 const MAX_LIGHT_SCAN_COST = 512;
 
@@ -55,6 +58,7 @@ export interface Proposals {
 export interface WriteBatcherOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
+  readonly memoryGuard: Pick<MemoryGuard, 'slowsWrites'>;
   readonly gate: HandoverGate;
   /** Counters that the batcher updates. */
   readonly done: WritesDone;
@@ -95,6 +99,7 @@ export class WriteBatcher<Read> {
    */
   #blockedLane: Lane | null = null;
   #inFlight = 0;
+  #lightBytes = 0;
   #whenDrained: (() => void)[] = [];
   readonly proposals: Proposals = { pending: 0, failed: 0 };
   /** Set once the node has recovered. */
@@ -114,6 +119,12 @@ export class WriteBatcher<Read> {
     // Many small scans in one batch add up to a wide one.
     const together = scanCost === 0 ? 0 : scanCost + (this.#batch?.scanCost ?? 0);
     const lane = this.#laneOf(bytes > LARGE_BYTES, isLightClient, together);
+    if (
+      lane === this.#light &&
+      this.#lightBytes > MAX_SLOWED_LIGHT_BYTES &&
+      this.#options.memoryGuard.slowsWrites
+    )
+      return true;
     const now = this.#gathering === null ? this.#options.clock.monotonicNow() : this.#gatheredAt;
     // The transaction would join the lane in which its batch is already queued.
     return (scanCost === 0 ? lane : (this.#blockedLane ?? lane)).shedder.isFull(now);
@@ -168,7 +179,9 @@ export class WriteBatcher<Read> {
   }
 
   #newSemaphore(): ByteSemaphore {
-    return new ByteSemaphore(MAX_COST_IN_FLIGHT, () => this.#options.bulkThrottle.share);
+    return new ByteSemaphore(MAX_COST_IN_FLIGHT, () =>
+      this.#options.memoryGuard.slowsWrites ? 0 : this.#options.bulkThrottle.share,
+    );
   }
 
   #laneOf(isLarge: boolean, isLightClient: boolean, scanCost: number): Lane {
@@ -222,7 +235,11 @@ export class WriteBatcher<Read> {
     const amount = lane === this.#large ? batch.bytes : batch.weight;
     const { clock, bulkThrottle } = this.#options;
     const ticket = shedder.enter(amount, clock.monotonicNow());
-    if (semaphore === null) return this.#propose(batch, shedder, ticket);
+    if (semaphore === null) {
+      const { bytes } = batch;
+      this.#lightBytes += bytes;
+      return this.#propose(batch, shedder, ticket, () => (this.#lightBytes -= bytes));
+    }
     const { cost } = batch;
     const begin = (): void => {
       const since = clock.monotonicNow();
@@ -233,7 +250,7 @@ export class WriteBatcher<Read> {
     if (!semaphore.take(cost, begin) && this.#gathering !== 'unordered') this.#blockedLane = lane;
   }
 
-  #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd?: () => void): void {
+  #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: () => void): void {
     const { clock, gate, done, logTime, onReply, onFailure } = this.#options;
     const entry = batch.encode();
     // Stamp when proposing, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
@@ -253,7 +270,7 @@ export class WriteBatcher<Read> {
         if (outcome.error.code !== 'not_leader') this.proposals.failed += batch.responders.length;
       }
       this.proposals.pending -= batch.responders.length;
-      onEnd?.();
+      onEnd();
       batch.responders.forEach((respond, position) => {
         this.#inFlight--;
         if (outcome.ok) onReply(respond, outcome.result[position] as Reply);

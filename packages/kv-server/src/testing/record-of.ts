@@ -7,6 +7,6 @@ export function recordOf(captured: CapturedRecords, location: RecordLocation): K
   return {
     ...page.historyAt(offset),
     keyLength: page.keyLengthAt(offset),
-    keyAndValue: page.contentAt(offset),
+    keyAndValue: Uint8Array.from(Buffer.concat([page.peekKey(offset), page.valueAt(offset)])),
   };
 }

@@ -9,3 +9,7 @@ export function usedBytes(): number {
   const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
   return heapUsed - (young?.space_used_size ?? 0) + external;
 }
+
+export function residentBytes(): number {
+  return process.memoryUsage.rss();
+}

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { URLSearchParams } from 'node:url';
 
 /** HTTP requests that throw unless they succeed. `fetch` would take most of a round for itself. */
 export class HttpClient {

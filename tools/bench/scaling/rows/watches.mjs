@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { URLSearchParams } from 'node:url';
 
 import { etcdRevision, prefixRange } from '../clients/etcd.mjs';
 import { PREFIX, randomKey, VALUE } from '../data.mjs';

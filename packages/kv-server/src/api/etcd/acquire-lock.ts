@@ -67,7 +67,7 @@ export async function acquireLock(
     failure: [{ request_range: { key } }],
   });
   const taken = await txn(store, enqueue, call);
-  const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
+  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0)?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
   const holder = { key, revision, lease };
   const waiter = pastDeadline(pastLogin(call));
@@ -82,10 +82,10 @@ export async function acquireLock(
       keys_only: true,
     });
     const ahead = await range(store, older, waiter);
-    const before = ahead.kvs?.[0]?.key;
+    const before = ahead.kvs?.at(0)?.key;
     // Check that the own key still exists: if its lease has ended, the next waiter also finds no predecessor.
     const own = await range(store, rangeRequest.complete({ key, keys_only: true }), waiter);
-    if (Number(own.kvs?.[0]?.create_revision) !== revision)
+    if (Number(own.kvs?.at(0)?.create_revision) !== revision)
       throw new GrpcError('unknown', 'mutex: session is expired');
     if (before === undefined) return holder;
     const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;

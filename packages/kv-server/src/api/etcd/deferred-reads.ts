@@ -3,8 +3,9 @@ import type { Action, KeyRange, Outcome, Transaction } from '@seaworthy/client/w
 import { LARGE_ANSWER } from '../../machine/transactions/transactions.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
+import { sweepOf } from './key-ranges.ts';
 import { rangeRequest, type KeyValue, type TxnRequest, type TxnResponse } from './messages.ts';
-import { RangePlan, sweepOf } from './range.ts';
+import { RangePlan } from './range.ts';
 import { rangeOf, type EtcdStore } from './store.ts';
 
 /*
@@ -94,6 +95,6 @@ export class PreviousKeys {
     const revision = this.#revision;
     const plan = new RangePlan(this.#store, rangeRequest.complete({ key, range_end, revision }));
     const { kvs } = await plan.finish(this.#store, this.#call, unread(plan.action), revision, []);
-    return kvs ?? [];
+    return kvs?.slice() ?? [];
   }
 }

@@ -140,7 +140,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
     const response = await method.answer(requests[0], call, onGone);
     if (isLong(response))
-      return answerInSteps(longJson(method.response, response as Record<string, unknown>), options);
+      return answerInSteps(longJson(method.response, response as Record<string, unknown>), context, options);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {
     if (error instanceof ApiError) throw error;
@@ -150,17 +150,38 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   }
 }
 
-function answerInSteps(pieces: Iterator<string, void>, { service, onInternal }: GatewayOptions): Response {
+function answerInSteps(
+  pieces: Generator<string, void>,
+  context: Context,
+  { service, onInternal }: GatewayOptions,
+): Response {
+  let unwatch = (): void => undefined;
+  const release = (): void => {
+    unwatch();
+    pieces.return();
+  };
   const body = new ReadableStream<Uint8Array>({
+    start: (controller) => {
+      const end = (): void => {
+        release();
+        controller.error(new GrpcError('resourceExhausted', 'the answer was not read in time'));
+      };
+      if (!isClosed(context)) unwatch = service.memoryGuard.watchAnswer(end);
+    },
+    cancel: release,
     pull: async (controller) => {
       let step: IteratorResult<string, void>;
       try {
         step = pieces.next();
       } catch (error) {
+        release();
         // The status is already sent, so only a truncated body can signal the error.
         return controller.error(asGrpcError(error, onInternal));
       }
-      if (step.done === true) return controller.close();
+      if (step.done === true) {
+        release();
+        return controller.close();
+      }
       controller.enqueue(Buffer.from(step.value));
       await service.memory.throttle(step.value.length);
     },

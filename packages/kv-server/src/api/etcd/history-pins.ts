@@ -1,9 +1,4 @@
-import { decodeOutcomes, encodeOutcomes, type Action, type Outcome } from '@seaworthy/client/wire';
-
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { readRange } from '../../machine/transactions/ranges.ts';
-
-const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
 
 /**
  * Pins the MVCC history. An etcd range is one response but is read here in many pages, and a compaction
@@ -44,16 +39,6 @@ export class HistoryPins {
     if (others > 0) this.#pins.set(since, others);
     else this.#pins.delete(since);
     this.#updateStore();
-  }
-
-  /**
-   * Reads a page from pinned history, without checking permissions: the caller must have done so. Null if a
-   * snapshot has replaced the state.
-   */
-  read(page: Extract<Action, { do: 'get' }>): Outcome | null {
-    const { store } = this.#machine;
-    if (!store.holds(page.revision)) return null;
-    return decodeOutcomes(encodeOutcomes([readRange(store, page, { ...PAGE })]))[0] ?? null;
   }
 
   #updateStore(): void {

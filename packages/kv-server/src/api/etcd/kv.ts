@@ -258,7 +258,7 @@ export async function txn(
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
   const mayChange = isWriting(request);
-  const plan = new TxnPlan(store, request, mayChange);
+  const plan = new TxnPlan(store, request);
   // Pin the history first: the transaction may delete more than the history retains, and must still return
   // what it read before.
   let pin = mayChange ? store.history.pin() : null;

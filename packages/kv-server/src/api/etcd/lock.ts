@@ -118,7 +118,7 @@ async function leaderOf(
     sort_target: messages.TARGETS.indexOf('CREATE'),
   });
   const { kvs } = await range(store, request, call);
-  return kvs?.[0];
+  return kvs?.at(0);
 }
 
 /** Updates the leader's value or, with null, resigns. Returns whether the caller was still the leader. */

@@ -7,6 +7,7 @@ import {
   int64,
   later,
   list,
+  longList,
   message,
   MessageType,
   oneOf,
@@ -71,7 +72,7 @@ export type RangeRequest = Message<typeof rangeRequest.fields>;
 
 export const rangeResponse = new MessageType({
   header: message(1, header),
-  kvs: list(message(2, keyValue)),
+  kvs: longList(message(2, keyValue)),
   more: bool(3),
   count: int64(4),
 });

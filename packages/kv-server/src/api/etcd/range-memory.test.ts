@@ -1,10 +1,11 @@
+import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
-it('a node without free memory refuses a long range and answers one with a limit', async () => {
-  const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
+it('a node without free memory answers a range of long values, and refuses one of many keys unless it has a limit', async () => {
+  const settings = { ...INITIAL_SETTINGS, quotaBytes: 20 * 2 ** 20 };
   // The process alone takes all of this memory.
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
   onTestFinished(() => server.end());
@@ -13,10 +14,17 @@ it('a node without free memory refuses a long range and answers one with a limit
   const value = Buffer.alloc(1_000_000).toString('base64');
   for (let key = 1; key <= 10; key++) await post('put', { key: Buffer.of(key).toString('base64'), value });
   const everything = { key: 'AA==', range_end: 'AA==' };
+  expect(await (await post('range', everything)).json()).toMatchObject({ count: '10', kvs: { length: 10 } });
+
+  for (let batch = 0; batch < 15; batch++) {
+    const puts = Array.from({ length: 4_000 }, (_, at) => ({ request_put: { key: btoa(`${batch}/${at}`) } }));
+    const success = Array.from({ length: 40 }, () => ({ request_txn: { success: puts.splice(0, 100) } }));
+    expect((await post('txn', { success })).status).toBe(200);
+  }
   expect(await (await post('range', everything)).text()).toContain(
     'too little memory for the answer (--memory-bytes)',
   );
-  expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '10' });
+  expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '60010' });
 
   const success = [{ request_put: { key: 'AQ==' } }, { request_range: everything }];
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
@@ -35,4 +43,23 @@ it('a node without free memory stops giving long pages, and goes on with short o
   };
   const statuses = await Promise.all(Array.from({ length: 20 }, () => list()));
   expect([statuses.filter((it) => it === 503).length, await list('&keysOnly=true')]).toEqual([4, 200]);
+});
+
+it('frees the memory of deleted keys after a compaction at the revision of the deletion, without a further write', async () => {
+  const server = await startAlone({ memoryBytes: 8 * 2 ** 30 });
+  onTestFinished(() => server.end());
+  const post = async (path: string, body: object = {}) => {
+    const response = await fetch(`${server.clientUrl}/v3/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    });
+    return (await response.json()) as { header: { revision: string }; dbSize: string };
+  };
+  const size = async (): Promise<number> => Number((await post('maintenance/status')).dbSize);
+  const value = Buffer.alloc(1_000_000).toString('base64');
+  for (let key = 1; key <= 20; key++) await post('kv/put', { key: btoa(`${key}`), value });
+  const { header } = await post('kv/deleterange', { key: 'AA==', range_end: 'AA==' });
+  expect(await size()).toBeGreaterThan(20_000_000);
+  await post('kv/compaction', { revision: header.revision });
+  await until('the size to fall', size, { accept: (bytes) => bytes < 1_000_000 });
 });

@@ -36,7 +36,10 @@ describe('RangeStream', () => {
             range_response: { kvs = [], ...rest },
           },
         ]) => ({
-          keys: kvs.map(({ key }) => String(Buffer.from(key ?? []))).join(''),
+          keys: kvs
+            .slice()
+            .map(({ key }) => String(Buffer.from(key ?? [])))
+            .join(''),
           ...rest,
         }),
       );

@@ -1,12 +1,15 @@
 import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire';
 
-import { alwaysWritable } from '../../admission/when-writable.ts';
+import { RecordList } from '../../machine/keys/record-list.ts';
 import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
+import { LazyList, type List } from '../grpc/lazy-list.ts';
 import type { CallContext } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
-import { only } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
+import { segmentsOf } from './key-ranges.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
+import { RangeScan, restOf } from './range-scan.ts';
 import { isReversed, rangeOf, type EtcdStore } from './store.ts';
 import { nearestWhole } from './whole-number.ts';
 
@@ -15,18 +18,13 @@ type Got = Extract<Outcome, { did: 'get' }>;
 
 /** The longest message that etcd sends and gRPC's clients read. */
 export const MAX_ANSWER_BYTES: number = 2 ** 31;
-/** Memory needed to encode a response: this multiple of its bytes, plus an overhead for each key. */
-const ENCODING_FACTOR = 3;
-const ENCODING_BYTES_EACH = 400;
-/**
- * A multi-page response reserves this much before it starts. Up to this size it is not refused midway, so
- * that a node short of memory still serves reads.
- */
-const BASE_RESERVATION_BYTES = 16 * 1_048_576;
+/** The memory of a key that is sorted or filtered. Its bytes stay in the store. */
+const ITEM_BYTES = 400;
+/** A range of up to so many keys is not refused, so that a node short of memory still serves reads. */
+const ASSURED_KEYS = 40_000;
 const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer (--memory-bytes)';
 const KEYS_PER_TICK = 4_096;
 const NOTHING = new Uint8Array(0);
-const RESERVE_NOTHING = (): void => undefined;
 
 export function checkRange({ key }: RangeRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
@@ -41,19 +39,18 @@ export class RangePlan {
   readonly #limit: number;
   readonly #isSorted: boolean;
   readonly #isWhole: boolean;
-  /** Reserves memory for encoding the answer. */
-  #reserve: (bytes: number) => void = RESERVE_NOTHING;
+  /** The average bytes of the keys and values after the first page. */
+  bytesPerKey = 0;
   /** Whether the transaction of this range has changed keys. */
   #hasChanged = false;
   /** The action that reads the first page. */
   readonly action: Get;
 
-  /** `mayChange`: whether the transaction may write, so that keys beyond the limit may differ after it. */
-  constructor(store: EtcdStore, request: RangeRequest, mayChange = false) {
+  constructor(store: EtcdStore, request: RangeRequest) {
     this.#request = request;
     const { key, range_end, sort_order, sort_target, count_only, keys_only } = request;
     this.#isSorted = sort_target !== 0 && sort_target < TARGETS.length;
-    this.#isWhole = mayChange || isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
+    this.#isWhole = isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
     this.#limit = count_only ? 0 : nearestWhole(request.limit);
     const requested = rangeOf(key, range_end);
     const revision = nearestWhole(request.revision);
@@ -91,21 +88,16 @@ export class RangePlan {
     written: readonly KeyRange[] | null = null,
   ): Promise<RangeResponse> {
     const read = first as Got;
-    if (read.next === null) return await this.#answer(store, call, read);
     this.#hasChanged = written !== null;
-    const readRest = async (reserve: (bytes: number) => void): Promise<RangeResponse> => {
-      this.#reserve = reserve;
-      return await this.#answer(store, call, await this.#complete(store, call, read, revision, written));
-    };
-    const { want, limit } = this.action;
-    // The remaining keys are only counted, which takes no memory.
-    const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
-    if (isCounting) return await store.history.during(() => readRest(RESERVE_NOTHING));
-    const answer = await store.history.during(() =>
-      store.headroom.withReservation(BASE_RESERVATION_BYTES, readRest),
-    );
-    if (answer === null) throw this.#refusal(TOO_LITTLE_MEMORY);
-    return answer;
+    const { items, count } =
+      read.next === null
+        ? read
+        : await store.history.during(() => this.#complete(store, call, read, revision, written));
+    if (this.#request.count_only) return { count };
+    const all = this.#isWhole || this.#isSorted ? await this.#arrange(store, call, items) : items;
+    const length = Math.min(all.length, this.#limit || Infinity);
+    const kvs = keyValuesOf(store, all, length, this.#request.keys_only);
+    return { kvs, more: (this.#isWhole ? all.length : count) > length, count };
   }
 
   /**
@@ -117,27 +109,23 @@ export class RangePlan {
     return new GrpcError('resourceExhausted', `${done}${why}; set a limit`);
   }
 
-  async #answer(
-    store: EtcdStore,
-    call: CallContext,
-    { items: found, count }: Pick<Got, 'items' | 'count'>,
-  ): Promise<RangeResponse> {
-    const { keys_only, count_only } = this.#request;
-    if (count_only) return { count };
-    const all =
-      this.#isWhole || this.#isSorted
-        ? await sorted(store, call, filtered(found, this.#request), this.#request)
-        : found;
-    const items = this.#limit > 0 ? all.slice(0, this.#limit) : all;
-    const kvs: KeyValue[] = [];
-    for (const item of items)
-      if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TICK === 0)
-        await pause(store, call);
-    return {
-      kvs,
-      more: (this.#isWhole ? all.length : count) > items.length,
-      count,
+  /** Filters and sorts. That takes an object for each key, so long ranges wait until there is memory for all of them. */
+  async #arrange(store: EtcdStore, call: CallContext, found: List<KeyItem>): Promise<readonly KeyItem[]> {
+    const arrange = async (): Promise<readonly KeyItem[] | null> => {
+      if (found.length > ASSURED_KEYS && store.headroom.isExhausted) return null;
+      const items: KeyItem[] = [];
+      for (let from = 0; from < found.length; from += KEYS_PER_TICK) {
+        if (from > 0) await pause(store, call);
+        items.push(...filtered(found.slice(from, from + KEYS_PER_TICK), this.#request));
+      }
+      return await sorted(store, call, items, this.#request);
     };
+    const isShort = found.length <= KEYS_PER_TICK;
+    const items = await (isShort
+      ? arrange()
+      : store.headroom.withReservation(found.length * ITEM_BYTES, arrange));
+    if (items === null) throw this.#refusal(TOO_LITTLE_MEMORY);
+    return items;
   }
 
   /**
@@ -150,123 +138,66 @@ export class RangePlan {
     first: Got,
     revision: number,
     written: readonly KeyRange[] | null,
-  ): Promise<Pick<Got, 'items' | 'count'>> {
-    const { revision: requested, want } = this.action;
-    if (requested !== 0 || written === null)
-      return await this.#readRemaining(store, call, first, requested || revision, want);
-    const restAt = async (at: number, isWritten: boolean): Promise<readonly KeyItem[]> => {
-      const { items } = await this.#readRemaining(
-        store,
-        call,
-        { ...first, items: [] },
-        at,
-        want === 'count' ? 'keys' : want,
-      );
-      const isInWritten = sweepOf(written);
-      return items.filter(({ key }) => isInWritten(key) === isWritten);
-    };
-    const untouched = revision === 1 ? [] : await restAt(revision - 1, false);
-    const changed = written.length === 0 ? [] : await restAt(revision, true);
-    // The keys are sorted later.
-    return {
-      items: [...first.items, ...untouched, ...changed],
-      count: first.count + untouched.length + changed.length,
-    };
+  ): Promise<{ items: List<KeyItem>; count: number }> {
+    const { revision: requested, want, limit, reverse } = this.action;
+    const segments = segmentsOf(
+      restOf(this.action, first.next) as KeyRange,
+      requested === 0 ? (written ?? []) : [],
+    );
+    const rest = new RecordList(want === 'values');
+    let unselected = 0;
+    for (const { range, isCovered } of reverse ? segments.reverse() : segments) {
+      const at = requested || (written === null || isCovered ? revision : revision - 1);
+      // The store is empty at revision 0.
+      if (at === 0) continue;
+      const scan = new RangeScan(store, call, { ...this.action, range, revision: at });
+      if (want !== 'count') await this.#select(store, scan, rest, (limit || Infinity) - first.items.length);
+      unselected += await scan.count();
+    }
+    this.bytesPerKey = rest.bytes / Math.max(1, rest.length);
+    const { length } = first.items;
+    const items = new LazyList(length + rest.length, (at) =>
+      at < length ? (first.items[at] as KeyItem) : rest.at(at - length),
+    );
+    return { items, count: first.count + rest.length + unselected };
   }
 
-  /** Reads the pages after `first`. Keys beyond the limit are only counted. */
-  async #readRemaining(
-    store: EtcdStore,
-    call: CallContext,
-    first: Got,
-    revision: number,
-    want: Get['want'],
-  ): Promise<Pick<Got, 'items' | 'count'>> {
-    const { key, end } = this.action.range;
-    const { reverse, limit } = this.action;
-    const items = [...first.items];
-    let { count } = first;
-    let next: Uint8Array | null = first.next;
-    let [bytes, reserved] = [0, BASE_RESERVATION_BYTES];
-    while (next !== null) {
-      const range = reverse && end !== null ? { key, end: next } : { key: next, end };
-      const left = limit - items.length;
-      const isCounting = limit > 0 && left <= 0;
-      const page = isCounting
-        ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
-        : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
-      const got = await readPage(store, page, call).catch((error: unknown) => {
-        // A bare "too many requests" would hide that a transaction has changed keys.
-        const isBusy = error instanceof GrpcError && error.reason === 'busy';
-        throw isBusy
-          ? this.#refusal(
-              store.headroom.isExhausted
-                ? TOO_LITTLE_MEMORY
-                : 'the server is too busy for the rest of the answer',
-            )
-          : error;
-      });
-      for (const item of got.items) {
-        bytes += item.key.length + item.value.length;
-        items.push(item);
-      }
-      if (bytes > MAX_ANSWER_BYTES) throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
-      const needed = Math.max(
-        BASE_RESERVATION_BYTES,
-        bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH,
-      );
-      this.#reserve(needed - reserved);
-      reserved = needed;
-      if (needed > BASE_RESERVATION_BYTES && store.headroom.isExhausted)
+  /** Adds keys to `list` until it has `most`, or the scan is done. */
+  async #select(store: EtcdStore, scan: RangeScan, list: RecordList, most: number): Promise<void> {
+    while (!scan.isDone && list.length < most) {
+      await scan.select(list, most - list.length);
+      if (list.bytes > MAX_ANSWER_BYTES)
+        throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
+      if (list.length > ASSURED_KEYS && store.headroom.isExhaustedBeside(store.machine.heldBytes))
         throw this.#refusal(TOO_LITTLE_MEMORY);
-      count += got.count;
-      next = got.next;
-      call.onProgress?.();
-      await store.pause();
     }
-    return { items, count };
   }
+}
+
+/** The first `length` items as etcd's clients know them. */
+function keyValuesOf(
+  store: EtcdStore,
+  items: List<KeyItem>,
+  length: number,
+  isKeysOnly: boolean,
+): List<KeyValue> {
+  // A lazy list is read twice, and the store may forget the id of a lease in between.
+  const leaseIds = new Map<number, Int>();
+  const kvs = new LazyList(length, (at): KeyValue => {
+    const item = items.at(at) as KeyItem;
+    const kv = store.keyValue(isKeysOnly ? { ...item, value: NOTHING } : item);
+    if (item.lease === 0) return kv;
+    if (!leaseIds.has(item.lease)) leaseIds.set(item.lease, kv.lease as Int);
+    return { ...kv, lease: leaseIds.get(item.lease) };
+  });
+  return length > KEYS_PER_TICK ? kvs : kvs.slice();
 }
 
 /** Yields to the event loop, and gives up if the call has ended meanwhile. */
-async function pause(store: EtcdStore, { isCancelled }: CallContext): Promise<void> {
+async function pause(store: EtcdStore, { isCancelled, onProgress }: CallContext): Promise<void> {
+  onProgress?.();
   await store.pause();
   if (isCancelled?.() === true) throw deadlineExceeded();
-}
-
-async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise<Got> {
-  try {
-    // This node has applied that revision, and the first page has already waited for backpressure.
-    const { outcomes } = await store.query(only(page), true, {
-      ...call,
-      needsLeader: false,
-      whenWritable: alwaysWritable,
-    });
-    return outcomes[0] as Got;
-  } catch (error) {
-    const held = error instanceof GrpcError && error.reason === 'compacted' ? store.history.read(page) : null;
-    if (held === null) throw error;
-    return held as Got;
-  }
-}
-
-/**
- * Returns a test of whether a key is in any of the ranges. Keys must be tested in ascending order: the ranges
- * are swept once.
- */
-export function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
-  const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
-  let at = 0;
-  return (key) => {
-    while (at < sorted.length && endsBefore(sorted[at] as KeyRange, key)) at++;
-    const range = sorted[at];
-    return range !== undefined && Buffer.compare(range.key, key) <= 0;
-  };
-}
-
-function endsBefore({ key: from, end }: KeyRange, key: Uint8Array): boolean {
-  if (end === null) return Buffer.compare(from, key) < 0;
-  return end.length > 0 && Buffer.compare(end, key) <= 0;
 }
 
 export function isFiltered(request: RangeRequest): boolean {

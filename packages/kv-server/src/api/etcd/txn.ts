@@ -7,6 +7,7 @@ import {
   type Relation,
 } from '@seaworthy/client/wire';
 
+import { LazyList } from '../grpc/lazy-list.ts';
 import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -147,11 +148,11 @@ export class TxnPlan {
   readonly #then: readonly Step[];
   readonly #else: readonly Step[];
 
-  constructor(store: EtcdStore, { compare, success, failure }: TxnRequest, isWriting: boolean) {
+  constructor(store: EtcdStore, { compare, success, failure }: TxnRequest) {
     this.#store = store;
     this.#compare = compare.map(comparisonOf);
-    this.#then = success.map((operation) => stepOf(store, operation, isWriting));
-    this.#else = failure.map((operation) => stepOf(store, operation, isWriting));
+    this.#then = success.map((operation) => stepOf(store, operation));
+    this.#else = failure.map((operation) => stepOf(store, operation));
   }
 
   get transaction(): {
@@ -197,22 +198,22 @@ export class TxnPlan {
         const found =
           plan.finishSingle(at.store, outcome) ??
           (await plan.finish(at.store, at.call, outcome, at.revision, at.written));
-        responses.push(rangeResponse(found, at));
+        responses.push(rangeResponse(found, at, plan.bytesPerKey));
       }
     }
     return responses;
   }
 }
 
-function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step {
+function stepOf(store: EtcdStore, request: RequestOp): Step {
   const { request_range, request_put, request_delete_range, request_txn } = request;
   if (request_range !== undefined) {
-    const plan = new RangePlan(store, request_range, isWriting);
+    const plan = new RangePlan(store, request_range);
     return { action: plan.action, plan };
   }
   if (request_put !== undefined) return { action: putAction(request_put), plan: null };
   if (request_delete_range !== undefined) return { action: deleteAction(request_delete_range), plan: null };
-  const plan = new TxnPlan(store, request_txn ?? { compare: [], success: [], failure: [] }, isWriting);
+  const plan = new TxnPlan(store, request_txn ?? { compare: [], success: [], failure: [] });
   return { action: { do: 'choose', first: true, ...plan.transaction }, plan };
 }
 
@@ -228,9 +229,11 @@ function writeResponse(action: Action, outcome: Outcome, at: Finishing): Respons
   return { response_delete_range: { header, ...deleteResponse(at.store, outcome) } };
 }
 
-function rangeResponse({ kvs, more, count }: RangeResponse, at: Finishing): ResponseOp {
-  for (const { key, value } of kvs ?? [])
-    at.answeredBytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+function rangeResponse({ kvs, more, count }: RangeResponse, at: Finishing, bytesPerKey = 0): ResponseOp {
+  if (kvs instanceof LazyList) at.answeredBytes += kvs.length * (KEY_OVERHEAD_BYTES + bytesPerKey);
+  else
+    for (const { key, value } of kvs ?? [])
+      at.answeredBytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   return { response_range: { header: headerAt(at), kvs, more, count } };
 }
 

@@ -194,6 +194,20 @@ describe('calls', () => {
     }
   });
 
+  it('are answered on a connection on which a long answer is not read', async () => {
+    const headers = { ':method': 'POST', ':path': '/test/Large', 'content-type': 'application/grpc' };
+    const body = framed(text.encode({}));
+    await once(
+      client
+        .request(headers)
+        .on('error', () => undefined)
+        .end(body),
+      'response',
+    );
+    const { data, status } = await call(client, '/test/Large', body);
+    expect([status, data.length > LARGE]).toEqual(['0', true]);
+  });
+
   it('go on next to each other, in both directions', async () => {
     const body = Buffer.concat(
       Array.from({ length: 300 }, (_, number) => framed(text.encode({ text: Buffer.from(`${number}`) }))),

@@ -3,7 +3,7 @@ import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import { encodeHeaders } from './http2/hpack.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
-import { encodeLong, isLong } from './long-message.ts';
+import { encodeLong, isLong, type Piece } from './long-message.ts';
 import { MessageReader, noMemory, UNCOUNTED_BYTES, wholeMessageIn } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
 import type { CallContext, Incoming, Method, Outgoing, Responder, UnaryMethod } from './method.ts';
@@ -17,6 +17,8 @@ export interface GrpcCallOptions {
   readonly meter: MethodMeter;
   readonly headers: CallHeaders;
   readonly context: CallContext;
+  /** Calls `run` once the client has read most of what this stream has written. */
+  readonly whenStreamWritable: (stream: Http2Stream, run: () => void) => void;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -72,6 +74,8 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   #hasBegun = false;
   #hasHead = false;
   #isOver = false;
+  /** Whether a part of a message was written, after which only a reset can end the call. */
+  #isMidMessage = false;
   /** What was unsent after the latest shared message. Those wait for backpressure, but one revision may be of any size. */
   #sharedBytes = 0;
 
@@ -183,6 +187,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     if (this.#isOver) return;
     const { stream, api } = this.#options;
     const error = asGrpcError(reason, api.onInternal);
+    if (this.#isMidMessage) return stream.reset('cancel');
     if (this.#hasHead) stream.end(encodeHeaders(statusOf(error)));
     else refuse(stream, error);
     this.#finish(error.code);
@@ -308,22 +313,51 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   }
 
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
+    const { api, stream, whenStreamWritable } = this.#options;
+    const unwatch = api.service.memoryGuard.watchAnswer(() => stream.reset('calm'));
+    try {
+      const pieces = await this.#measure(response);
+      if (this.#isOver) return;
+      this.#begin();
+      this.#isMidMessage = true;
+      // The client decides how fast it reads.
+      this.#endsAt = this.#deadline;
+      for (const piece of pieces) {
+        await new Promise<void>((resolve) =>
+          whenStreamWritable(stream, () => resolve(this.#writePiece(piece))),
+        );
+        if (this.#isOver) return;
+      }
+      this.end();
+    } finally {
+      unwatch();
+    }
+  }
+
+  async #measure(response: Record<string, unknown>): Promise<readonly Piece[]> {
     const { api, context, method } = this.#options;
     const release = context.hold?.();
     try {
       const work = encodeLong(method.response, response);
-      let step = work.next();
-      for (; step.done !== true; step = work.next()) {
+      for (let step = work.next(); !this.#isOver; step = work.next()) {
+        if (step.done === true) return step.value;
         this.extendDeadline();
         await new Promise<void>((resolve) => api.clock.defer(resolve));
-        if (this.#isOver) return;
       }
-      this.#begin();
-      for (const piece of step.value) this.#write(piece);
-      this.end();
+      return [];
     } finally {
       release?.();
     }
+  }
+
+  /** Writes at once, so that the connection's backpressure counts the piece, and resolves in the next tick. */
+  async #writePiece({ length, encode }: Piece): Promise<void> {
+    if (this.#isOver) return;
+    const bytes = encode();
+    if (bytes.length !== length)
+      throw new RangeError(`a piece of ${length} bytes was encoded in ${bytes.length}`);
+    this.#write(bytes);
+    await new Promise<void>((resolve) => this.#options.api.clock.defer(resolve));
   }
 
   #finish(code: GrpcCode): void {

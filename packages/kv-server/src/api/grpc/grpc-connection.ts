@@ -118,6 +118,7 @@ export class GrpcConnection implements TrackedConnection {
       meter,
       headers: read,
       context,
+      whenStreamWritable: this.#whenStreamWritable,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
@@ -128,17 +129,18 @@ export class GrpcConnection implements TrackedConnection {
   }
 
   /** Applies backpressure per stream, so that a stream that the client does not read blocks no other call. */
-  #whenStreamWritable(stream: Http2Stream, run: RunQuery): void {
+  readonly #whenStreamWritable = (stream: Http2Stream, run: RunQuery): void => {
     this.#backpressure.take((isWanted) => {
       if (!isWanted || !isFull(stream)) return run(isWanted);
       const postponed = this.#postponed.get(stream);
       if (postponed === undefined) this.#postponed.set(stream, [run]);
       else postponed.push(run);
     });
-  }
+  };
 
   /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
+    if (this.#backpressure.isWaiting) this.#session?.resetStalled();
     this.#backpressure.resume();
     for (const [stream, postponed] of this.#postponed) {
       if (isFull(stream)) continue;
@@ -193,7 +195,7 @@ export class GrpcConnection implements TrackedConnection {
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
     for (const call of [...this.#calls]) call.check(now);
-    this.#backpressure.resume();
+    this.onWritable();
     this.#cancelCheck = this.#calls.size === 0 ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };
 

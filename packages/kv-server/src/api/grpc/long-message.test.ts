@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { txnResponse } from '../etcd/messages.ts';
+import { rangeResponse, txnResponse } from '../etcd/messages.ts';
+import { LazyList } from './lazy-list.ts';
 import { encodeLong, isLong, longJson } from './long-message.ts';
 import { toJson } from './message-json.ts';
 
@@ -23,11 +24,28 @@ it('encodes a long response in steps, to the same bytes', () => {
   let [step, steps] = [work.next(), 0];
   for (; step.done !== true; steps++) step = work.next();
   expect(steps).toBeGreaterThan(12);
-  expect(Buffer.concat(step.value).equals(txnResponse.encodeFramed(draft))).toBe(true);
+  expect(
+    Buffer.concat(step.value.map(({ encode }) => encode())).equals(txnResponse.encodeFramed(draft)),
+  ).toBe(true);
 });
 
 it('writes it in pieces, as the same JSON', () => {
   const pieces = [...longJson(txnResponse, draft)];
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(1_610_000);
   expect(JSON.parse(pieces.join(''))).toEqual(toJson(txnResponse, draft));
+});
+
+it('encodes a lazy list like an array, with numbers of any size', () => {
+  const leases = [0, 127, 128, -1, 2n ** 62n, Number.MAX_SAFE_INTEGER];
+  const lazy = new LazyList(kvs.length, (at) => ({ ...kvs[at], lease: leases[at % leases.length] }));
+  const work = encodeLong(rangeResponse, { kvs: lazy, more: true });
+  let step = work.next();
+  while (step.done !== true) step = work.next();
+  const whole = { kvs: lazy.slice(), more: true };
+  expect(
+    Buffer.concat(step.value.map(({ encode }) => encode())).equals(rangeResponse.encodeFramed(whole)),
+  ).toBe(true);
+  expect(JSON.parse([...longJson(rangeResponse, { ...whole, kvs: lazy })].join(''))).toEqual(
+    toJson(rangeResponse, whole),
+  );
 });

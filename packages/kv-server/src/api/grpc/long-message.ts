@@ -1,4 +1,4 @@
-import { lengthOf } from '../../machine/bytes.ts';
+import { LazyList, type List } from './lazy-list.ts';
 import { toJson } from './message-json.ts';
 import type { MessageType } from './message-type.ts';
 import { ProtoWriter } from './proto-writer.ts';
@@ -10,6 +10,8 @@ type AnyDraft = Readonly<Record<string, unknown>>;
  * single step.
  */
 const PIECE = 1_048_576;
+/** The weight of a piece of a long message. */
+const GROUP = PIECE / 2;
 /** The cost of encoding a message in addition to its bytes. */
 const MESSAGE = 256;
 const writer = new ProtoWriter();
@@ -26,6 +28,7 @@ export function isLong(draft: unknown): boolean {
 function weightOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return value.length;
+  if (value instanceof LazyList) return Infinity;
   let weight = MESSAGE;
   if (Array.isArray(value))
     for (let at = 0; at < value.length && weight <= PIECE; at++) weight += weightOf(value[at]);
@@ -34,16 +37,17 @@ function weightOf(value: unknown): number {
   return weight;
 }
 
-/** Groups short items into batches, and yields each long item on its own. */
+/** Groups short items into batches, which begin at index `from`, and yields each long item on its own. */
 function* groupsOf(
-  items: readonly AnyDraft[],
-): Generator<{ short: AnyDraft[] } | { long: AnyDraft }, void, undefined> {
+  items: List<AnyDraft>,
+): Generator<{ short: AnyDraft[]; from: number } | { long: AnyDraft }, void, undefined> {
   let short: AnyDraft[] = [];
   let total = 0;
-  for (const item of items) {
+  for (let at = 0; at < items.length; at++) {
+    const item = items.at(at) as AnyDraft;
     const weight = weightOf(item);
-    if (total + weight > PIECE && short.length > 0) {
-      yield { short };
+    if (total + weight > GROUP && short.length > 0) {
+      yield { short, from: at - short.length };
       [short, total] = [[], 0];
     }
     if (weight > PIECE) yield { long: item };
@@ -52,40 +56,59 @@ function* groupsOf(
       total += weight;
     }
   }
-  if (short.length > 0) yield { short };
+  if (short.length > 0) yield { short, from: items.length - short.length };
 }
 
-/** `encodeFramed` in steps. Yields where the caller should return to the event loop. */
-export function* encodeLong(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
+/** A part of a message. It is encoded when the client can take it, so that a long message takes little memory. */
+export interface Piece {
+  readonly length: number;
+  readonly encode: () => Buffer;
+}
+
+/** The pieces of `encodeFramed`. Yields where the caller should return to the event loop. */
+export function* encodeLong(type: MessageType, draft: AnyDraft): Generator<void, Piece[], undefined> {
   const pieces = yield* piecesOf(type, draft);
-  return [type.encodeFramed({}, lengthOf(pieces)), ...pieces];
+  return [encoded(type.encodeFramed({}, lengthOf(pieces))), ...pieces];
 }
 
 /**
  * Relies on protobuf's merge rule: concatenated messages decode as one, with their repeated fields joined.
  */
-function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
-  const pieces: Buffer[] = [];
+function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Piece[], undefined> {
+  const pieces: Piece[] = [];
   for (const [name, field] of Object.entries(type.fields)) {
     const value = draft[name];
     if (field.type === undefined || !isLong(value)) {
-      pieces.push(type.encode({ [name]: value }));
+      pieces.push({ length: type.lengthOf({ [name]: value }), encode: () => type.encode({ [name]: value }) });
       continue;
     }
-    for (const group of groupsOf((field.isList ? value : [value]) as AnyDraft[])) {
-      if ('short' in group) pieces.push(type.encode({ [name]: group.short }));
-      else {
+    const items = (field.isList ? value : [value]) as List<AnyDraft>;
+    for (const group of groupsOf(items)) {
+      if ('short' in group) {
+        // The closure must not refer to `group`, which would keep all items of a lazy list alive.
+        const [from, to] = [group.from, group.from + group.short.length];
+        const encode = (): Buffer => type.encode({ [name]: items.slice(from, to) });
+        pieces.push({ length: type.lengthOf({ [name]: group.short }), encode });
+      } else {
         const inner = yield* piecesOf(field.type(), group.long);
         writer.begin();
         writer.varint(lengthOf(inner));
         writer.varint(8 * field.number + 2);
-        pieces.push(writer.finish());
+        pieces.push(encoded(writer.finish()));
         for (const piece of inner) pieces.push(piece);
       }
       yield;
     }
   }
   return pieces.filter(({ length }) => length > 0);
+}
+
+function encoded(bytes: Buffer): Piece {
+  return { length: bytes.length, encode: () => bytes };
+}
+
+function lengthOf(pieces: readonly Piece[]): number {
+  return pieces.reduce((sum, { length }) => sum + length, 0);
 }
 
 /** The text of {@link toJson} in pieces. */
@@ -99,7 +122,7 @@ export function* longJson(type: MessageType, draft: AnyDraft): Generator<string,
   for (const [at, [name, field]] of long.entries()) {
     const inner = field.type?.() as MessageType;
     let before = `${at === 0 && start === '{' ? '' : ','}"${name}":${field.isList ? '[' : ''}`;
-    for (const group of groupsOf((field.isList ? draft[name] : [draft[name]]) as AnyDraft[])) {
+    for (const group of groupsOf((field.isList ? draft[name] : [draft[name]]) as List<AnyDraft>)) {
       yield before;
       before = ',';
       if ('long' in group) yield* longJson(inner, group.long);

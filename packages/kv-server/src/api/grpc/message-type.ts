@@ -1,5 +1,6 @@
+import type { List } from './lazy-list.ts';
 import { malformed, ProtoReader } from './proto-reader.ts';
-import { ProtoWriter, type Int } from './proto-writer.ts';
+import { ProtoWriter, varintLength, type Int } from './proto-writer.ts';
 import { GrpcError } from './status.ts';
 
 type Kind = 'bytes' | 'string' | 'int64' | 'uint64' | 'uint32' | 'bool' | 'enum' | 'message';
@@ -58,6 +59,13 @@ export function list<Read, Write>(
     ...(type === undefined ? {} : { type }),
     ...(names === undefined ? {} : { names }),
   };
+}
+
+/** A list that may be given as a `LazyList`, which only `long-message.ts` encodes. */
+export function longList<Read, Write>(
+  field: Field<Read, Write>,
+): Field<readonly Exclude<Read, undefined>[], List<Exclude<Write, undefined>>> {
+  return list(field);
 }
 
 /** A field whose absence is distinct from its default value. */
@@ -155,6 +163,18 @@ export class MessageType<All extends Fields = Fields> {
     writer.begin();
     this.write(draft);
     return writer.finish();
+  }
+
+  /** The length of {@link encode}, without encoding anything. */
+  lengthOf(draft: Draft<All>): number {
+    let length = 0;
+    for (const field of this.#backwards) {
+      const value = draft[field.name] as unknown;
+      if (value === undefined) continue;
+      if (field.isList) for (const item of value as readonly unknown[]) length += fieldLength(field, item);
+      else if (field.isOptional || !isDefault(value)) length += fieldLength(field, value);
+    }
+    return length;
   }
 
   /** Fills in the defaults of a draft, by encoding and decoding it. */
@@ -318,4 +338,12 @@ function writeField(field: NamedField, value: unknown): void {
   }
   writer.varint(writer.length - before);
   writer.varint(8 * number + 2);
+}
+
+function fieldLength({ kind, number, type }: NamedField, value: unknown): number {
+  const tag = varintLength(8 * number);
+  if (kind === 'bool') return tag + 1;
+  if (kind !== 'bytes' && kind !== 'string' && kind !== 'message') return tag + varintLength(value as Int);
+  const length = type?.().lengthOf(value as Draft<Fields>) ?? Buffer.byteLength(value as Uint8Array | string);
+  return tag + varintLength(length) + length;
 }

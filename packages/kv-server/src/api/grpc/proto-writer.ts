@@ -3,7 +3,7 @@ export type Int = number | bigint;
 
 const FIRST_BYTES = 16_384;
 /** A buffer that grew beyond this size is not reused. */
-const KEPT_BYTES = 1_048_576;
+const KEPT_BYTES = 2 * 1_048_576;
 const MAX_LARGE = 64;
 
 /**
@@ -46,8 +46,7 @@ export class ProtoWriter {
   varint(value: Int): void {
     if (typeof value === 'bigint' || value < 0) return this.bytes(this.#encodeLarge(value));
     if (value < 128) return this.byte(value);
-    let length = 1;
-    for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) length++;
+    const length = varintLength(value);
     this.#reserve(length);
     this.#at -= length;
     let at = this.#at;
@@ -89,4 +88,12 @@ export class ProtoWriter {
     this.#bytes = larger;
     this.#at = larger.length - length;
   }
+}
+
+export function varintLength(value: Int): number {
+  if (typeof value === 'bigint' || value < 0)
+    return Math.ceil(BigInt.asUintN(64, BigInt(value)).toString(2).length / 7);
+  let length = 1;
+  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) length++;
+  return length;
 }

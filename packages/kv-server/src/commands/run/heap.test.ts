@@ -58,7 +58,7 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
     collections++;
     used = 100 * MIB;
   };
-  const stop = collectUnderPressure(clock, 500 * MIB, {
+  const { stop } = collectUnderPressure(clock, 500 * MIB, {
     resident: () => resident,
     used: () => used,
     collect,
@@ -75,20 +75,28 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
 });
 
 it('looks at its memory the more rarely the further it is from pressure', () => {
-  const checksInTenSeconds = (residentMib: number, limitMib: number): number => {
+  const checksInTenSeconds = (residentMib: number, limitMib: number, isBusy = true): number => {
     const clock = new VirtualClock();
     let checks = 0;
     const resident = (): number => {
       checks++;
       return residentMib * MIB;
     };
-    collectUnderPressure(clock, limitMib * MIB, { resident, used: () => 0, collect: () => undefined });
-    clock.advance(10_000);
+    const { onWork } = collectUnderPressure(clock, limitMib * MIB, {
+      resident,
+      used: () => 0,
+      collect: () => undefined,
+    });
+    for (let second = 0; second < 10; second++) {
+      if (isBusy) onWork();
+      clock.advance(1_000);
+    }
     return checks;
   };
-  expect(checksInTenSeconds(80, Infinity)).toBe(5);
+  expect(checksInTenSeconds(80, Infinity)).toBe(6);
   expect(checksInTenSeconds(100, 500)).toBe(100);
   expect(checksInTenSeconds(300, 500)).toBe(500);
+  expect(checksInTenSeconds(300, 500, false)).toBeLessThan(120);
 });
 
 it('frees buffers that are unreachable', async () => {

@@ -2,9 +2,9 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
-import { every } from '@seaworthy/replica/internal';
+import { alignedDelay, every } from '@seaworthy/replica/internal';
 
-import { usedBytes } from '../../util/used-bytes.ts';
+import { residentBytes, usedBytes } from '../../util/used-bytes.ts';
 
 /**
  * How much V8 may allocate between two full collections, in percent of the heap that survived the last one.
@@ -31,7 +31,8 @@ const QUIET_BYTES = 4 * MIB;
 
 /**
  * Collects garbage when the process goes idle after a burst. V8 collects only on allocation, so the buffers
- * of finished requests would otherwise stay in memory. Tests replace `used` and `collect`.
+ * of finished requests would otherwise stay in memory. `used` should leave out what is known to be needed, so that
+ * it rises when a store shrinks. Tests replace `collect`.
  */
 export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collectGarbage): Cancel {
   let [kept, before] = [used(), Infinity];
@@ -94,6 +95,10 @@ const MAX_GROWTH_BYTES_PER_MS = 2 * MIB;
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
 
+/** After so long without work or growth, the process checks at the pace of its other periodic tasks. */
+const IDLE_AFTER_MS = 2_000;
+const IDLE_CHECK_MS = 500;
+
 /** The heap operations of {@link collectUnderPressure}; tests replace them. */
 export interface Heap {
   readonly resident: () => number;
@@ -101,20 +106,27 @@ export interface Heap {
   readonly collect: () => void;
 }
 
-const HEAP: Heap = { resident: () => process.memoryUsage.rss(), used: usedBytes, collect: collectGarbage };
+const HEAP: Heap = { resident: residentBytes, used: usedBytes, collect: collectGarbage };
 
 /**
  * Collects garbage more often as the process nears `limitBytes`. V8 does not count buffers against a
  * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage.
  */
-export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): Cancel {
-  let kept = 0;
+export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): PressureChecks {
+  let [kept, before, activeAt] = [0, 0, 0];
+  let isIdle = false;
   const check = (): void => {
     const resident = heap.resident();
+    if (resident > before + MIB) activeAt = clock.monotonicNow();
+    before = resident;
+    isIdle = clock.monotonicNow() > activeAt + IDLE_AFTER_MS;
     const left = limitBytes - resident;
     const untilPressureMs = (limitBytes * PRESSURE_SHARE - resident) / MAX_GROWTH_BYTES_PER_MS;
-    const leastMs = left > AMPLE_BYTES ? CHECK_MS / 4 : PRESSURE_CHECK_MS;
-    cancel = clock.schedule(Math.min(CHECK_MS, Math.max(leastMs, untilPressureMs)), check);
+    const leastMs =
+      isIdle || left > AMPLE_BYTES
+        ? alignedDelay(clock, IDLE_CHECK_MS)
+        : Math.max(PRESSURE_CHECK_MS, untilPressureMs);
+    cancel = clock.schedule(untilPressureMs > CHECK_MS ? alignedDelay(clock, CHECK_MS) : leastMs, check);
     if (untilPressureMs > 0) return;
     const used = heap.used();
     // Buffers are freed some time after a collection.
@@ -124,14 +136,32 @@ export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Hea
     kept = heap.used();
   };
   let cancel = clock.schedule(PRESSURE_CHECK_MS, check);
-  return () => cancel();
+  return {
+    onWork: () => {
+      activeAt = clock.monotonicNow();
+      if (!isIdle) return;
+      cancel();
+      check();
+    },
+    stop: () => cancel(),
+  };
 }
 
-let collector: (() => void) | undefined;
+export interface PressureChecks {
+  /** Call when the log has grown, so that the checks are frequent from the start of a burst. */
+  readonly onWork: () => void;
+  readonly stop: Cancel;
+}
+
+type Collector = (options?: { type: 'minor' }) => void;
+
+let collector: Collector | undefined;
 
 function collectGarbage(): void {
   collector ??= exposeCollector();
   collector();
+  // V8 frees buffers in a background thread, which a busy machine delays. The next collection waits for that thread.
+  collector({ type: 'minor' });
 }
 
 /**
@@ -149,9 +179,9 @@ function releaseMemory(): void {
 }
 
 /** V8 exposes `gc` only to contexts created while this flag is set. */
-function exposeCollector(): () => void {
+function exposeCollector(): Collector {
   setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc') as () => void;
+  const collect = runInNewContext('gc') as Collector;
   setFlagsFromString('--no-expose-gc');
   return collect;
 }

@@ -19,13 +19,20 @@ import { configurationHelp, readConfiguration, type Configuration } from '../../
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
+import { usedBytes } from '../../util/used-bytes.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf, isRepairableDamage } from '../exit-codes.ts';
 import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery.ts';
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
-import { collectUnderPressure, giveMemoryBack, shrinkYoungGeneration, tuneHeap } from './heap.ts';
+import {
+  collectUnderPressure,
+  giveMemoryBack,
+  shrinkYoungGeneration,
+  tuneHeap,
+  type PressureChecks,
+} from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
 import { optimizeEarly } from './optimize-early.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
@@ -65,9 +72,6 @@ export async function run(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
-  giveMemoryBack(systemClock);
-  shrinkYoungGeneration(systemClock);
-  collectUnderPressure(systemClock, result.configuration.memoryBytes ?? Infinity);
   return await new Daemon(result.configuration, result.warnings).run();
 }
 
@@ -80,6 +84,7 @@ function say(text: string): number {
 class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
+  readonly #pressureChecks: PressureChecks;
   #optimizeEarly: ReturnType<typeof optimizeEarly> | null = null;
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
@@ -90,6 +95,9 @@ class Daemon {
     this.#configuration = configuration;
     this.#logger = createLogger(configuration, systemClock);
     for (const warning of warnings) this.#logger.warn(warning);
+    giveMemoryBack(systemClock, () => usedBytes() - (this.#server?.storeBytes ?? 0));
+    shrinkYoungGeneration(systemClock);
+    this.#pressureChecks = collectUnderPressure(systemClock, configuration.memoryBytes ?? Infinity);
   }
 
   async run(): Promise<number> {
@@ -162,6 +170,7 @@ class Daemon {
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
         this.#optimizeEarly?.(event);
+        if (event.type === 'progress') this.#pressureChecks.onWork();
       },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {

@@ -4,7 +4,7 @@
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
  * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
  * that still renew leases, overhead in the quota, a limit for answers, checkpoints, alarms. 6: strict access
- * rules, and a limit of logins that is shared fairly among users.
+ * rules, a limit of logins that is shared fairly among users, and no large changes kept at the compacted revision.
  */
 export const NEWEST_LEVEL = 6;
 

@@ -1,8 +1,26 @@
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 
+/**
+ * From this level on, the changes of the compacted revision are kept only if the keys and values that they replaced have at
+ * most so many bytes. After the deletion of all keys, they would keep the whole former store in memory.
+ */
+const SMALL_REVISION_LEVEL = 6;
+const MAX_KEPT_BYTES = 16 * 1_048_576;
+
 /** Makes `revision` the oldest that can be read. Replicas below feature level 5 forget its own changes too, and all must do alike. */
 export function compactAt(level: number, store: KeyValueStore, revision: number): void {
   if (level >= SUCCESSION_LEVEL) store.compact(revision);
-  else store.forgetBefore(revision);
+  if (
+    level < SUCCESSION_LEVEL ||
+    (level >= SMALL_REVISION_LEVEL && replacedBytes(store, revision) > MAX_KEPT_BYTES)
+  )
+    store.forgetBefore(revision);
+}
+
+function replacedBytes({ journal }: KeyValueStore, revision: number): number {
+  let bytes = 0;
+  for (let at = journal.horizon; at < journal.end && journal.revisionAt(at) === revision; at++)
+    bytes += journal.bytesAt(at);
+  return bytes;
 }

@@ -111,6 +111,7 @@ export class KeyDirectory {
       compare: (a, b) => records.compareKeys(index.locationOf(a), index.locationOf(b)),
       compareTo: (number, key) => records.compareKey(index.locationOf(number), key),
       deletedAt: (number) => records.deletedAt(index.locationOf(number)),
+      toggledAt: (number) => records.toggledAt(index.locationOf(number)),
     });
   }
 }

@@ -6,6 +6,8 @@ const TABLE_SHIFT = 24;
 const MIN_SLOTS = 4;
 /** A table grows when more than this part of its slots is taken. */
 const MAX_LOAD = 2 / 3;
+/** It shrinks below this part. */
+const MIN_LOAD = 1 / 8;
 /** A slot is a hash, and the number of a key plus one; a slot is free where that is 0. */
 const SLOT_WORDS = 2;
 /** Locations are kept in pieces of so many, so that none takes long to grow. */
@@ -95,7 +97,7 @@ export class KeyIndex {
     table.slots[slot + 1] = number + 1;
     this.#size++;
     table.count++;
-    if (table.count * SLOT_WORDS > table.slots.length * MAX_LOAD) grow(table);
+    if (table.count * SLOT_WORDS > table.slots.length * MAX_LOAD) resize(table, 2);
     return number;
   }
 
@@ -111,6 +113,8 @@ export class KeyIndex {
     this.#unused.push(number);
     this.#size--;
     table.count--;
+    const slots = table.slots.length / SLOT_WORDS;
+    if (slots > MIN_SLOTS && table.count < slots * MIN_LOAD) resize(table, 1 / 2);
   }
 
   #tableOf(hash: number): Table {
@@ -136,9 +140,9 @@ function nextSlot(slots: Uint32Array, slot: number): number {
   return (slot + SLOT_WORDS) & (slots.length - 1);
 }
 
-function grow(table: Table): void {
+function resize(table: Table, factor: number): void {
   const old = table.slots;
-  const slots = new Uint32Array(old.length * 2);
+  const slots = new Uint32Array(old.length * factor);
   for (let from = 0; from < old.length; from += SLOT_WORDS) {
     if (old[from + 1] === 0) continue;
     move(old, from, slots, slotOf(slots, old[from] as number, 0));

@@ -7,6 +7,8 @@ const MAX_BLOCK = 512;
 const FIRST_BLOCK = 384;
 /** Late keys inserted between two yields. */
 const PIECE = 256;
+/** The past revisions for which a block remembers its count: one for each paged list under way. */
+const MAX_PAST_COUNTS = 16;
 
 interface Block {
   readonly numbers: Uint32Array;
@@ -15,6 +17,22 @@ interface Block {
   deletedAt: Float64Array | null;
   /** The highest of them. */
   lastDeletedAt: number;
+  /** The number of keys that exist; null until it is first needed. */
+  live: number | null;
+  /** No key was created or deleted after this revision. */
+  toggledAt: number;
+  /** The number of keys that existed at some earlier revisions. */
+  pastCounts: Map<number, number> | null;
+  /** The entry of `pastCounts` that was used last, since a lookup in each of thousands of maps misses the processor's cache. */
+  pastRevision: number;
+  pastCount: number | undefined;
+}
+
+/** How {@link KeyOrder.countAt} looks into the past. */
+export interface PastReader {
+  existed(number: KeyNumber): boolean;
+  /** Called before each key that is looked at, except the first. */
+  mustStop(): boolean;
 }
 
 interface Position {
@@ -26,7 +44,25 @@ interface Position {
 const NONE_DELETED = new Float64Array(MAX_BLOCK).fill(Infinity);
 
 function newBlock(): Block {
-  return { numbers: new Uint32Array(MAX_BLOCK), length: 0, deletedAt: null, lastDeletedAt: Infinity };
+  const numbers = new Uint32Array(MAX_BLOCK);
+  return {
+    numbers,
+    length: 0,
+    deletedAt: null,
+    lastDeletedAt: Infinity,
+    live: null,
+    toggledAt: 0,
+    pastCounts: null,
+    pastRevision: 0,
+    pastCount: undefined,
+  };
+}
+
+function pastCountOf(block: Block, revision: number): number | undefined {
+  if (block.pastCounts === null) return undefined;
+  if (block.pastRevision !== revision)
+    [block.pastRevision, block.pastCount] = [revision, block.pastCounts.get(revision)];
+  return block.pastCount;
 }
 
 /** A key that exists was added, or keys were taken out. */
@@ -40,6 +76,8 @@ export interface KeyComparer {
   readonly compareTo: (number: KeyNumber, key: Uint8Array) => number;
   /** The revision that deleted the key; Infinity if it exists. */
   readonly deletedAt: (number: KeyNumber) => number;
+  /** The revision that last created or deleted the key. */
+  readonly toggledAt: (number: KeyNumber) => number;
 }
 
 /**
@@ -108,13 +146,17 @@ export class KeyOrder {
     block.numbers[at.slot] = number;
     block.length++;
     // A key that came while the others were sorted may be deleted already.
-    if (this.#comparer.deletedAt(number) === Infinity) rearranged(block);
+    const exists = this.#exists(number);
+    if (exists) rearranged(block);
     else block.deletedAt = null;
+    this.#tally(block, number, exists ? 1 : 0);
   }
 
   /** A key that is there was deleted, or exists again. */
   refresh(number: KeyNumber): void {
-    (this.#blocks[this.#find(number).block] as Block).deletedAt = null;
+    const block = this.#blocks[this.#find(number).block] as Block;
+    block.deletedAt = null;
+    this.#tally(block, number, this.#exists(number) ? 1 : -1);
   }
 
   /** Takes out a key that is there, and can still be compared with others. */
@@ -124,6 +166,7 @@ export class KeyOrder {
     if (block?.numbers[at.slot] !== number) throw new RangeError(`key ${number} is not in its place`);
     block.numbers.copyWithin(at.slot, at.slot + 1, block.length);
     block.length--;
+    if (this.#exists(number)) this.#tally(block, number, -1);
     rearranged(block);
     if (block.length === 0) this.#blocks.splice(at.block, 1);
   }
@@ -177,6 +220,62 @@ export class KeyOrder {
     for (let at = start.block; at < end.block && count < most; at++)
       count += (this.#blocks[at] as Block).length;
     return Math.max(0, Math.min(most, count));
+  }
+
+  /**
+   * How many keys of a range existed at `revision`. It looks at single keys only at both ends of the range, and once in
+   * each block that has gained or lost a key since then. `next` is the key at which `reader` stopped it.
+   */
+  countAt(
+    from: Uint8Array,
+    to: Uint8Array | null,
+    revision: number,
+    reader: PastReader,
+  ): { count: number; next: KeyNumber | null } {
+    const { compareTo, toggledAt } = this.#comparer;
+    const start = this.#search((other) => compareTo(other, from) < 0);
+    const end = this.#search((other) => to === null || compareTo(other, to) < 0);
+    let [count, hasLooked] = [0, false];
+    for (let at = start.block; at <= end.block && at < this.#blocks.length; at++) {
+      const block = this.#blocks[at] as Block;
+      const first = at === start.block ? start.slot : 0;
+      const stop = at === end.block ? end.slot : block.length;
+      const isWhole = stop - first === block.length;
+      const known = block.toggledAt <= revision ? block.live : pastCountOf(block, revision);
+      if (isWhole && typeof known === 'number') {
+        count += known;
+        continue;
+      }
+      if (block.live === null) this.#summarize(block);
+      const before = count;
+      for (const number of block.numbers.subarray(first, stop)) {
+        if (hasLooked && reader.mustStop()) return { count, next: number };
+        hasLooked = true;
+        if (toggledAt(number) <= revision ? this.#exists(number) : reader.existed(number)) count++;
+      }
+      if (!isWhole || block.toggledAt <= revision) continue;
+      if (block.pastCounts === null || block.pastCounts.size === MAX_PAST_COUNTS)
+        block.pastCounts = new Map();
+      block.pastCounts.set(revision, count - before);
+      block.pastRevision = 0;
+    }
+    return { count, next: null };
+  }
+
+  #exists(number: KeyNumber): boolean {
+    return this.#comparer.deletedAt(number) === Infinity;
+  }
+
+  #summarize(block: Block): void {
+    block.live = block.toggledAt = 0;
+    for (const number of block.numbers.subarray(0, block.length))
+      this.#tally(block, number, this.#exists(number) ? 1 : 0);
+  }
+
+  #tally(block: Block, number: KeyNumber, change: number): void {
+    if (block.live === null) return;
+    block.live += change;
+    block.toggledAt = Math.max(block.toggledAt, this.#comparer.toggledAt(number));
   }
 
   /** When each key of a block was deleted; null if all were by `revision`. */
@@ -236,6 +335,7 @@ export class KeyOrder {
     second.numbers.set(block.numbers.subarray(kept, block.length));
     this.#blocks.splice(at + 1, 0, second);
     block.length = kept;
+    block.live = block.pastCounts = null;
     rearranged(block);
   }
 }

@@ -9,6 +9,7 @@ import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
 import { CHANGE_OVERHEAD_BYTES, KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
 import { changesToForget, compactSome, releaseOldest } from './reclaim.ts';
+import type { RecordList } from './record-list.ts';
 import {
   bornAt,
   deletedAt,
@@ -19,8 +20,6 @@ import {
 } from './record-page.ts';
 import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 import type { RevisionGap } from './revision-gap.ts';
-
-const NOTHING = new Uint8Array(0);
 
 /**
  * A multi-version (MVCC) store with etcd's data model. Every change, or transaction of many, raises the
@@ -332,11 +331,12 @@ export class KeyValueStore {
 
   /** A key as it is at `location`; byte fields are views. */
   itemAt(location: RecordLocation, withValue = true): KeyItem {
-    const page = this.#records.pageAt(location);
-    const offset = offsetOf(location);
-    const value = withValue ? page.valueAt(offset) : NOTHING;
-    const { createRevision, modRevision, version, lease } = page.historyAt(offset);
-    return { key: page.keyAt(offset), value, createRevision, modRevision, version, lease };
+    return this.#records.pageAt(location).itemAt(offsetOf(location), withValue);
+  }
+
+  /** Like {@link itemAt}, but appends a reference to the record to `list`. */
+  refer(list: RecordList, location: RecordLocation): void {
+    list.add(this.#records.pageAt(location), offsetOf(location));
   }
 
   /** Like {@link itemAt}, but appends the item to an encoded list. */
@@ -421,7 +421,7 @@ export class KeyValueStore {
   #changed(changes = 1): void {
     if (this.#undo !== null) return;
     this.#revision++;
-    this.#tidy(changes);
+    this.reclaim(changes);
   }
 
   /** Adds a key that is not there. */
@@ -455,8 +455,8 @@ export class KeyValueStore {
     // Equivalent to calling `#count` for both records, which would slow a put by a few percent.
     this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
     this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
-    if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.keyAt(offset));
-    if (lease !== 0) this.#leases.attach(lease, page.keyAt(offset));
+    if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.peekKey(offset));
+    if (lease !== 0) this.#leases.attach(lease, page.peekKey(offset));
     if (this.#keepsHistory) this.#journal.add(modRevision, location, before + 1, bytesBefore, version === 0);
     else records.release(before, recordBytes(bytesBefore, 0));
     if (this.#undo !== null) this.#noteUndo(hash, number, before + 1);
@@ -489,8 +489,8 @@ export class KeyValueStore {
     this.#liveBytes += times * page.contentBytesAt(offset);
     const lease = page.leaseAt(offset);
     if (lease !== 0) {
-      if (times === 1) this.#leases.attach(lease, page.keyAt(offset));
-      else this.#leases.detach(lease, page.keyAt(offset));
+      if (times === 1) this.#leases.attach(lease, page.peekKey(offset));
+      else this.#leases.detach(lease, page.peekKey(offset));
     }
   }
 
@@ -503,13 +503,19 @@ export class KeyValueStore {
     this.#records.release(location);
   }
 
-  /** Incrementally frees the memory of compacted history. */
-  #tidy(changes: number): void {
-    if (this.#journal.start < this.#journal.horizon) this.#forgetSome(changes);
+  /**
+   * Frees some memory of compacted history, in proportion to a revision of so many `changes`. Returns whether another
+   * call may free more. Not for use within a transaction.
+   */
+  reclaim(changes: number): boolean {
+    const { start, horizon } = this.#journal;
+    if (start < horizon) this.#forgetSome(changes);
     const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;
-    if (this.#records.isWasteful)
+    const hasMore =
+      this.#records.isWasteful &&
       compactSome(this.#records, this.keys, this.#journal, forgotten, changes, this.#writtenBytes);
     this.#writtenBytes = 0;
+    return hasMore || this.#journal.start > start;
   }
 
   #forgetSome(changes: number): void {

@@ -22,9 +22,9 @@ function transact(store: KeyValueStore, changes: number, change: (at: number) =>
 }
 
 it('frees memory as fast as transactions delete keys that were put one by one', () => {
-  const { store, records } = setUp(30_000, new Uint8Array(0));
+  const { store, records } = setUp(60_000, new Uint8Array(0));
   const before = records.heldBytes;
-  for (let first = 0; first < 30_000; first += 1_000)
+  for (let first = 0; first < 60_000; first += 1_000)
     transact(store, 1_000, (at) => store.delete(keyOf(first + at)));
   expect(records.heldBytes).toBeLessThan(before / 4);
 });

@@ -8,7 +8,7 @@ import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.
 const FORGOTTEN_EACH = 64;
 /** One more for so many bytes: a large value may take the place of a long history of small ones. */
 const BYTES_FORGOTTEN_EACH = 256;
-/** A page is compacted for so many bytes that are written. A third of such a page is free at least, so compaction keeps up. */
+/** A page is compacted for so many bytes that are written. A tenth of such a page is free at least, so compaction keeps up. */
 const BYTES_COMPACTED_EACH = 16_384;
 
 /** How many old changes to forget after a revision of so many `changes` and `bytes`: more than it added, so that no backlog grows. */
@@ -16,7 +16,7 @@ export function changesToForget(changes: number, bytes: number): number {
   return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
 }
 
-/** Compacts pages in proportion to a revision of so many `changes` and `bytes`. History is released up to `forgotten`. */
+/** Compacts pages in proportion to a revision of so many `changes` and `bytes`. History is released up to `forgotten`. Returns whether more could be compacted. */
 export function compactSome(
   records: RecordPages,
   keys: KeyDirectory,
@@ -24,10 +24,11 @@ export function compactSome(
   forgotten: number,
   changes: number,
   bytes: number,
-): void {
+): boolean {
   const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
   for (let left = pages; left > 0 && records.isWasteful; left--)
-    records.compact(forgotten, (from, to) => followMove(records, keys, journal, from, to));
+    if (!records.compact(forgotten, (from, to) => followMove(records, keys, journal, from, to))) return false;
+  return records.isWasteful;
 }
 
 /** Removes the oldest change from the journal, and releases the records that only it needed. `forgotten` is its revision. */
@@ -44,7 +45,7 @@ export function releaseOldest(
   // A key that was deleted has no bytes, but a record.
   if (previous !== 0) records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
   if (journal.isDeletionAt(at)) {
-    const key = records.keyAt(location);
+    const key = records.pageAt(location).peekKey(offsetOf(location));
     const hash = keys.hashOf(key);
     const number = keys.find(hash, key);
     if (number !== undefined && keys.locationOf(number) === location) {
@@ -66,7 +67,7 @@ function followMove(
 ): void {
   const ended = records.pageAt(to).endedAt(offsetOf(to));
   if (ended === 0) {
-    const key = records.keyAt(to);
+    const key = records.pageAt(to).peekKey(offsetOf(to));
     keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
     return;
   }

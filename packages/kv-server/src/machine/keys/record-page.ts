@@ -1,4 +1,6 @@
-import type { ItemList } from '@seaworthy/client/wire';
+import type { ItemList, KeyItem } from '@seaworthy/client/wire';
+
+import type { PageMemory } from './page-memory.ts';
 
 /** A key's revisions, version and lease; see `KeyState`. */
 export interface KeyHistory {
@@ -52,6 +54,7 @@ const KEY_LENGTH = 12;
 const VALUE_LENGTH = 13;
 /** The end revision of a record that was rolled back. */
 const NEVER = -1;
+const NOTHING = new Uint8Array(0);
 /** Keys that are alike for longer are compared natively, which has a fixed cost but is far faster for each byte. */
 const SHORT_KEY_BYTES = 96;
 
@@ -76,17 +79,17 @@ export class RecordPage {
   #newest = 0;
   #oldest = Infinity;
   #isLent = false;
+  /** The store and each capture hold one reference. */
+  #references = 1;
+  readonly capacity: number;
 
-  /** `memory` may hold anything. */
-  constructor(memory: ArrayBuffer) {
+  /** `memory` may hold anything, and be longer than `capacity`. */
+  constructor(memory: ArrayBuffer, capacity: number) {
+    this.capacity = capacity;
     this.#memory = memory;
-    this.#bytes = new Uint8Array(this.#memory);
-    this.#numbers = new Float64Array(this.#memory);
-    this.#words = new Uint32Array(this.#memory);
-  }
-
-  get capacity(): number {
-    return this.#bytes.length;
+    this.#bytes = new Uint8Array(memory, 0, capacity);
+    this.#numbers = new Float64Array(memory, 0, capacity / 8);
+    this.#words = new Uint32Array(memory, 0, capacity / 4);
   }
 
   /** Bytes of all records. */
@@ -115,9 +118,14 @@ export class RecordPage {
     return this;
   }
 
-  /** The page's memory for reuse; null if a view or a capture may still refer to it. */
-  giveUp(): ArrayBuffer | null {
-    return this.#isLent ? null : this.#memory;
+  retain(): this {
+    this.#references++;
+    return this;
+  }
+
+  /** Drops a reference. The last one frees the memory, unless a view may remain: the garbage collector frees it then. */
+  giveUp(memory: PageMemory): void {
+    if (--this.#references === 0 && !this.#isLent) memory.free(this.#memory);
   }
 
   /** Appends a record, which must fit. `pieces` concatenate to the key and the value. Returns its offset. */
@@ -242,8 +250,7 @@ export class RecordPage {
   }
 
   #compareLongKey(offset: number, bytes: Uint8Array, start: number, end: number): number {
-    const own = new Uint8Array(this.#memory, offset + HEADER_BYTES, this.keyLengthAt(offset));
-    return Buffer.compare(own, bytes.subarray(start, end));
+    return Buffer.compare(this.peekKey(offset), bytes.subarray(start, end));
   }
 
   /** The order of the value at `offset` and another one. */
@@ -271,9 +278,21 @@ export class RecordPage {
     items.add(content, keyLength, this.historyAt(offset));
   }
 
-  /** A view of the key and the value at `offset`. */
-  contentAt(offset: number): Uint8Array {
-    return this.#view(offset + HEADER_BYTES, this.contentBytesAt(offset));
+  /** Copies the key and the value at `offset` into `target`. */
+  copyContent(offset: number, target: Uint8Array, at: number): void {
+    target.set(new Uint8Array(this.#memory, offset + HEADER_BYTES, this.contentBytesAt(offset)), at);
+  }
+
+  /** The key at `offset`; byte fields are views. */
+  itemAt(offset: number, withValue: boolean): KeyItem {
+    const value = withValue ? this.valueAt(offset) : NOTHING;
+    const { createRevision, modRevision, version, lease } = this.historyAt(offset);
+    return { key: this.keyAt(offset), value, createRevision, modRevision, version, lease };
+  }
+
+  /** A view of the key at `offset` that the caller does not keep, so that the page's memory can still be reused. */
+  peekKey(offset: number): Uint8Array {
+    return new Uint8Array(this.#memory, offset + HEADER_BYTES, this.keyLengthAt(offset));
   }
 
   /**

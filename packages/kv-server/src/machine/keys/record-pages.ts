@@ -1,6 +1,7 @@
 import type { KeyState } from '@seaworthy/client/wire';
 
 import { lengthOf } from '../bytes.ts';
+import { PageMemory } from './page-memory.ts';
 import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-page.ts';
 
 /** A record's page number and offset, packed into one number. It may have more than 32 bits. */
@@ -13,20 +14,20 @@ export type CapturedChanges = Iterable<RecordLocation> & { readonly length: numb
 type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
 
 const MIN_PAGE_BYTES = 16_384;
-/** Memory in larger pieces comes from the kernel, page by page, whenever one is needed, which would make each put dearer. */
-const MAX_PAGE_BYTES = 65_536;
+/** A page is compacted in one step, and may hold a record for every 64 bytes. */
+const MAX_PAGE_BYTES = 262_144;
 /** The bits of a location that hold the offset. */
 const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
 const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
 /** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
 const LARGE_RECORD_SHARE = 1 / 4;
-/** Pages take at most so many times the bytes of what is needed, and so many more. */
-const MAX_HELD_SHARE = 1.5;
+/** Records take at most so many times the bytes of those that are needed, and so many more. */
+const MAX_FILLED_SHARE = 1.18;
 const SPARE_BYTES = 16 * 1024 * 1024;
+/** A page of which a larger share is needed is not worth compacting. */
+const MAX_COMPACTED_SHARE = 0.9;
 /** Pages among which one is chosen to be cleared. */
 const SEARCHED = 2_048;
-/** Pages whose memory waits to be used again. */
-const MAX_IDLE_PAGES = 16;
 
 /**
  * A log-structured arena for a store's records. An object for each of a million records would cost more than
@@ -38,16 +39,13 @@ export class RecordPages {
   /** By their numbers. */
   readonly #pages: (RecordPage | null)[] = [];
   readonly #unusedNumbers: number[] = [];
-  /**
-   * A pool of free pages. Pages reach the old generation, and V8 marks its whole heap whenever a few dozen
-   * megabytes of them are garbage.
-   */
-  readonly #idle: ArrayBuffer[] = [];
+  readonly #memory = new PageMemory();
   /** The number of the page that is being filled. */
   #open: number | null = null;
   /** The number of the page that the latest search ended with. */
   #searched = 0;
   #held = 0;
+  #filled = 0;
   #needed = 0;
   readonly #spareBytes: number;
 
@@ -68,6 +66,7 @@ export class RecordPages {
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): RecordLocation {
     const bytes = recordBytes(keyLength, lengthOf(pieces) - keyLength);
     const number = this.#pageWithSpace(bytes);
+    this.#filled += bytes;
     this.#needed += bytes;
     return locationOf(number, this.pageOf(number).add(history, keyLength, pieces, previous));
   }
@@ -114,6 +113,12 @@ export class RecordPages {
     return page.versionAt(offsetOf(location)) === 0 ? page.modRevisionAt(offsetOf(location)) : Infinity;
   }
 
+  /** The revision at which the key of a record was created or, for a tombstone, deleted. */
+  toggledAt(location: RecordLocation): number {
+    const page = this.pageAt(location);
+    return page.createRevisionAt(offsetOf(location)) || page.modRevisionAt(offsetOf(location));
+  }
+
   /** A view of a value. It keeps a whole page alive. */
   valueAt(location: RecordLocation): Uint8Array {
     return this.pageAt(location).valueAt(offsetOf(location));
@@ -150,32 +155,35 @@ export class RecordPages {
    * read.
    */
   capture(since: number, changes: CapturedChanges): CapturedRecords {
-    const pages = this.#pages.map((page) => page && { page: page.lend(), filled: page.filled });
-    return new CapturedRecords(pages, since, changes);
+    const pages = this.#pages.map((page) => page && { page: page.retain(), filled: page.filled });
+    return new CapturedRecords(pages, since, changes, this.#memory);
   }
 
   /** Whether garbage takes enough memory to make compaction worthwhile. */
   get isWasteful(): boolean {
-    return this.#held > this.#needed * MAX_HELD_SHARE + this.#spareBytes;
+    return this.#filled > this.#needed * MAX_FILLED_SHARE + this.#spareBytes;
   }
 
   /**
    * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
-   * locations stay valid until all are moved. Pages with records newer than `since` are left alone.
+   * locations stay valid until all are moved. Pages with records newer than `since` are left alone. Returns
+   * whether a page was worth it.
    */
-  compact(since: number, onMoved: OnMoved): void {
+  compact(since: number, onMoved: OnMoved): boolean {
     const number = this.#emptiest(since);
-    if (number === null) return;
+    if (number === null) return false;
     const page = this.pageOf(number);
     for (const offset of offsetsAfter(page, since, page.filled))
       onMoved(locationOf(number, offset), this.#copy(page, offset));
     this.#needed -= page.needed;
     this.#drop(number);
+    return true;
   }
 
   #copy(page: RecordPage, offset: number): RecordLocation {
     const bytes = page.bytesAt(offset);
     const number = this.#pageWithSpace(bytes);
+    this.#filled += bytes;
     this.#needed += bytes;
     return locationOf(number, this.pageOf(number).copy(page, offset));
   }
@@ -199,17 +207,17 @@ export class RecordPages {
 
   #addPage(capacity: number): number {
     const number = this.#unusedNumbers.pop() ?? this.#pages.length;
-    const idle = capacity === MAX_PAGE_BYTES ? this.#idle.pop() : undefined;
-    this.#pages[number] = new RecordPage(idle ?? Buffer.allocUnsafeSlow(capacity).buffer);
+    const memory = this.#memory.allocate(capacity, this.#pages.length - this.#unusedNumbers.length);
+    this.#pages[number] = new RecordPage(memory, capacity);
     this.#held += capacity;
     return number;
   }
 
   #drop(number: number): void {
     const page = this.pageOf(number);
-    const memory = page.giveUp();
-    if (memory?.byteLength === MAX_PAGE_BYTES && this.#idle.length < MAX_IDLE_PAGES) this.#idle.push(memory);
+    page.giveUp(this.#memory);
     this.#held -= page.capacity;
+    this.#filled -= page.filled;
     this.#pages[number] = null;
     this.#unusedNumbers.push(number);
   }
@@ -220,14 +228,14 @@ export class RecordPages {
    */
   #emptiest(since: number): number | null {
     let emptiest: number | null = null;
-    let least = 1;
+    let least = MAX_COMPACTED_SHARE;
     for (let left = Math.min(SEARCHED, this.#pages.length); left > 0; left--) {
       this.#searched = (this.#searched + 1) % this.#pages.length;
       const page = this.#pages[this.#searched] as RecordPage | null;
-      if (page === null || this.#searched === this.#open || page.needed >= least * page.capacity) continue;
+      if (page === null || this.#searched === this.#open || page.needed >= least * page.filled) continue;
       if (page.newest > since) continue;
       emptiest = this.#searched;
-      least = page.needed / page.capacity;
+      least = page.needed / page.filled;
     }
     return emptiest;
   }
@@ -238,18 +246,20 @@ type CapturedPage = { readonly page: RecordPage; readonly filled: number } | nul
 
 /** The records of a store as they were at one revision, in no particular order, and the changes since then in theirs. */
 export class CapturedRecords {
-  readonly #pages: readonly CapturedPage[];
+  readonly #pages: CapturedPage[];
+  readonly #memory: PageMemory;
   readonly #since: number;
   readonly #changes: CapturedChanges;
 
-  constructor(pages: readonly CapturedPage[], since: number, changes: CapturedChanges) {
+  constructor(pages: CapturedPage[], since: number, changes: CapturedChanges, memory: PageMemory) {
+    this.#memory = memory;
     this.#pages = pages;
     this.#since = since;
     this.#changes = changes;
   }
 
-  /** Where each of them is. */
-  *locations(): Generator<RecordLocation, void, undefined> {
+  /** Where each of them is. In the last pass, each page is released once it is read, unless it holds changes too. */
+  *locations({ isLastPass = false } = {}): Generator<RecordLocation, void, undefined> {
     for (const [number, captured] of this.#pages.entries()) {
       // Going through a long history for nothing would hold everything up.
       if (captured === null || captured.page.oldest > this.#since) continue;
@@ -257,7 +267,28 @@ export class CapturedRecords {
       for (const offset of offsetsAfter(page, this.#since, filled))
         if (page.modRevisionAt(offset) <= this.#since && page.versionAt(offset) > 0)
           yield locationOf(number, offset);
+      if (isLastPass && page.newest <= this.#since) this.#release(number);
     }
+  }
+
+  /** Reads {@link changes} as the last use of this capture, and releases each page after its last change. */
+  *drainChanges(): Generator<RecordLocation, void, undefined> {
+    const pages = this.#pages
+      .flatMap((captured, number) => (captured === null ? [] : [{ number, newest: captured.page.newest }]))
+      .sort((a, b) => b.newest - a.newest);
+    const releaseBefore = (revision: number): void => {
+      while ((pages.at(-1)?.newest ?? Infinity) < revision) this.#release(pages.pop()?.number as number);
+    };
+    for (const location of this.#changes) {
+      releaseBefore(this.pageAt(location).modRevisionAt(offsetOf(location)));
+      yield location;
+    }
+    releaseBefore(Infinity);
+  }
+
+  #release(number: number): void {
+    this.#pages[number]?.page.giveUp(this.#memory);
+    this.#pages[number] = null;
   }
 
   /** Where each change is. */

@@ -93,7 +93,7 @@ export class RecordWriter {
     view.setFloat64(at + 2 * NUMBER_BYTES, page.versionAt(offset), true);
     view.setFloat64(at + 3 * NUMBER_BYTES, page.keyLengthAt(offset), true);
     if (hasLease) view.setFloat64(at + 4 * NUMBER_BYTES, page.leaseAt(offset), true);
-    this.#chunk.set(page.contentAt(offset), at + numberBytes);
+    page.copyContent(offset, this.#chunk, at + numberBytes);
     this.#at = at + numberBytes + bytes;
   }
 

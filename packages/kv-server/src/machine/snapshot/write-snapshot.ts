@@ -71,7 +71,7 @@ export async function* writeSnapshot(
 export function* writeState(
   writer: RecordWriter,
   state: Captured,
-  keys: Iterable<RecordLocation> = state.records.locations(),
+  keys: Iterable<RecordLocation> = state.records.locations({ isLastPass: true }),
 ): Generator<Uint8Array, void, undefined> {
   writer.add(RECORD.header, [], Buffer.from(JSON.stringify(headerOf(state))));
   const { level, leases, records, sessions } = state;
@@ -88,7 +88,7 @@ export function* writeState(
     writer.addKey(type, records.pageAt(location), offsetOf(location));
     if (writer.isFull) yield writer.take();
   }
-  for (const location of records.changes) {
+  for (const location of records.drainChanges()) {
     writer.addKey(RECORD.change, records.pageAt(location), offsetOf(location));
     if (writer.isFull) yield writer.take();
   }

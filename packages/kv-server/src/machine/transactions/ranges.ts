@@ -64,38 +64,76 @@ function* walk(store: KeyValueStore, range: KeyRange): Generator<RecordLocation,
 /** Memory that is taken for a page at first. */
 const PAGE_BYTES = 16_384;
 
+type Get = Extract<Action, { do: 'get' }>;
+
+/** How many keys a scan has found, and where it would go on; null at the end of the range. */
+export interface Scanned {
+  readonly count: number;
+  readonly next: Uint8Array | null;
+}
+
 /** Reads a range as far as the budget allows; where there is more, the outcome says where to go on. */
 export function readRange(
   store: KeyValueStore,
-  { range, limit, revision, reverse, want }: Extract<Action, { do: 'get' }>,
+  action: Get,
   budget: Budget,
 ): Extract<WrittenOutcome, { did: 'get' }> {
+  const { range, want, limit, reverse } = action;
+  const items = new ItemList(range.end === null || want === 'count' ? undefined : PAGE_BYTES);
+  // Where a count stops depends on what this replica has counted before.
+  const { count, next } =
+    want === 'count' && limit === 0 && !reverse && budget.isReplicated !== true
+      ? countRange(store, action, budget)
+      : scanRange(store, action, budget, (location) => {
+          if (want !== 'count') store.addTo(items, location, want === 'values');
+          return items.bytes;
+        });
+  budget.bytes -= items.bytes;
+  return { did: 'get', items, count, next };
+}
+
+/** Counts the keys of a range in ascending order, mostly without looking at them. */
+export function countRange(store: KeyValueStore, action: Get, budget: Budget): Scanned {
+  const { key, end } = action.range;
+  if (end === null) return scanRange(store, action, budget, () => 0);
+  const revision = action.revision || NOW;
+  const { count, next } = store.keys.order.countAt(key, end.length === 0 ? null : end, revision, {
+    existed: (number) => store.locationAt(number, revision, budget) !== null,
+    mustStop: () => --budget.keys <= 0 || budget.versions <= 0,
+  });
+  return { count, next: next === null ? null : store.keyAt(store.keys.locationOf(next)) };
+}
+
+/** Goes through a range as far as the budget allows. `take` gets each record, and returns the bytes of the answer so far. */
+export function scanRange(
+  store: KeyValueStore,
+  { range, limit, revision, reverse }: Get,
+  budget: Budget,
+  take: (location: RecordLocation) => number,
+): Scanned {
   const at = revision === 0 ? NOW : revision;
   const most = limit === 0 ? Infinity : limit;
-  const items = new ItemList(range.end === null ? undefined : PAGE_BYTES);
   let count = 0;
+  let bytes = 0;
   // Where it is read in reverse, the next page ends before the last key that was looked at.
   let last: RecordLocation | null = null;
   /** The same, with the keys that do not count against `budget.keys`. */
   let seen: RecordLocation | null = null;
-  const pageUpTo = (next: RecordLocation | null): Extract<WrittenOutcome, { did: 'get' }> => {
-    budget.bytes -= items.bytes;
-    return { did: 'get', items, count, next: next === null ? null : store.keyAt(next) };
-  };
   for (const number of numbersIn(store, range, at, reverse)) {
     const newest = store.keys.locationOf(number);
-    if (at !== NOW && budget.versions <= 0 && seen !== null) return pageUpTo(reverse ? seen : newest);
+    if (at !== NOW && budget.versions <= 0 && seen !== null)
+      return { count, next: store.keyAt(reverse ? seen : newest) };
     seen = newest;
     const location = store.locationAt(number, at, budget);
     if (location === null && budget.isReplicated === true) continue;
-    const hasEnough = count >= most || budget.bytes <= items.bytes;
+    const hasEnough = count >= most || budget.bytes <= bytes;
     const isFull = budget.keys <= 0 || (location !== null && hasEnough);
-    if (isFull && last !== null) return pageUpTo(reverse ? last : newest);
+    if (isFull && last !== null) return { count, next: store.keyAt(reverse ? last : newest) };
     budget.keys--;
     last = newest;
     if (location === null) continue;
     count++;
-    if (want !== 'count') store.addTo(items, location, want === 'values');
+    bytes = take(location);
   }
-  return pageUpTo(null);
+  return { count, next: null };
 }

@@ -39,9 +39,14 @@ export class LogTimeTicker {
   #seen = 0;
   /** Whether an entry of the lease check is in flight. */
   #isWriting = false;
+  /** Whether the next lease check is far off. An entry may bring an earlier deadline then. */
+  #isAsleep = false;
 
   constructor(options: LogTimeTickerOptions) {
     this.#options = options;
+    options.stateMachine.onApplied = () => {
+      if (this.#isAsleep) this.#checkLeases();
+    };
   }
 
   /** Call when this node becomes leader. */
@@ -53,6 +58,7 @@ export class LogTimeTicker {
   }
 
   stop(): void {
+    this.#isAsleep = false;
     this.#cancelCheck();
     this.#cancelLeaseCheck();
   }
@@ -67,17 +73,23 @@ export class LogTimeTicker {
     });
   }
 
-  #checkLeases(): void {
-    const { clock, stateMachine, now, writeTime } = this.#options;
-    this.#cancelLeaseCheck = clock.schedule(LEASE_CHECK_MS, () => {
-      const { dueAt, leases, logTime, access } = stateMachine;
-      const forTokens = access.users.size === 0 ? Infinity : logTime + TOKEN_UNWRITTEN_MS;
-      const writeAt = leases === 0 ? forTokens : Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);
-      if (writeAt <= now() && !this.#isWriting) {
-        this.#isWriting = true;
-        writeTime(() => (this.#isWriting = false));
-      }
-      this.#checkLeases();
+  /** The log time at which the leader must write an entry, unless a client does. */
+  get #writeAt(): number {
+    const { dueAt, leases, logTime, access } = this.#options.stateMachine;
+    if (leases > 0) return Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);
+    return access.users.size === 0 ? Infinity : logTime + TOKEN_UNWRITTEN_MS;
+  }
+
+  #checkLeases(delayMs: number = LEASE_CHECK_MS): void {
+    const { clock, now, writeTime } = this.#options;
+    this.#cancelLeaseCheck();
+    this.#isAsleep = delayMs > LEASE_CHECK_MS;
+    this.#cancelLeaseCheck = clock.schedule(delayMs, () => {
+      const leftMs = this.#writeAt - now();
+      this.#checkLeases(Math.min(MAX_CHECK_MS, Math.max(LEASE_CHECK_MS, leftMs)));
+      if (leftMs > 0 || this.#isWriting) return;
+      this.#isWriting = true;
+      writeTime(() => (this.#isWriting = false));
     });
   }
 }

@@ -5,12 +5,11 @@ import type { Clock } from '@seaworthy/core';
 import { FLAG, FRAME, MAX_FRAME_BYTES } from './frames.ts';
 import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
+import { StalledStreams } from './stalled-streams.ts';
 import type { Http2Stream } from './stream.ts';
 
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
 const HIGH_WATER_BYTES = 1_048_576;
-/** Up to this many bytes in stalled streams do not apply backpressure to the connection's other requests. */
-const MAX_STALLED_BYTES = 16 * 1_048_576;
 
 const SENT = new Uint8Array(0);
 
@@ -37,12 +36,13 @@ export class Outbox {
   readonly #held = new Set<Http2Stream>();
   /** Unsent bytes of the streams in `#ready` and `#held`. */
   #heldBytes = 0;
-  #stalledBytes = 0;
+  readonly #stalled: StalledStreams;
 
   /** `onWritable` is called when the amount of unsent data may have dropped. */
   constructor(socket: Socket, clock: Clock, onWritable: () => void) {
     this.#socket = socket;
     this.#clock = clock;
+    this.#stalled = new StalledStreams(clock);
     this.#onWritable = onWritable;
     socket.on('drain', () => {
       this.#pumpAll();
@@ -57,7 +57,17 @@ export class Outbox {
 
   /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
-    return this.unreadBytes + this.#heldBytes - Math.min(this.#stalledBytes, MAX_STALLED_BYTES);
+    return this.unreadBytes + this.#heldBytes - this.#stalled.exemptBytes;
+  }
+
+  /** Unsent bytes that are a reason to take no more requests. */
+  get excessBytes(): number {
+    return this.unreadBytes + this.#heldBytes - this.#stalled.toleratedBytes;
+  }
+
+  /** A client that reads nothing at all holds up only itself, and keeps its streams. */
+  resetStalled(): void {
+    if (this.#hasCapacity) this.#stalled.resetExcess();
   }
 
   send(type: number, flags: number, stream: number, payload: Uint8Array): void {
@@ -113,8 +123,8 @@ export class Outbox {
     this.#ready.delete(stream);
     this.#held.delete(stream);
     this.#heldBytes -= stream.heldBytes;
-    this.#stalledBytes -= stream.stalledBytes;
-    stream.heldBytes = stream.stalledBytes = 0;
+    this.#stalled.update(stream, 0);
+    stream.heldBytes = 0;
     // Other streams may have waited for the capacity that this frees.
     this.#flushSoon();
   }
@@ -128,9 +138,7 @@ export class Outbox {
   #count(stream: Http2Stream): void {
     this.#heldBytes += stream.unsentBytes - stream.heldBytes;
     stream.heldBytes = stream.unsentBytes;
-    const stalled = stream.window <= 0 && stream.tail === null ? stream.unsentBytes : 0;
-    this.#stalledBytes += stalled - stream.stalledBytes;
-    stream.stalledBytes = stalled;
+    this.#stalled.update(stream, stream.window <= 0 ? stream.unsentBytes : 0);
   }
 
   #flushSoon(): void {

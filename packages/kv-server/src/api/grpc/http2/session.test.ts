@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { connect } from '../../../testing/http2-session.ts';
+import { connect, headersFrame } from '../../../testing/http2-session.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
 
@@ -72,4 +72,21 @@ describe('data written in one tick', () => {
     const all = frames.filter(({ type }) => type === FRAME.data).map(({ payload }) => payload);
     expect(Buffer.concat(all).equals(Buffer.concat([...pieces, ...pieces]))).toBe(true);
   });
+});
+
+it('resets as many unread streams as hold up the others, after two seconds', async () => {
+  const { session, streams, say, after, aborted } = connect();
+  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
+  for (let id = 3; id < 60; id += 2) say(headersFrame(id));
+  for (const stream of streams) {
+    stream.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
+    await after(0);
+  }
+  const resetAfter = async (ms: number): Promise<unknown> => {
+    await after(ms);
+    session.resetStalled();
+    return { aborted: aborted(), holdsUp: session.unsentBytes >= 1_048_576 };
+  };
+  expect(await resetAfter(1_900)).toEqual({ aborted: 0, holdsUp: true });
+  expect(await resetAfter(100)).toEqual({ aborted: 14, holdsUp: false });
 });

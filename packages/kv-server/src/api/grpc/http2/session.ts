@@ -154,6 +154,11 @@ export class Http2Session implements StreamLink {
     this.#endIfDone();
   }
 
+  /** Resets streams that the client does not read, if they hold up the others. */
+  resetStalled(): void {
+    this.#outbox.resetStalled();
+  }
+
   closeNow(): void {
     this.#options.socket.destroy();
   }
@@ -287,7 +292,7 @@ export class Http2Session implements StreamLink {
   }
 
   #updateWindow(): void {
-    if (this.#received <= CONNECTION_WINDOW / 2 || this.#outbox.unsentBytes > PAUSE_BYTES) return;
+    if (this.#received <= CONNECTION_WINDOW / 2 || this.#outbox.excessBytes > PAUSE_BYTES) return;
     this.#outbox.send(FRAME.windowUpdate, 0, 0, numbers(this.#received));
     this.#received = 0;
   }

@@ -1,0 +1,84 @@
+import type { Action, KeyRange } from '@seaworthy/client/wire';
+
+import type { WhenWritable } from '../../admission/when-writable.ts';
+import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
+import type { RecordList } from '../../machine/keys/record-list.ts';
+import { countRange, scanRange, type Budget, type Scanned } from '../../machine/transactions/ranges.ts';
+import type { CallContext } from '../grpc/method.ts';
+import { deadlineExceeded } from '../grpc/status.ts';
+import { etcdError } from './errors.ts';
+import type { EtcdStore } from './store.ts';
+
+type Get = Extract<Action, { do: 'get' }>;
+
+/** A millisecond or two of work. */
+const STEP: Budget = { keys: 4_000, bytes: Infinity, versions: 100_000 };
+
+/**
+ * Goes through the rest of a range in steps, straight on the store. The query for the first page has checked the permission
+ * for the whole range, and the caller pins the history.
+ */
+export class RangeScan {
+  readonly #store: EtcdStore;
+  /** The scan keeps to this state, even if a snapshot replaces it. */
+  readonly #state: KeyValueStore;
+  readonly #call: CallContext;
+  readonly #action: Get;
+  /** What is left of the range; null at its end. */
+  #range: KeyRange | null;
+  /** The scheduler takes turns by this function, so each scan has its own. */
+  readonly #whenWritable: WhenWritable = (run) => run(true);
+
+  constructor(store: EtcdStore, call: CallContext, action: Get) {
+    this.#store = store;
+    this.#state = store.machine.store;
+    this.#call = call;
+    this.#action = action;
+    this.#range = action.range;
+  }
+
+  get isDone(): boolean {
+    return this.#range === null;
+  }
+
+  /** One step, which adds at most `limit` keys to `list`. */
+  async select(list: RecordList, limit: number): Promise<void> {
+    const state = this.#state;
+    await this.#step({ limit }, (action) =>
+      scanRange(state, action, { ...STEP }, (location) => {
+        state.refer(list, location);
+        return 0;
+      }),
+    );
+  }
+
+  /** Counts all keys that are left. */
+  async count(): Promise<number> {
+    let count = 0;
+    while (!this.isDone)
+      count += await this.#step({ limit: 0, reverse: false }, (action) =>
+        countRange(this.#state, action, { ...STEP }),
+      );
+    return count;
+  }
+
+  #step(changes: Partial<Get>, scan: (action: Get) => Scanned): Promise<number> {
+    const action = { ...this.#action, ...changes, range: this.#range as KeyRange };
+    const run = async (): Promise<number> => {
+      if (this.#call.isCancelled?.() === true) throw deadlineExceeded();
+      if (!this.#state.holds(action.revision))
+        throw etcdError('outOfRange', 'mvcc: required revision has been compacted');
+      const { count, next } = scan(action);
+      this.#range = restOf(action, next);
+      this.#call.onProgress?.();
+      return count;
+    };
+    return new Promise((resolve) => this.#store.service.scans.take(this.#whenWritable, () => resolve(run())));
+  }
+}
+
+/** What is left of a range after a page that ended at `next`. */
+export function restOf({ range: { key, end }, reverse }: Get, next: Uint8Array | null): KeyRange | null {
+  if (next === null) return null;
+  return reverse && end !== null ? { key, end: next } : { key: next, end };
+}

@@ -1,0 +1,58 @@
+import type { Clock } from '@seaworthy/core';
+
+import type { Http2Stream } from './stream.ts';
+
+/** Up to this many bytes in stalled streams do not apply backpressure to the connection's other requests. */
+export const MAX_BYTES: number = 16 * 1_048_576;
+/** One stream counts with no more than this, since a watch gets a revision of any size in one message. */
+const MAX_BYTES_EACH = 4 * 1_048_576;
+/** A stream that has been stalled for this long is taken for unread. */
+export const UNREAD_MS = 2_000;
+
+/**
+ * The streams of a connection that wait for their own window. A proxy shares one connection among its clients, so the
+ * answers that one of them does not read must not delay the others.
+ */
+export class StalledStreams {
+  readonly #clock: Clock;
+  /** When the client last took data of each stream, the longest ago first. */
+  readonly #since = new Map<Http2Stream, number>();
+  #bytes = 0;
+  #countedBytes = 0;
+  #lastResetAt = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The stalled bytes that other requests do not wait for. */
+  get exemptBytes(): number {
+    return this.#bytes - Math.max(0, this.#countedBytes - MAX_BYTES);
+  }
+
+  /** The same for the receive window, where every byte counts: the requests of a stream make it send more. */
+  get toleratedBytes(): number {
+    return Math.min(this.#bytes, MAX_BYTES);
+  }
+
+  update(stream: Http2Stream, bytes: number): void {
+    const before = stream.stalledBytes;
+    if (bytes === before) return;
+    stream.stalledBytes = bytes;
+    this.#bytes += bytes - before;
+    this.#countedBytes += Math.min(bytes, MAX_BYTES_EACH) - Math.min(before, MAX_BYTES_EACH);
+    if (bytes < before) this.#since.delete(stream);
+    if (bytes > 0 && !this.#since.has(stream)) this.#since.set(stream, this.#clock.monotonicNow());
+  }
+
+  /** Resets the unread streams that exceed the limit. After the first it does not wait again, as thousands may be queued. */
+  resetExcess(): void {
+    for (const [stream, since] of this.#since) {
+      if (this.#countedBytes <= MAX_BYTES) return;
+      const now = this.#clock.monotonicNow();
+      if (now - since < UNREAD_MS && now - this.#lastResetAt > UNREAD_MS) return;
+      this.#lastResetAt = now;
+      stream.reset('calm');
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** Smaller pages, which only small stores have, come from the allocator of the process. */
+const MIN_MAPPED_BYTES = 65_536;
+/** Mapped memory comes in multiples of this, so that pages of similar size can reuse it. What is not written is not resident. */
+const STEP_BYTES = 16_384;
+const MAX_IDLE_BYTES = 4 * 1_048_576;
+/** Linux allows a process 65,530 mappings by default, and two stores exist while a snapshot is restored. */
+const MAX_MAPPED_PAGES = 24_000;
+
+/** ES2024's resizable `ArrayBuffer`. */
+interface Resizable extends ArrayBuffer {
+  readonly resizable: boolean;
+  resize(bytes: number): void;
+}
+const Resizable = ArrayBuffer as unknown as new (
+  bytes: number,
+  options: { maxByteLength: number },
+) => Resizable;
+
+/**
+ * Allocates the memory of record pages. V8 maps a resizable `ArrayBuffer` from the kernel, and so can return it. Any other
+ * comes from `malloc`, whose heap is fragmented by long-lived pages between short-lived requests, and hardly ever shrinks.
+ */
+export class PageMemory {
+  /** Freed memory that is still resident, the oldest first. Reusing it saves page faults. */
+  readonly #idle: Resizable[] = [];
+  #idleBytes = 0;
+
+  /** At least `bytes`, which may hold anything. `pages` is the number of pages that the store has. */
+  allocate(bytes: number, pages: number): ArrayBuffer {
+    if (bytes < MIN_MAPPED_BYTES || pages > MAX_MAPPED_PAGES) return Buffer.allocUnsafeSlow(bytes).buffer;
+    const size = Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
+    const at = this.#idle.findLastIndex(({ byteLength }) => byteLength === size);
+    if (at === -1) return new Resizable(size, { maxByteLength: size });
+    this.#idleBytes -= size;
+    return this.#idle.splice(at, 1)[0] as Resizable;
+  }
+
+  /** Takes back memory of which no view is left. */
+  free(memory: ArrayBuffer): void {
+    if (!(memory as Resizable).resizable) return;
+    this.#idle.push(memory as Resizable);
+    this.#idleBytes += memory.byteLength;
+    while (this.#idleBytes > MAX_IDLE_BYTES) {
+      const oldest = this.#idle.shift() as Resizable;
+      const { byteLength } = oldest;
+      this.#idleBytes -= byteLength;
+      // The kernel gets the memory without a garbage collection. Node.js 20 miscounts a buffer that dies with another size.
+      oldest.resize(0);
+      oldest.resize(byteLength);
+    }
+  }
+}
