@@ -90,9 +90,10 @@ async function join({ node, learner, admit, note }, data) {
   learner.spawn();
   // A learner of etcd refuses linearizable reads.
   const joined = learner.untilServes(revision, { serializable: true });
-  const [ofLearner, { seconds: _, ...ofLeader }] = await Promise.all(
+  const [ofLearner, ofLeader] = await Promise.all(
     [learner, node].map((each) => usageDuring(each, () => joined)),
   );
+  delete ofLeader.seconds;
   note('join, learner', ofLearner);
   note('join, leader', ofLeader);
   await data.verify(learner.client);

@@ -4,13 +4,16 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { until, withDeadline } from '@seaworthy/test-support';
 
-import { inMib } from '../../bench/numbers.mjs';
+import { inMib, MIB } from '../../bench/numbers.mjs';
 import { NODES } from '../container-cluster.mjs';
 import { fillQuota, withGrpc } from './fill.mjs';
 import { startOverwriting } from './overwrite.mjs';
 
 const QUOTA_SHARE = 0.95;
 const LEAST_MS = 10_000;
+/** The writes end after so long, even if the join or the backup has not. */
+const LEAST_LOAD_MS = 35_000;
+const LOAD_MS_PER_MIB = 150;
 const MOST_MS = 900_000;
 const POLL_MS = 2000;
 const JOINER = 'n4';
@@ -23,7 +26,8 @@ export async function saturate(place, valueBytes) {
 
   const stop = startOverwriting(cluster, keys, valueBytes);
   const over = new AbortController();
-  let totals;
+  let stopping;
+  const stopOnce = () => (stopping ??= stop());
   try {
     await cluster.launch(JOINER);
     const work = Promise.all([
@@ -31,6 +35,12 @@ export async function saturate(place, valueBytes) {
       backUp(place, keys, over.signal),
       pause(LEAST_MS),
     ]);
+    // A node that shares its cores with the others and their clients may never gain on the log.
+    const loadMs = Math.max(LEAST_LOAD_MS, (LOAD_MS_PER_MIB * quota) / MIB);
+    void pause(loadMs, undefined, { signal: over.signal })
+      .then(stopOnce)
+      .then(() => say('the writes end early'))
+      .catch(() => undefined);
     await withDeadline(
       'the join and the backup',
       Promise.race([work, failWhenOneEnds(cluster, over.signal)]),
@@ -38,9 +48,9 @@ export async function saturate(place, valueBytes) {
     );
   } finally {
     over.abort();
-    totals = await stop();
+    await stopOnce();
   }
-  const { bytes, errors, retries } = totals;
+  const { bytes, errors, retries } = await stopOnce();
   await say(
     `overwrote ${inMib(bytes.native)} natively and ${inMib(bytes.grpc)} by gRPC, ` +
       `which retried ${retries} times; errors: ${JSON.stringify(errors)}`,

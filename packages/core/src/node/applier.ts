@@ -8,6 +8,9 @@ import { ApplyQueue } from './apply-queue.ts';
 import type { NodeOptions } from './types.ts';
 import { isPromise } from './values.ts';
 
+/** While more than so many bytes wait, a tick has up to so many turns. */
+const BACKLOG_BYTES = 2 * 1_048_576;
+const MAX_TURNS = 8;
 /** Bytes that are read from the log at a time. */
 const READ_BYTES = 4 * 1_048_576;
 
@@ -120,21 +123,29 @@ export class Applier<Result> {
   #schedule(): void {
     this.#scheduled = true;
     this.#clock.defer(() => {
+      this.#scheduled = false;
       this.#budget.renew();
-      this.#applyTurn();
+      // One tick of the event loop may commit more than a turn's worth, and the backlog would grow.
+      for (let turn = 0; turn < MAX_TURNS; turn++)
+        if (!this.#applyTurn() || this.#queue.bytes <= BACKLOG_BYTES || this.#budget.isSpent) return;
     });
   }
 
-  #applyTurn(): void {
-    this.#scheduled = false;
-    if (this.#restoring > 0 || this.#isHeld || this.#isStopped) return;
+  /** Returns whether another turn may follow at once. */
+  #applyTurn(): boolean {
+    if (this.#restoring > 0 || this.#isHeld || this.#isStopped) return false;
     const entries = this.#queue.take();
-    if (entries === null) return this.#read();
+    if (entries === null) {
+      this.#read();
+      return false;
+    }
     this.resume();
     try {
       this.#apply(entries);
+      return true;
     } catch (error) {
       this.#events.onError(error);
+      return false;
     }
   }
 

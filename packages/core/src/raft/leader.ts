@@ -15,6 +15,9 @@ import type { RaftState } from './state.ts';
 import { continueTransfer, handOver, tickTransfer } from './transfer.ts';
 import type { LogIndex, NodeId } from './types.ts';
 
+/** What committed entries may take beyond `maxLogMemoryBytes`, while they wait for the leader's disk. */
+const MAX_UNWRITTEN_BYTES = 8 * 1_048_576;
+
 const NOTHING = new Uint8Array(0);
 
 /** Leads the current term: opens it with an entry of its own and tells all peers (Raft §5.2, §8). */
@@ -45,9 +48,20 @@ export function takeCommands(
   const bytes = byteLengthOf(commands);
   const full =
     leadership.uncommittedBytes > 0 && leadership.uncommittedBytes + bytes > state.config.maxUncommittedBytes;
-  if (full || state.overloaded || leadership.transfer !== null) return null;
+  if (full || isDiskBehind(state, leadership) || state.overloaded || leadership.transfer !== null)
+    return null;
   leadership.uncommittedBytes += bytes;
   return append(state, leadership, 'command', commands);
+}
+
+/** The followers can commit entries without the leader's disk, and these stay in the leader's memory until it has them. */
+function isDiskBehind(
+  { log, durability, commit, config }: RaftState,
+  { uncommittedBytes }: Leadership,
+): boolean {
+  return (
+    durability.index < commit && log.bytes - uncommittedBytes > config.maxLogMemoryBytes + MAX_UNWRITTEN_BYTES
+  );
 }
 
 export function handleAppendAccepted(

@@ -104,3 +104,15 @@ it.each([
   await one(cluster, 'last');
   expect(member.machine.texts.map(({ length }) => length)).toEqual([5, 10_000, 4]);
 });
+
+it('a leader whose disk is stuck takes no more commands than its memory for the log allows', async () => {
+  cluster = await ledgers(3, { node: { maxLogMemoryBytes: 1_048_576 } });
+  await one(cluster, 'first');
+  const leader = await cluster.elected();
+  leader.log.stuck = true;
+  const propose = (): Promise<unknown> =>
+    cluster.finished(leader.node?.propose(new Uint8Array(1_048_576)) as Promise<unknown>);
+  for (let count = 0; count < 9; count++) await propose();
+  await expect(propose()).rejects.toMatchObject({ code: 'busy' });
+  await cluster.crash(leader);
+});

@@ -31,6 +31,8 @@ export const NO_MEMORY = 'the memory for request bodies is used up';
  */
 export class RequestMemory {
   readonly total: number;
+  /** @internal How many arriving or complete requests have not fitted. */
+  refusals = 0;
   readonly #budget: TickBudget;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
@@ -86,7 +88,10 @@ export class RequestMemory {
   hold(bytes: number): boolean {
     const share = bytes > SMALL_BYTES ? SHARE_OF_LARGE : 1;
     const fits = this.#held + bytes <= this.total * share && this.taken + bytes <= this.total;
-    if (!fits && this.taken > 0) return false;
+    if (!fits && this.taken > 0) {
+      this.refusals++;
+      return false;
+    }
     this.#held += bytes;
     return true;
   }
@@ -106,7 +111,10 @@ export class RequestMemory {
    * the request arrives too slowly and loses its reservation to another one.
    */
   receive(bytes: number, onRevoked: () => void): MemoryReservation | null {
-    if (!this.take(bytes) && !(this.#revokeOldest() && this.take(bytes))) return null;
+    if (!this.take(bytes) && !(this.#revokeOldest() && this.take(bytes))) {
+      this.refusals++;
+      return null;
+    }
     const reservation = new MemoryReservation(this, bytes, onRevoked);
     this.#arriving.set(reservation, this.#clock.monotonicNow());
     return reservation;

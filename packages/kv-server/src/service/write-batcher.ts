@@ -25,6 +25,8 @@ const MAX_COST_IN_FLIGHT = 2 * 1_048_576;
 
 /** Bytes in flight in the lane without a semaphore, while the writes are slowed for lack of memory. */
 const MAX_SLOWED_LIGHT_BYTES = 262_144;
+/** A lane waits this long after the leader has refused a batch, instead of sending it the whole queue in vain. */
+const BUSY_BACKOFF_MS = 100;
 /** A transaction that scans more keys would delay other writes, and takes the lane for wide transactions. */
 const MAX_LIGHT_SCAN_COST = 512;
 
@@ -243,14 +245,15 @@ export class WriteBatcher<Read> {
     const { cost } = batch;
     const begin = (): void => {
       const since = clock.monotonicNow();
-      this.#propose(batch, shedder, ticket, () =>
-        bulkThrottle.afterWrite(since, () => semaphore.ended(cost)),
+      const release = (): void => semaphore.ended(cost);
+      this.#propose(batch, shedder, ticket, (isBusy) =>
+        isBusy ? clock.schedule(BUSY_BACKOFF_MS, release) : bulkThrottle.afterWrite(since, release),
       );
     };
     if (!semaphore.take(cost, begin) && this.#gathering !== 'unordered') this.#blockedLane = lane;
   }
 
-  #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: () => void): void {
+  #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: (isBusy: boolean) => void): void {
     const { clock, gate, done, logTime, onReply, onFailure } = this.#options;
     const entry = batch.encode();
     // Stamp when proposing, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
@@ -270,7 +273,7 @@ export class WriteBatcher<Read> {
         if (outcome.error.code !== 'not_leader') this.proposals.failed += batch.responders.length;
       }
       this.proposals.pending -= batch.responders.length;
-      onEnd();
+      onEnd(!outcome.ok && outcome.error.code === 'busy');
       batch.responders.forEach((respond, position) => {
         this.#inFlight--;
         if (outcome.ok) onReply(respond, outcome.result[position] as Reply);

@@ -20,7 +20,7 @@ interface Wanted {
 
 /** So much is read at once, at least: what is wanted is found within half of it. */
 const MIN_WINDOW_BYTES = 128 * 1024;
-const MAX_WINDOW_BYTES = 1024 * 1024;
+const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
 /** Entries without data weigh nothing by their bytes; no more of them are taken all the same. */
 const MAX_ENTRIES = 65_536;
 

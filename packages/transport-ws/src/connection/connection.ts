@@ -10,6 +10,7 @@ import { closeCodeOf, closeReason, errorCodeOf } from './close-codes.ts';
 import type { Pipe } from './pipe.ts';
 
 const OPEN = 1;
+const BYTES_PER_TICK = 262_144;
 /** A side that only answers pings waits so many intervals for the next one, and then sends its own. */
 const PATIENCE_INTERVALS = 1.5;
 
@@ -43,6 +44,7 @@ export class Connection implements Pipe {
   #cancelDeadline: Cancel;
   #cancelPing: Cancel = () => undefined;
   #silentPings = 0;
+  #unthrottledBytes = 0;
   #pings = 0;
   #pongs = 0;
   /** The one ping whose round trip is being measured. Pongs come in order, so its number tells which is its own. */
@@ -170,6 +172,7 @@ export class Connection implements Pipe {
     this.#silentPings = 0;
     if (this.#reason !== null) return;
     this.observer?.onReceived(data.byteLength);
+    this.#throttle(data.byteLength);
     try {
       if (!isBinary) throw badFrame('expected a binary frame, got text');
       this.onFrame(this.#hasChecksums ? checkedFrame(data) : data);
@@ -177,6 +180,18 @@ export class Connection implements Pipe {
       if (!(error instanceof TransportError)) throw error;
       this.fail(error);
     }
+  }
+
+  /**
+   * Lets the event loop run after every {@link BYTES_PER_TICK}. Node.js reads megabytes of each socket in one tick, whereas
+   * the disk advances by one call, so a node would take entries faster than it can store them.
+   */
+  #throttle(bytes: number): void {
+    this.#unthrottledBytes += bytes;
+    if (this.#unthrottledBytes < BYTES_PER_TICK) return;
+    this.#unthrottledBytes = 0;
+    this.#socket.pause();
+    this.#clock.defer(() => this.#socket.resume());
   }
 
   #schedulePing(delayMs = this.#limits.pingIntervalMs): void {

@@ -5,6 +5,7 @@ import type { Clock } from '@seaworthy/core';
 
 import type { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { InputThrottle } from '../../admission/input-throttle.ts';
 import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { remoteOf } from '../../util/remote-address.ts';
@@ -55,11 +56,12 @@ export class GrpcApi {
     const remote = remoteOf(socket);
     const connection = new GrpcConnection(this.#options, socket);
     this.#connections.add(connection);
+    const throttle = new InputThrottle(clock, socket, service.memory);
     const session = new Http2Session({
       socket,
       clock,
       maxStreams: service.limits.inFlight,
-      postpones: (piece) => priority?.postpones(socket, piece) === true,
+      postpones: (piece) => priority?.postpones(socket, piece) === true || throttle.postpones(piece),
       together: (read) => service.togetherUnordered(read),
       onRequest: (stream, headers) => connection.begin(stream, headers),
       onWritable: () => connection.onWritable(),
