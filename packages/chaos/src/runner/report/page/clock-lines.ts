@@ -18,12 +18,14 @@ export function clockLines(
   faults: readonly FaultWindow[],
 ): readonly ClockLine[] {
   return nodes.map((node) => {
-    // During a change of members or a sequence, the process may be restarted at any time.
+    // During a graceful stop, a change of members or a sequence, the process may be restarted at any time.
     const deaths = faults
       .filter((fault) => fault.nodes.includes(node))
       .flatMap((fault) => {
         if (hasEffect(fault, 'stops')) return [fault.from];
-        const restarts = hasEffect(fault, 'restarts') || hasEffect(fault, 'changes-members');
+        const restarts = (['restarts', 'shuts-down', 'changes-members'] as const).some((effect) =>
+          hasEffect(fault, effect),
+        );
         return restarts ? [fault.from, fault.to ?? fault.from] : [];
       });
     const incarnations: ClockSample[][] = [];

@@ -210,7 +210,7 @@ function facts(model: Model): HTMLElement {
         ]),
     ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
     ...exposure(model),
-    ['Nemeses', experiment.nemeses.length === 0 ? 'none' : experiment.nemeses.join(', '), true],
+    ['Nemeses', nemeses(model), true],
   ];
   return h(
     'dl',
@@ -219,4 +219,12 @@ function facts(model: Model): HTMLElement {
       h('div', wide === true ? { class: 'wide' } : {}, h('dt', {}, name), h('dd', {}, format.visible(text))),
     ),
   );
+}
+
+/** The experiment lists only the kinds that had to take effect. */
+function nemeses({ data: { experiment, results } }: Model): string {
+  const injected = results.faults.windows
+    .filter(({ status }) => status === 'installed')
+    .map(({ kind }) => kind);
+  return [...new Set([...experiment.nemeses, ...injected])].join(', ') || 'none';
 }
