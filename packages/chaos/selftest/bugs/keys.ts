@@ -159,8 +159,8 @@ const RANGE_BUGS: readonly PlantedBug[] = [
     'pagination',
     edit(
       'ranges',
-      'next === null ? null : store.keyAt(next) }',
-      'next === null ? null : Buffer.concat([store.keyAt(next), Buffer.alloc(reverse ? 0 : 1)]) }',
+      'store.keyAt(reverse ? last : newest) }',
+      'Buffer.concat([store.keyAt(reverse ? last : newest), Buffer.alloc(reverse ? 0 : 1)]) }',
     ),
   ),
   bug(
@@ -230,7 +230,7 @@ const LEASE_BUGS: readonly PlantedBug[] = [
     'etcd, watches after a snapshot',
     edit(
       'writeSnapshot',
-      '  for (const location of records.changes) {',
+      '  for (const location of records.drainChanges()) {',
       '  for (const location of [...records.changes].slice(1)) {',
     ),
     edit(

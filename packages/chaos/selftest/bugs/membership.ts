@@ -109,8 +109,8 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/raft/state.ts',
-        find: '      this.commit,\n      entries,\n    );',
-        replace: '      this.commit,\n      [],\n    );',
+        find: '      ...entries,\n    ]);',
+        replace: '    ]);',
       },
     ],
   },

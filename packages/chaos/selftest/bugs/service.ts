@@ -82,8 +82,9 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: STATE_MACHINE,
-        find: '    return entries.map((entry) => {',
-        replace: '    if (entries.length > 1) this.#sessions.limit(2);\n    return entries.map((entry) => {',
+        find: '    const replies = entries.map((entry) => {',
+        replace:
+          '    if (entries.length > 1) this.#sessions.limit(2);\n    const replies = entries.map((entry) => {',
       },
     ],
   },
@@ -94,8 +95,9 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: STATE_MACHINE,
-        find: '    return entries.map((entry) => {',
-        replace: '    if (entries.length > 1) this.#store.countBatch();\n    return entries.map((entry) => {',
+        find: '    const replies = entries.map((entry) => {',
+        replace:
+          '    if (entries.length > 1) this.#store.countBatch();\n    const replies = entries.map((entry) => {',
       },
       {
         file: 'kv-server/src/machine/keys/key-value-store.ts',

@@ -162,12 +162,12 @@ describe('a leader whose memory holds only the tail', () => {
   }
 
   it.each([
-    ['eight appends', 1_000, 16],
+    ['sixteen appends', 1_000, 32],
     ['what may be in flight', 6, 6],
   ])(
     'brings a follower that was away up to date from its store, by %s at a time',
     (_, maxInflightBytes, most) => {
-      const texts = 'abcdefghijklmnopqrstuvwxyz';
+      const texts = 'abcdefghijklmnopqrstuvwxyz'.repeat(2);
       const cluster = late(texts, { maxInflightBytes });
       const loads: number[] = [];
       const appends: number[] = [];

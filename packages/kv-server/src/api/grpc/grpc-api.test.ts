@@ -25,7 +25,7 @@ import {
 import { encodeHeaders } from './http2/hpack.ts';
 import { MAX_MESSAGE_BYTES } from './message-reader.ts';
 import { bytes, MessageType } from './message-type.ts';
-import { stream, unary, type CallContext, type Method } from './method.ts';
+import { stream, unary, unaryWithResponder, type CallContext, type Method } from './method.ts';
 import { GrpcError } from './status.ts';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
@@ -39,6 +39,7 @@ const UNWRITABLE = { text: null as unknown as Uint8Array };
 let apis: OpenApis;
 let port: number;
 let pages = 0;
+let longAnswers = 0;
 const LARGE = 9_000_000;
 const turnOf = ({ whenWritable }: CallContext): Promise<boolean> =>
   new Promise((resolve) => whenWritable(resolve));
@@ -72,6 +73,12 @@ const methods = new Map<string, Method>([
       await turnOf(context);
       return { text: Buffer.alloc(LARGE) };
     }),
+  ],
+  [
+    '/test/Long',
+    unaryWithResponder(text, text, (_, { whenWritable }, responder) =>
+      whenWritable(() => responder.respond({ text: Buffer.alloc(1_200_000, ++longAnswers) })),
+    ),
   ],
   [
     '/test/Closed',
@@ -206,6 +213,14 @@ describe('calls', () => {
     );
     const { data, status } = await call(client, '/test/Large', body);
     expect([status, data.length > LARGE]).toEqual(['0', true]);
+  });
+
+  it('with long answers finish one after another', async () => {
+    const first = call(client, '/test/Long', framed(text.encode({})));
+    for (let count = 0; count < 60; count++)
+      void call(client, '/test/Long', framed(text.encode({}))).catch(() => undefined);
+    expect((await first).status).toBe('0');
+    expect(longAnswers).toBeLessThan(30);
   });
 
   it('go on next to each other, in both directions', async () => {

@@ -17,8 +17,8 @@ export interface GrpcCallOptions {
   readonly meter: MethodMeter;
   readonly headers: CallHeaders;
   readonly context: CallContext;
-  /** Calls `run` once the client has read most of what this stream has written. */
-  readonly whenStreamWritable: (stream: Http2Stream, run: () => void) => void;
+  /** Resolves once the client has read most of what the stream has written; null if it has already. */
+  readonly untilDrained: (stream: Http2Stream) => Promise<void> | null;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -312,52 +312,47 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     }
   }
 
+  /** The connection starts no other query while this answer can advance, or none of many would finish until all did. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
-    const { api, stream, whenStreamWritable } = this.#options;
+    const { api, context, method, stream, untilDrained } = this.#options;
+    const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
     const unwatch = api.service.memoryGuard.watchAnswer(() => stream.reset('calm'));
+    let release = context.hold?.();
     try {
-      const pieces = await this.#measure(response);
-      if (this.#isOver) return;
+      const work = encodeLong(method.response, response);
+      let step = work.next();
+      for (; step.done !== true; step = work.next()) {
+        this.extendDeadline();
+        await nextTick();
+        if (this.#isOver) return;
+      }
       this.#begin();
       this.#isMidMessage = true;
       // The client decides how fast it reads.
       this.#endsAt = this.#deadline;
-      for (const piece of pieces) {
-        await new Promise<void>((resolve) =>
-          whenStreamWritable(stream, () => resolve(this.#writePiece(piece))),
-        );
+      for (const piece of step.value) {
+        this.#writePiece(piece);
+        await nextTick();
+        const drained = untilDrained(stream);
+        if (drained !== null) {
+          release?.();
+          await drained;
+          release = context.hold?.();
+        }
         if (this.#isOver) return;
       }
       this.end();
     } finally {
+      release?.();
       unwatch();
     }
   }
 
-  async #measure(response: Record<string, unknown>): Promise<readonly Piece[]> {
-    const { api, context, method } = this.#options;
-    const release = context.hold?.();
-    try {
-      const work = encodeLong(method.response, response);
-      for (let step = work.next(); !this.#isOver; step = work.next()) {
-        if (step.done === true) return step.value;
-        this.extendDeadline();
-        await new Promise<void>((resolve) => api.clock.defer(resolve));
-      }
-      return [];
-    } finally {
-      release?.();
-    }
-  }
-
-  /** Writes at once, so that the connection's backpressure counts the piece, and resolves in the next tick. */
-  async #writePiece({ length, encode }: Piece): Promise<void> {
-    if (this.#isOver) return;
+  #writePiece({ length, encode }: Piece): void {
     const bytes = encode();
     if (bytes.length !== length)
       throw new RangeError(`a piece of ${length} bytes was encoded in ${bytes.length}`);
     this.#write(bytes);
-    await new Promise<void>((resolve) => this.#options.api.clock.defer(resolve));
   }
 
   #finish(code: GrpcCode): void {

@@ -45,8 +45,8 @@ export class GrpcConnection implements TrackedConnection {
   readonly #caller: Caller;
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: ReplyBackpressure;
-  /** Queries that are postponed until the client reads more of their stream. */
-  readonly #postponed = new Map<Http2Stream, RunQuery[]>();
+  /** Work that is postponed until the client reads more of their stream. */
+  readonly #postponed = new Map<Http2Stream, (() => void)[]>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
   #session: Http2Session | null = null;
   #lastRequestAt: number | null = null;
@@ -118,7 +118,7 @@ export class GrpcConnection implements TrackedConnection {
       meter,
       headers: read,
       context,
-      whenStreamWritable: this.#whenStreamWritable,
+      untilDrained: this.#untilDrained,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
@@ -129,14 +129,21 @@ export class GrpcConnection implements TrackedConnection {
   }
 
   /** Applies backpressure per stream, so that a stream that the client does not read blocks no other call. */
-  readonly #whenStreamWritable = (stream: Http2Stream, run: RunQuery): void => {
+  #whenStreamWritable(stream: Http2Stream, run: RunQuery): void {
     this.#backpressure.take((isWanted) => {
-      if (!isWanted || !isFull(stream)) return run(isWanted);
-      const postponed = this.#postponed.get(stream);
-      if (postponed === undefined) this.#postponed.set(stream, [run]);
-      else postponed.push(run);
+      if (isWanted && isFull(stream)) this.#postpone(stream, () => this.#whenStreamWritable(stream, run));
+      else run(isWanted);
     });
-  };
+  }
+
+  readonly #untilDrained = (stream: Http2Stream): Promise<void> | null =>
+    isFull(stream) ? new Promise((resolve) => this.#postpone(stream, resolve)) : null;
+
+  #postpone(stream: Http2Stream, run: () => void): void {
+    const postponed = this.#postponed.get(stream);
+    if (postponed === undefined) this.#postponed.set(stream, [run]);
+    else postponed.push(run);
+  }
 
   /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
@@ -145,7 +152,7 @@ export class GrpcConnection implements TrackedConnection {
     for (const [stream, postponed] of this.#postponed) {
       if (isFull(stream)) continue;
       this.#postponed.delete(stream);
-      for (const run of postponed) this.#whenStreamWritable(stream, run);
+      for (const run of postponed) run();
     }
   }
 

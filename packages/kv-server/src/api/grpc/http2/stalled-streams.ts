@@ -17,6 +17,8 @@ export class StalledStreams {
   readonly #clock: Clock;
   /** When the client last took data of each stream, the longest ago first. */
   readonly #since = new Map<Http2Stream, number>();
+  /** The streams of which the client has taken more than their first window. */
+  readonly #read = new WeakSet<Http2Stream>();
   #bytes = 0;
   #countedBytes = 0;
   #lastResetAt = -Infinity;
@@ -41,17 +43,24 @@ export class StalledStreams {
     stream.stalledBytes = bytes;
     this.#bytes += bytes - before;
     this.#countedBytes += Math.min(bytes, MAX_BYTES_EACH) - Math.min(before, MAX_BYTES_EACH);
-    if (bytes < before) this.#since.delete(stream);
+    if (bytes < before) {
+      this.#since.delete(stream);
+      this.#read.add(stream);
+    }
     if (bytes > 0 && !this.#since.has(stream)) this.#since.set(stream, this.#clock.monotonicNow());
   }
 
-  /** Resets the unread streams that exceed the limit. After the first it does not wait again, as thousands may be queued. */
+  /**
+   * Resets the unread streams that exceed the limit. Thousands more may be queued, so for a while it then does not wait for those
+   * that were never read.
+   */
   resetExcess(): void {
     for (const [stream, since] of this.#since) {
       if (this.#countedBytes <= MAX_BYTES) return;
       const now = this.#clock.monotonicNow();
-      if (now - since < UNREAD_MS && now - this.#lastResetAt > UNREAD_MS) return;
-      this.#lastResetAt = now;
+      if (now - since >= UNREAD_MS) this.#lastResetAt = now;
+      else if (now - this.#lastResetAt > UNREAD_MS) return;
+      else if (this.#read.has(stream)) continue;
       stream.reset('calm');
     }
   }
