@@ -17,10 +17,11 @@ const [client, own, peer, isDirect] = process.argv.slice(1).map(Number);
 net.createServer().listen(client, '127.0.0.1');
 net.createServer((socket) => socket.on('error', () => {}).end(String(own))).listen(own, '127.0.0.1');
 let target = peer;
-setInterval(() => net.connect(target, '127.0.0.1').on('error', () => {}).on('data', (port) => {
-  console.log(target === peer ? 'through the proxy' : 'directly');
+const dial = (to) => net.connect(to, '127.0.0.1').on('error', () => {}).on('data', (port) => {
+  console.log(to === peer ? 'through the proxy' : 'directly');
   if (isDirect) target = Number(port);
-}), 50);`;
+});
+setInterval(() => dial(target), 50);`;
 
 /** Two nodes, after some connections with their link cut in one direction. */
 async function start(runtime: 'node' | 'native', isDirect: boolean): Promise<Environment> {
