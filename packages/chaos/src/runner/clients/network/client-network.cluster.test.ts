@@ -56,7 +56,7 @@ it('client-partition catches a client that takes a broken connection for a failu
   };
   // A fault loses one response on each open connection, and that may be a read's. So the run goes on until a write's is lost.
   const { results } = await runShop(
-    { client, env: 'proxies', nemesis: ['client-partition'], concurrency: 8, interval: 1, timeLimit: 45 },
+    { client, env: 'proxies', nemesis: ['client-partition'], concurrency: 8, interval: 2, timeLimit: 45 },
     true,
   );
   expect(results.verdict).toBe('invalid');
