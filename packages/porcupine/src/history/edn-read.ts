@@ -231,9 +231,8 @@ class EdnReader {
     if (token !== '' && token !== ':' && !/^[+-]?\d/.test(token)) return token;
     if (INTEGER.test(token)) {
       const number = Number(token.replace('N', ''));
-      if (Number.isSafeInteger(number)) return number;
-      const expected = 'an integer within ±(2^53 - 1); write larger ones as strings';
-      return this.#passOver(from, this.#at, expected, token);
+      // Ids of 64 bits are common, and rounding would make two of them equal.
+      return Number.isSafeInteger(number) ? number : String(BigInt(token.replace('N', '')));
     }
     if (DECIMAL.test(token)) return Number(token.replace('M', ''));
     const rest = cut(this.#text.slice(from));

@@ -19,6 +19,8 @@ export class EventReader {
   readonly #parser: ReturnType<typeof historyParser>;
   readonly #format: HistoryFormat | undefined;
   #begun = false;
+  /** The parsers know only LF as a line end, and the two halves of a CRLF may come in different pieces. */
+  #endsWithReturn = false;
   #isEmpty = true;
 
   constructor(emit: (event: RawEvent) => void, { format, maxEventLength = 8 * 1024 * 1024 }: TextOptions) {
@@ -36,7 +38,10 @@ export class EventReader {
     // A byte order mark is not part of the first value.
     const isMarked = !this.#begun && text.startsWith('\uFEFF');
     this.#begun = true;
-    this.#parser.write(isMarked ? text.slice(1) : text);
+    const followsReturn = this.#endsWithReturn && text.startsWith('\n');
+    const rest = isMarked || followsReturn ? text.slice(1) : text;
+    this.#endsWithReturn = text.endsWith('\r');
+    this.#parser.write(rest.includes('\r') ? rest.replace(/\r\n?/g, '\n') : rest);
   }
 
   /**

@@ -62,7 +62,8 @@ function isFlatCas(f: unknown, value: unknown): value is readonly [string | numb
 }
 
 function isKeyed(f: unknown, value: unknown): value is readonly [string | number, unknown] {
-  if (!Array.isArray(value) || value.length !== 2) return false;
+  // The value of Kafka's `assign` is a list of keys.
+  if (!Array.isArray(value) || value.length !== 2 || f === 'assign') return false;
   const [key, rest] = value as [unknown, unknown];
   return (typeof key === 'string' || typeof key === 'number') && (f !== 'cas' || Array.isArray(rest));
 }

@@ -42,7 +42,7 @@ export class LineSplitter implements TextParser {
   #hand(): void {
     const text = this.#rest;
     this.#rest = '';
-    this.#onLine(text.endsWith('\r') ? text.slice(0, -1) : text, this.#line++);
+    this.#onLine(text, this.#line++);
   }
 }
 
