@@ -1,6 +1,6 @@
 // usage: node readme-commands.mjs [STEP…]
 // Runs the README's commands that need no Docker, with short time limits, on a built checkout and on any operating system.
-// The steps are cluster, restart, init and chaos. BASE_PORT (default 12000) is the first of the servers' 120 ports.
+// The steps are cluster, restart, init, maelstrom and chaos. BASE_PORT (default 12000) is the first of the servers' 120 ports.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import {
@@ -29,7 +29,7 @@ const IS_WINDOWS = process.platform === 'win32';
 const HAS_LINKS = process.env.WINEPREFIX === undefined;
 /** On a busy machine, late faults prolong a run by up to three minutes. */
 const LIMIT_MS = 420_000;
-const STEPS = { cluster, restart, init, chaos };
+const STEPS = { cluster, restart, init, maelstrom, chaos };
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS);
 for (const name of names) assert(Object.hasOwn(STEPS, name), `there is no step ${name}`);
@@ -125,6 +125,29 @@ async function init() {
   return `the example's bug was found, with ${faults.installed} kills`;
 }
 
+async function maelstrom() {
+  const test = (faults) =>
+    run(
+      faults,
+      [
+        '-w',
+        'broadcast',
+        '--bin',
+        inPackages('chaos/examples/maelstrom/broadcast.mjs'),
+        '--time-limit=8',
+        '--rate=30',
+        `--nemesis=${faults}`,
+      ],
+      'test',
+    );
+  const runs = [await test('duplicate'), await test('partition'), await test('kill')];
+  assert.deepEqual(
+    runs.map(({ verdict, faults }) => `${verdict} ${faults.installed}`),
+    ['valid 1', 'invalid 1', 'invalid 1'],
+  );
+  return 'the example survived duplicates, and lost messages in a partition and a kill';
+}
+
 async function chaos() {
   const { verdict, reasons, faults, output } = await run('default', [
     '--env=local',
@@ -142,15 +165,15 @@ async function chaos() {
   return `valid under ${[...kinds].join(', ')}`;
 }
 
-async function run(name, flags) {
+async function run(name, flags, command = 'run') {
   const runner = start([
     CHAOS,
-    'run',
+    command,
     ...flags,
     '--store=store',
     `--name=${name}`,
     '--seed=1',
-    '--interval=2',
+    command === 'run' ? '--interval=2' : '--nemesis-interval=2',
   ]);
   assert([0, 1, 2].includes(await runner.ended), 'the run has no verdict');
   const [newest] = readdirSync(join(folder, 'store', name)).sort();

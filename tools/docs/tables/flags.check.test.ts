@@ -23,7 +23,10 @@ it('the manual lists the commands and flags of seaworthy-chaos', async () => {
   const commands = await listedInHelp([], /(?<=^ {2})(?!help)[a-z]+/gm);
   listNames(page.all('command'), commands);
   for (const command of commands)
-    listNames(page.all('flag', code(command)), await listedInHelp([command], /(?<=^ {2})--[a-z-]+/gm));
+    listNames(
+      page.all('flag', code(command)),
+      await listedInHelp([command], /(?<=^ {2}(?:-[^h], )?)--[a-z-]+/gm),
+    );
   await page.expectUpToDate();
 });
 

@@ -17,7 +17,7 @@ import { outcomeOfReport, withAdvice, type Outcome } from './check/outcome.ts';
 export async function checkCommand(file: string, options: CheckCommandOptions): Promise<number> {
   const chosen = chooseModel(options);
   const source = new HistorySource(file, options.signal);
-  const outcome = await checkSource(source, chosen, { ...options, model: chosen.name })
+  const outcome = await checkSource(source, chosen, options)
     .catch((error: unknown) => outcomeOfReport(reportFullHeap(error)))
     .finally(() => source.close());
   if (outcome === undefined) options.print('UNKNOWN: interrupted before the history was read');
@@ -28,9 +28,13 @@ export async function checkCommand(file: string, options: CheckCommandOptions): 
 async function checkSource(
   source: HistorySource,
   chosen: ChosenModel,
-  options: CheckCommandOptions,
+  given: CheckCommandOptions,
 ): Promise<Outcome | undefined> {
+  const options = { ...given, model: chosen.name };
   const run = await findRun(source, options);
+  // Maelstrom's names are aliases for the histories of other tools, and workloads of their own in a run.
+  if (run !== undefined && given.model !== chosen.name && findObstacle(run, given) === undefined)
+    return await checkRunHistory(source, run, { ...chosen, options: {} }, options);
   if (run === undefined) return await checkOperations(source, chosen, options);
   const obstacle = findObstacle(run, options);
   if (obstacle === undefined) return await checkRunHistory(source, run, chosen, options);

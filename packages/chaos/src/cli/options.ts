@@ -143,14 +143,19 @@ export function flagOf(name: string): string {
 
 /** The shell command that gives a run these settings. */
 export function commandOf(settings: RunSettings, testFile?: string): string {
-  const flags = Object.entries(settings).flatMap(([setting, value]) => {
+  return [
+    'seaworthy-chaos run',
+    ...(testFile === undefined ? [] : [quoteForShell(testFile)]),
+    ...toFlags(settings),
+  ].join(' ');
+}
+
+export function toFlags(settings: object): string[] {
+  return Object.entries(settings).flatMap(([setting, value]) => {
     if (value === undefined || value === false) return [];
     const flag = flagOf(setting);
     return value === true ? [flag] : [flag, quoteForShell(String(value))];
   });
-  return ['seaworthy-chaos run', ...(testFile === undefined ? [] : [quoteForShell(testFile)]), ...flags].join(
-    ' ',
-  );
 }
 
 export function quoteForShell(word: string): string {

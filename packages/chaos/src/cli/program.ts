@@ -23,6 +23,7 @@ import { findPath, startFolder } from './files.ts';
 import type { HostileFlags } from './hostile-command.ts';
 import { initCommand } from './init-command.ts';
 import type { LiveOptions } from './live-command.ts';
+import { addMaelstromTest, restoreHyphens } from './maelstrom-flags.ts';
 import { flagOf, FLAGS, readSettings, SIM_FLAGS } from './options.ts';
 import { addRun } from './run-flags.ts';
 
@@ -39,7 +40,9 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   let code: number = EXIT.valid;
   const program = makeProgram(io, (exitCode) => (code = exitCode));
   try {
-    await program.parseAsync([...args], { from: 'user' });
+    await program.parseAsync(args[0] === 'test' ? restoreHyphens(args, io.printError) : args, {
+      from: 'user',
+    });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT.badArguments;
@@ -81,6 +84,9 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .addHelpText('after', EXIT_HELP);
   addRun(program).action(async (file: string | undefined, flags: Record<string, unknown>) => {
     exit(await runIn(file, flags, { output, printError }));
+  });
+  addMaelstromTest(program).action(async (args: string[], flags: Record<string, unknown>) => {
+    exit(await (await import('./maelstrom-command.ts')).maelstromCommand(args, flags, output));
   });
   program
     .command('init')

@@ -34,11 +34,31 @@ export async function runCommand(
   };
   const stored = await planOf(settings);
   const test = await testOfSettings(testFile, settings);
+  return await runSeries(
+    { test, settings, stored, commandFor: (given) => commandOf(given, testFile) },
+    output,
+  );
+}
+
+interface Series {
+  /** Missing for a built-in system. */
+  readonly test: TestDefinition | undefined;
+  readonly settings: RunSettings;
+  readonly stored: FaultPlan | undefined;
+  /** The command line that runs the same test with these settings. */
+  readonly commandFor: (settings: RunSettings) => string;
+}
+
+/** Runs a test as often as the settings ask, prints each summary, and shrinks a failure; returns the exit code. */
+export async function runSeries(
+  { test, settings, stored, commandFor }: Series,
+  output: Output,
+): Promise<number> {
   const isExample = test !== undefined && settings.system !== undefined;
   const makeExperiment = await chooseExperiment(test, settings);
   const runExperiment = await chooseRunner(test);
   const experimentOf = (seed: number, plan = stored): Experiment => {
-    const experiment = makeExperiment(seed, plan);
+    const experiment = makeExperiment(plan?.seed ?? seed, plan);
     return plan === undefined ? experiment : following(plan, experiment);
   };
   const {
@@ -72,7 +92,7 @@ export async function runCommand(
           // The progress lines of several runs would overwrite each other.
           ...(Math.min(jobs, count) === 1 && { output }),
           stopAtFirstViolation: settings.stopAtFirstViolation ?? false,
-          command: (environment) => commandOf(repeating(settings, experiment, environment), testFile),
+          command: (environment) => commandFor(repeating(settings, experiment, environment)),
         });
         output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
         return outcome;
@@ -89,9 +109,7 @@ export async function runCommand(
         signal,
         output,
       });
-      output.write(
-        `Run again:  ${commandOf({ ...omit(settings, [...OF_SERIES, ...OF_PLAN]), plan }, testFile)}\n`,
-      );
+      output.write(`Run again:  ${commandFor({ ...omit(settings, [...OF_SERIES, ...OF_PLAN]), plan })}\n`);
     }
     return exitCodeOf(verdict);
   } finally {
@@ -126,7 +144,7 @@ async function readExperimentFile(path: string): Promise<RunSettings> {
   return readSettings(await readJsonFile(path, { unreadable: 'cannot read the experiment' }), path);
 }
 
-async function planOf(settings: RunSettings): Promise<FaultPlan | undefined> {
+export async function planOf(settings: RunSettings): Promise<FaultPlan | undefined> {
   if (settings.shrink !== true) refuseSettings(settings, ['shrinkRuns'], 'requires --shrink or --env sim');
   if (settings.plan === undefined) return undefined;
   refuseSettings(settings, OF_PLAN, 'this is part of the plan');

@@ -8,7 +8,7 @@ import { API_NAMES, SYSTEM_NAMES } from './options.ts';
 
 /** Adds the command `run` with its flags, whose values `readSettings` and `readSimSettings` validate. */
 export function addRun(program: Command): Command {
-  return program
+  const command = program
     .command('run')
     .description('Runs a test: starts a cluster, sends operations, injects faults and checks the history.')
     .argument(
@@ -73,7 +73,32 @@ export function addRun(program: Command): Command {
     )
     .option('--interval <duration>', 'about how long a fault, and the gap after it, lasts (default: 3)')
     .option('--overlap <number>', "most faults at once (default: 1; of Seaworthy's default faults: 2)")
-    .option('--disk-size <MiB>', "size of a node's disk under disk faults (default: 4096)")
+    .option('--disk-size <MiB>', "size of a node's disk under disk faults (default: 4096)");
+  return addSeriesFlags(command)
+    .optionsGroup('Only for Seaworthy:')
+    .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
+    .option('--door <name>', 'deprecated alias of --api')
+    .option('--sync <when>', "the servers' --sync: group, each, none")
+    .option('--server <file>', 'server program to test (with --env local)')
+    .option('--image <name>', 'image to test (with --env docker)')
+    .option(
+      '--operators',
+      'meanwhile, replace all nodes, turn on TLS and access control, renew certificates and change users',
+    )
+    .option('--from <file>', 'with --operators: server program of an older release to begin with')
+
+    .optionsGroup('Only for --env sim:')
+    .option('--seeds <range>', 'seeds, such as 7 or 1..1000 (default: 1..100)')
+    .option('--steer <number>', 'of every so many seeds, run the most promising one (default: 1)')
+    .option('--duration <duration>', 'virtual time of each run (default: 60s)')
+    .option('--workers <number>', 'number of parallel runs (default: one per core)')
+    .option('--json', 'print the results as JSON')
+    .option('--trace <file>', 'write the trace of a single run to a file, or - for standard output');
+}
+
+/** The flags that `run` and `test` share. The first two join the group of the faults. */
+export function addSeriesFlags(command: Command): Command {
+  return command
     .option('--seed <number>', 'seed for operations and faults (default: random)')
     .option('--plan <file>', 'run a stored plan, such as that of a failed run')
 
@@ -94,25 +119,5 @@ export function addRun(program: Command): Command {
       'directory for results (default: store, in the root of the nx workspace or here)',
     )
     .option('--name <name>', 'name of the experiment (default: system-workload)')
-    .option('--keep', 'keep the data of the nodes in the directory of the run')
-
-    .optionsGroup('Only for Seaworthy:')
-    .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
-    .option('--door <name>', 'deprecated alias of --api')
-    .option('--sync <when>', "the servers' --sync: group, each, none")
-    .option('--server <file>', 'server program to test (with --env local)')
-    .option('--image <name>', 'image to test (with --env docker)')
-    .option(
-      '--operators',
-      'meanwhile, replace all nodes, turn on TLS and access control, renew certificates and change users',
-    )
-    .option('--from <file>', 'with --operators: server program of an older release to begin with')
-
-    .optionsGroup('Only for --env sim:')
-    .option('--seeds <range>', 'seeds, such as 7 or 1..1000 (default: 1..100)')
-    .option('--steer <number>', 'of every so many seeds, run the most promising one (default: 1)')
-    .option('--duration <duration>', 'virtual time of each run (default: 60s)')
-    .option('--workers <number>', 'number of parallel runs (default: one per core)')
-    .option('--json', 'print the results as JSON')
-    .option('--trace <file>', 'write the trace of a single run to a file, or - for standard output');
+    .option('--keep', 'keep the data of the nodes in the directory of the run');
 }

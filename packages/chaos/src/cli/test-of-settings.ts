@@ -82,7 +82,7 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
       : settings.client?.trim().split(/\s+/);
   const client = command ?? base.client;
   const workload = workloadOfSettings(settings, base.workload);
-  if (client === undefined || workload === undefined)
+  if ((client ?? base.maelstrom) === undefined || workload === undefined)
     throw new ChaosError('bad_arguments', '--compose: requires --client and --workload, or a test file');
   return {
     ...(Object.keys(place).length > 0 ? placeless : base),
@@ -90,7 +90,7 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     ...(Object.keys(place).length === 0 &&
       definedOf({ compose: base.compose && [base.compose].flat().map(findPath) })),
     ...place,
-    client,
+    ...definedOf({ client }),
     workload,
     ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
     ...definedOf({ port, allowOutside, setUpServices, clientRoles, faultRoles, clientService }),

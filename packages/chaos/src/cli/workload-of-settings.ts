@@ -1,16 +1,16 @@
 import { ChaosError } from '../errors.ts';
 import { atIsolation } from '../runner/run/recorded-workload.ts';
-import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
 import { consistencyWorkloadNames } from '../runner/workloads/workload-names.ts';
+import type { Workload } from '../runner/workloads/workload.ts';
 import { workloads, type BuiltInWorkloadName } from '../runner/workloads/workloads.ts';
 import type { RunSettings } from './options.ts';
 
 /** The workload that `--workload`, `--consistency` and `--isolation` make of a test's own. */
-export function workloadOfSettings(
+export function workloadOfSettings<Name extends string = never>(
   { workload: named, consistency, isolation }: RunSettings,
-  own?: TestDefinition['workload'],
-): TestDefinition['workload'] | undefined {
+  own?: Name | Workload,
+): Name | BuiltInWorkloadName | Workload | undefined {
   const workload = (named as BuiltInWorkloadName | undefined) ?? own;
   if (consistency === undefined && isolation !== undefined) {
     const found = typeof workload === 'string' ? builtInWorkload(workload) : workload;

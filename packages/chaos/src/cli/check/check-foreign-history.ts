@@ -17,6 +17,7 @@ import {
   type ForeignOperation,
 } from './foreign-operations.ts';
 import type { HistorySource } from './history-source.ts';
+import { MaelstromCodec, withMaelstromFinals } from './maelstrom-codecs.ts';
 import type { ChosenModel } from './models.ts';
 import type { CheckCommandOptions } from './options.ts';
 import { anomaliesOf, describeAnomalies, describeChecks, outcomeOf, type Outcome } from './outcome.ts';
@@ -43,7 +44,8 @@ export async function checkForeignHistory(
   const workload = builtInWorkload(name, { ...chosen.options, ...waiting });
   if (workload === undefined) throw new ChaosError('bad_arguments', `unknown model "${name}"`);
   const standIns = new StandIns();
-  const codec = new ForeignCodec(name, standIns);
+  const ofMaelstrom = MaelstromCodec.of(name);
+  const codec = ofMaelstrom ?? new ForeignCodec(name, standIns);
   const operations = await readOrStop(
     source.io(options, { keep }),
     (chunks) => readForeignOperations(chunks, codec, options),
@@ -51,10 +53,10 @@ export async function checkForeignHistory(
   );
   if (operations === undefined) return undefined;
   const start = performance.now();
-  const keys = withFinals(operations, chosen);
+  const keys = ofMaelstrom ? [withMaelstromFinals(operations)] : withFinals(operations, chosen);
   const check = new HistoryCheck(checkersOf(workload).filter(({ model }) => model === undefined));
   const ids: number[] = [];
-  for (const [event, id] of toEvents(keys.flat(), name, standIns)) {
+  for (const [event, id] of toEvents(keys.flat(), name, ofMaelstrom ? undefined : standIns)) {
     ids.push(id);
     check.observe(event);
   }
@@ -113,6 +115,12 @@ function conclude(checks: readonly CheckReport[]): Pick<CheckReport, 'verdict' |
 }
 
 function adviseOn(keys: readonly (readonly JudgedOperation[])[], name: string): { advice?: string[] } {
+  if (name === 'kafka' && !keys.flat().some(({ final }) => final))
+    return {
+      advice: [
+        'The history has no results of final polls, so the messages that were not polled are not checked.',
+      ],
+    };
   if (!WITH_FINALS.includes(name)) return {};
   const last = name === 'queue' ? 'a drain, or a dequeue that finds nothing,' : 'a read';
   if (keys.some((operations) => !operations.some(({ final }) => final)))

@@ -23,7 +23,7 @@ export interface ForeignOperation extends Asked {
   readonly id: number;
 }
 
-interface Asked {
+export interface Asked {
   readonly f: string;
   readonly key: string;
   readonly value: Json;
@@ -49,7 +49,7 @@ export function onlyKeyOf(workload: string): string {
 /** The operations of a history in any format, in the order of their invocations. Throws `HistoryError`. */
 export async function readForeignOperations(
   chunks: AsyncIterable<Uint8Array>,
-  codec: ForeignCodec,
+  codec: HistoryCodec<Asked, Json>,
   options: ReadOptions,
 ): Promise<ForeignOperation[]> {
   const { operations, failed } = await readHistoryStream(chunks, codec, options);

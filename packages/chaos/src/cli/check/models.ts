@@ -36,18 +36,12 @@ const ALIASES = new Map<string, ChosenModel>([
 
 /** Their names for which no checker here would give the same verdict, and why. */
 const REFUSED = new Map([
-  [
-    'pn-counter',
-    'the eventually consistent counter only grows; --model counter checks linearizability, also with negative amounts',
-  ],
-  ['kafka', 'the model log knows no offsets, polls or consumer groups'],
-  ['echo', 'no model compares a reply with its request'],
   ['causal', 'causal consistency is checked for transactions only: --model rw-register --isolation causal'],
   ['causal-reverse', 'record the operations as transactions, and use --model rw-register'],
 ]);
 
 export const CHECK_MODELS: readonly string[] = [
-  ...new Set([...MODEL_NAMES, ...Object.keys(workloads), ...ALIASES.keys()]),
+  ...new Set([...MODEL_NAMES, ...Object.keys(workloads), ...ALIASES.keys(), 'echo', 'pn-counter']),
 ];
 
 /** Throws `bad_arguments` for a name without a checker, and for a flag that does not apply to it. */

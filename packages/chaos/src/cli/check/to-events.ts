@@ -9,16 +9,16 @@ interface Point {
 }
 
 /**
- * The operations as the runner would have recorded them, each with its id. An event's index is its position. Every
+ * The operations as the runner would have recorded them, each with its id. An event's index is its position. With `standIns`, every
  * operation gets a process of its own, since the steps of a drain overlap, and an unknown outcome ends last.
  */
 export function* toEvents(
   operations: readonly JudgedOperation[],
   workload: string,
-  standIns: StandIns,
+  standIns: StandIns | undefined,
 ): Generator<readonly [event: OperationEvent, id: number]> {
   const points = operations.flatMap((operation): Point[] => {
-    const process = standIns.add(String(operation.process));
+    const process = standIns?.add(String(operation.process)) ?? operation.process;
     return [false, true].map((isEnd) => ({ operation, process, isEnd }));
   });
   points.sort((a, b) => (placeOf(a) === placeOf(b) ? rankOf(a) - rankOf(b) : placeOf(a) - placeOf(b)));

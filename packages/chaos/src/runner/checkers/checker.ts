@@ -45,6 +45,8 @@ export interface CheckerResult {
   /** Anomalies that the isolation level allows: one example of each kind. */
   readonly allowed?: readonly CheckerViolation[];
   readonly isolation?: IsolationFindings;
+  /** Of a set, by quantile: the milliseconds from an element's acknowledgement to the last read without it. */
+  readonly stableLatencies?: Readonly<Record<string, number>>;
 }
 
 /** A violation as a test's checker may report it: a sentence, alone or with the operations that show it. */

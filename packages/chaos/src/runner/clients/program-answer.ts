@@ -2,13 +2,12 @@ import { z } from 'zod';
 
 import { messageOf } from '../../errors.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
+import { quote } from '../../util/quote.ts';
 
 /** The line that a client program reads. `id` counts the operations of one program. */
 export interface ProgramRequest extends Operation {
   readonly id: number;
 }
-
-const QUOTED_CHARACTERS = 200;
 
 // Strict, since a misspelled `value` would otherwise count as a wrong answer of the system.
 const schema = z.strictObject({
@@ -44,12 +43,6 @@ export function parseAnswer(line: string, request: ProgramRequest): Outcome {
     ...(node ? { node } : {}),
     ...(commit === null ? {} : { commit }),
   };
-}
-
-/** A program's output in a message: short, and without control characters. */
-export function quote(text: string): string {
-  const shown = text.slice(0, QUOTED_CHARACTERS).replace(/\p{Cc}/gu, '\uFFFD');
-  return `\`${shown}${text.length > QUOTED_CHARACTERS ? '…' : ''}\``;
 }
 
 function parseJson(line: string): unknown {

@@ -16,8 +16,11 @@ const INTERPRETERS: Readonly<Record<string, string>> = {
   '.cjs': process.execPath,
 };
 
-/** The command line that starts a client program. Throws `bad_arguments` if the program cannot be started. */
-export function programCommand(command: string | readonly string[]): readonly string[] {
+/** The command line that starts a program. Throws `bad_arguments` if the program cannot be started. */
+export function programCommand(
+  command: string | readonly string[],
+  subject = 'the client',
+): readonly string[] {
   const words: unknown = typeof command === 'string' ? [command] : command;
   if (!Array.isArray(words) || !words[0] || !words.every((word) => typeof word === 'string'))
     throw new ChaosError(
@@ -26,7 +29,7 @@ export function programCommand(command: string | readonly string[]): readonly st
     );
   const [program, ...args] = words as [string, ...string[]];
   const refuse = (why: string): never => {
-    throw new ChaosError('bad_arguments', `the client ${program} ${why}`);
+    throw new ChaosError('bad_arguments', `${subject} ${program} ${why}`);
   };
   // As in a shell, the bare name at the head of a command line is that of an installed program.
   const installed = findOnPath(program);

@@ -2,7 +2,8 @@ import { messageOf } from '../../errors.ts';
 import type { Operation, Outcome } from '../history/operation.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Connection } from './connection.ts';
-import { parseAnswer, quote, type ProgramRequest } from './program-answer.ts';
+import { quote } from '../../util/quote.ts';
+import { parseAnswer, type ProgramRequest } from './program-answer.ts';
 import type { ProgramHealth } from './program-health.ts';
 import { ProgramProcess } from './program-process.ts';
 

@@ -14,9 +14,18 @@ export interface Endpoint<Port extends string = string> {
   readonly peerHost: string;
   /** Set if the test names its nodes by role. */
   readonly role?: string;
+  /** @internal */
+  readonly openChannel?: NodeAddress['openChannel'];
 }
 
-export function endpointOf({ id, clientUrl: url, ports, peerHost, role }: NodeAddress): Endpoint {
+export function endpointOf({
+  id,
+  clientUrl: url,
+  ports,
+  peerHost,
+  role,
+  openChannel,
+}: NodeAddress): Endpoint {
   const parsed = new URL(url);
   const host = parsed.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = Number(parsed.port || (parsed.protocol === 'https:' ? 443 : 80));
@@ -28,6 +37,7 @@ export function endpointOf({ id, clientUrl: url, ports, peerHost, role }: NodeAd
     url,
     peerHost: peerHost ?? host,
     ...(role && { role }),
+    ...(openChannel && { openChannel }),
   };
 }
 

@@ -7,6 +7,7 @@ import type { CpuControl } from './controls/cpu/node-cpus.ts';
 import type { Disks } from './controls/disk/disks.ts';
 import type { ClientLinks } from './controls/network/client-link.ts';
 import type { TrafficControl } from './controls/network/traffic.ts';
+import type { Channel, MessageRelay } from './message-relay.ts';
 import type { Shell } from './shell.ts';
 import type { NodeActions, PortSpec, SystemUnderTest } from './system.ts';
 
@@ -78,6 +79,8 @@ export interface NodeAddress {
   readonly hasClients?: boolean;
   /** Whether faults aim at it. A partition separates its victims from the other nodes all the same. Default true. */
   readonly suffersFaults?: boolean;
+  /** @internal Set for a node that takes messages through the runner, in place of connections. */
+  readonly openChannel?: () => Channel;
 }
 
 /** A host and port that a node may advertise to clients, and the port of this computer's loopback that leads there. */
@@ -191,7 +194,7 @@ export interface EnvironmentOptions {
  * every fault can be undone; `stop` leaves nothing behind.
  */
 export interface Environment {
-  readonly name: 'docker' | 'local' | 'compose' | 'ssh';
+  readonly name: 'docker' | 'local' | 'compose' | 'ssh' | 'stdio';
   /** One line for people: what it is and why it was chosen. */
   readonly description: string;
   readonly system: SystemUnderTest;
@@ -209,6 +212,8 @@ export interface Environment {
   readonly monotonic?: MonotonicControl;
   /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
   readonly traffic?: TrafficControl;
+  /** @internal Set if the runner carries every message. A fault on a link is then in force even if the link is idle. */
+  readonly relay?: MessageRelay;
   /** @internal Added by the runner, with the facility `clients`. */
   readonly clientLinks?: ClientLinks;
   /** @internal Why a disk could not be mounted again after a power loss. Known once the nodes run. */

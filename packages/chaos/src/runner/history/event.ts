@@ -113,8 +113,11 @@ export interface FaultRecord {
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
 export interface NoteRecord {
-  /** `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. */
-  readonly kind: 'leader' | 'recovered' | 'phase' | 'crash' | 'exit';
+  /**
+   * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
+   * printed what is no valid message.
+   */
+  readonly kind: 'leader' | 'recovered' | 'phase' | 'crash' | 'exit' | 'protocol';
   readonly node?: string;
   readonly term?: number;
   readonly description: string;

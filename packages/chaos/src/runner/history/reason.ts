@@ -11,6 +11,7 @@ export const REASON_CODES = [
   'truncated',
   'doubtful_start',
   'altered_system',
+  'flooded',
   'run_failed',
 ] as const;
 

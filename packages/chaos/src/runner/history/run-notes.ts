@@ -4,7 +4,15 @@ import type { Json } from './operation.ts';
 import type { ReasonCode } from './reason.ts';
 
 /** What a valid run needs besides a history that satisfies its model. A test may waive each by its name. */
-export const RULES = ['durability', 'convergence', 'liveness', 'crashes', 'exposure'] as const;
+export const RULES = [
+  'durability',
+  'convergence',
+  'liveness',
+  'crashes',
+  'exposure',
+  'integrity',
+  'protocol',
+] as const;
 export type Rule = (typeof RULES)[number];
 
 export const PHASES = ['set-up', 'main', 'quiet', 'final reads', 'last look', 'end'] as const;
@@ -22,6 +30,10 @@ export interface RunStart {
   readonly spared?: readonly string[];
   /** How many nodes may fail while the system still takes writes, if the test says so. */
   readonly tolerates?: number;
+  /** The share of the operations that must succeed, if the test says so. */
+  readonly availability?: number;
+  /** The tool for which the system was written, and the rules in which the runner demands more than that. */
+  readonly stricterThan?: { readonly tool: string; readonly rules: readonly Rule[] };
   readonly leadership: 'elected' | 'fixed' | 'none';
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
@@ -41,6 +53,8 @@ export interface RunEnd {
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
   readonly ending?: FinalState;
+  /** Set if the runner carried the messages. Those of `servers` are neither from nor to a client. */
+  readonly messages?: { readonly all: number; readonly servers: number };
 }
 
 /** How a run left the cluster. */

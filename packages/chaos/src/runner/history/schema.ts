@@ -59,6 +59,8 @@ const runStart = z.looseObject({
   leadership: z.enum(['elected', 'fixed', 'none']),
   spared: texts.optional(),
   tolerates: index.optional(),
+  availability: z.number().optional(),
+  stricterThan: z.object({ tool: z.string(), rules: z.array(z.enum(RULES)) }).optional(),
   recoveryMs: z.coerce.number(),
   waived: z.array(z.enum(RULES)),
 });
@@ -71,10 +73,11 @@ const runEnd = z.looseObject({
   troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
   wasStopped: z.boolean(),
   ending: finalState.optional(),
+  messages: z.object({ all: index, servers: index }).optional(),
 });
 
 const noteRecord = z.looseObject({
-  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit']),
+  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit', 'protocol']),
   node: z.string().optional(),
   term: z.number().int().nonnegative().optional(),
   description: z.string(),

@@ -58,6 +58,13 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
   return { status: 'indeterminate', reason, ...evidence, measured: { ...measured, ...flags } };
 }
 
+/** Where the runner carries every message, a cut is its own evidence: a system may be right to send nothing. */
+export function describeRelayedCut(cut: readonly Link[], during: Traffic = new Map()): Evidence {
+  const bytesLost = lost(during, cut);
+  const evidence = `the runner dropped ${size(bytesLost)} of messages on ${nameLinks(cut)}`;
+  return { status: 'installed', evidence, measured: { cutLinks: cut.length, bytesLost } };
+}
+
 /** Overrules the evidence of the traffic if a bypass was seen, or cannot be ruled out. */
 export function judgeBypasses(
   evidence: Evidence,

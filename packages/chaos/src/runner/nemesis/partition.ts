@@ -5,6 +5,7 @@ import type { Fault, FaultContext, FaultState } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
 import { lacking } from './lacking.ts';
 import {
+  describeRelayedCut,
   includes,
   judgeBypasses,
   judgeTraffic,
@@ -28,7 +29,7 @@ export interface PartitionState extends FaultState {
   between?: Traffic;
 }
 
-/** What all partitions share. Only the nodes' own traffic can prove one, at its end. Probes can only disprove one. */
+/** What all partitions share. On a real network, only the nodes' own traffic can prove one. Probes can only disprove one. */
 export const PARTITION = {
   minNodes: 2,
   effects: ['cuts-links'],
@@ -40,6 +41,7 @@ export const PARTITION = {
     await cuts.set(id, state.links);
     state.past = cuts.past;
     context.begins();
+    if (environment.relay !== undefined) return;
     state.bypassWatch = new BypassWatch(environment);
     [state.probes] = await Promise.all([
       probe(environment, allLinks(environment)),
@@ -47,6 +49,11 @@ export const PARTITION = {
     ]);
   },
   evidence: async (state, context): Promise<Evidence> => {
+    if (context.environment.relay !== undefined)
+      return describeRelayedCut(
+        state.links,
+        await Cuts.of(context.environment).since(state.past?.before ?? new Map()),
+      );
     const found = await state.bypassWatch?.finish();
     const traffic = await judgePartition(state, context, found?.wasSearched === true);
     const evidence = judgeBypasses(traffic, found, context.environment.name);

@@ -180,7 +180,7 @@ export class SequenceSteps {
       measured: { steps: this.#log.length, restarts, bytesLost },
     };
     if (this.#log.length === 0) return indeterminate('no node was the leader');
-    if (needsCuts && bytesLost === 0)
+    if (needsCuts && bytesLost === 0 && this.#context.environment.relay === undefined)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
     return { ...((restarts === 0 ? this.#kills[0] : undefined) ?? { status: 'installed' }), ...seen };
   }

@@ -97,6 +97,8 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
       };
       const effect = traffic.packets === 0 ? undefined : kind.effect(traffic);
       if (effect !== undefined) return { status: 'installed', evidence: effect, measured };
+      if (traffic.packets === 0 && environment.relay !== undefined)
+        return { status: 'installed', evidence: `the nodes sent nothing over ${nameLinks(links)}`, measured };
       const reason =
         traffic.packets === 0
           ? `no IPv4 packet of the nodes arrived over ${nameLinks(links)}; make the fault longer or the workload busier`

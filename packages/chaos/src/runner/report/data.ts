@@ -18,6 +18,25 @@ export interface ReportData {
   readonly logs: readonly NodeLog[];
   /** Events of the history that the report could not place. */
   readonly unplaced: number;
+  readonly messages?: readonly MessageExcerpt[];
+}
+
+/** Messages from and to a node, in the order in which they were sent. */
+export interface MessageExcerpt {
+  readonly node: string;
+  /** The history index of the operation that they surround, or what happened after them. */
+  readonly subject: number | string;
+  /** The time of the subject. */
+  readonly from: number;
+  readonly to: number;
+  readonly messages: readonly {
+    readonly sent: number;
+    /** Null if the message was lost. */
+    readonly arrived: number | null;
+    readonly from: string;
+    readonly to: string;
+    readonly text: string;
+  }[];
 }
 
 /** The rate and latency of a whole run, in bins of equal width. Latencies are nanoseconds, within 5 %. */

@@ -21,6 +21,8 @@ export interface ReportInput {
   readonly command?: string;
   /** The figures of the whole run, if `history` is only an excerpt. */
   readonly overview?: Overview | undefined;
+  /** @internal */
+  readonly messages?: ReportData['messages'];
   /** The workload's own words for an operation. */
   readonly describe?: ((operation: PairedOperation) => string) | undefined;
 }
@@ -83,6 +85,7 @@ export function reportData(input: ReportInput): ReportData {
     command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
     unplaced,
+    ...(input.messages && { messages: input.messages }),
   };
 }
 

@@ -10,6 +10,8 @@ import { messageOf } from '../../errors.ts';
 import { completedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { excerptOf } from '../report/excerpt.ts';
+import { readJournal } from '../environment/stdio/journal.ts';
+import { excerptMessages } from '../report/message-excerpts.ts';
 import { renderReport, type ReportInput } from '../report/render-report.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { Workload } from '../workloads/workload.ts';
@@ -67,15 +69,17 @@ export async function finishCheck(
 export async function storeResults(folder: RunFolder, records: RunRecords, results: Results): Promise<void> {
   const { experiment, workload, check, history } = records;
   await folder.writeJson('results', results);
-  const drawn = allChecks(experiment, results).flatMap(({ violations, allowed = [] }) => [
-    ...violations,
-    ...allowed,
-  ]);
+  const checks = allChecks(experiment, results);
+  const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
   const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.tally.last }, drawn);
   const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
   const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
   const describe = describerOf(workload);
-  await folder.writeReport(renderReport({ experiment, results, ...excerpt, logs: logPaths, describe }));
+  const messages =
+    results.messages && (await excerptMessages(readJournal(folder.path), excerpt.history, checks));
+  await folder.writeReport(
+    renderReport({ experiment, results, ...excerpt, logs: logPaths, describe, messages }),
+  );
 }
 
 /**

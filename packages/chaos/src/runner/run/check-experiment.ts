@@ -26,6 +26,8 @@ const KNOWN: Record<keyof Experiment, true> = {
   minOperations: true,
   waive: true,
   tolerates: true,
+  availability: true,
+  stricterThan: true,
   isOpenEnded: true,
   keys: true,
   hasRaftLogs: true,
@@ -65,7 +67,9 @@ export function checkExperiment(experiment: Experiment): void {
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
   if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
-  const { waive = [], tolerates = 0 } = experiment;
+  const { waive = [], tolerates = 0, availability = 0 } = experiment;
+  if (!(availability >= 0 && availability <= 1))
+    throw wrong('availability', 'a share from 0 to 1', availability);
   if (!Number.isInteger(tolerates) || tolerates < 0) throw wrong('tolerates', 'a number of nodes', tolerates);
   if (!Array.isArray(waive) || !waive.every((name) => RULES.some((rule) => rule === name)))
     throw wrong('waive', `a list of some of ${RULES.join(', ')}`, inspect(waive));

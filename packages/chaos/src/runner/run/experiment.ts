@@ -2,7 +2,7 @@ import type { MakeClient } from '../clients/client.ts';
 import type { Client } from '../clients/connection.ts';
 import type { OlderExperimentFields } from '../compat/experiment-fields.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
-import type { Rule } from '../history/run-notes.ts';
+import type { Rule, RunStart } from '../history/run-notes.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { ExtraWorkloadName, WorkloadName } from '../workloads/workload-names.ts';
 import type { Workload } from '../workloads/workload.ts';
@@ -34,6 +34,10 @@ export interface Experiment extends OlderExperimentFields {
   readonly isOpenEnded?: boolean;
   /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
   readonly tolerates?: number;
+  /** The share of the operations that must succeed, from 0 to 1. Default: it promises nothing. */
+  readonly availability?: number;
+  /** @internal */
+  readonly stricterThan?: RunStart['stricterThan'];
   /** Client processes. */
   readonly concurrency: number;
   /** Operations per second, all processes together. */

@@ -21,7 +21,10 @@ export function recordOfWorkload(workload: Workload | undefined): WorkloadFields
 /** The workload with the checker for another isolation level. `source` names the option in a `bad_arguments` error. */
 export function atIsolation(workload: Workload, isolation: IsolationLevel, source: string): Workload {
   const { name } = workload;
-  const known = isolationWorkloadNames().includes(name) ? builtInOptions(workload) : undefined;
+  const known =
+    isolationWorkloadNames().includes(name) || workload.isolation !== undefined
+      ? builtInOptions(workload)
+      : undefined;
   if (known === undefined)
     throw new ChaosError(
       'bad_arguments',

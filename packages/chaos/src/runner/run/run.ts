@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
 
-import { definedOf } from '../../util/defined-of.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import { storeTroubles } from '../compat/stored/troubles.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
@@ -9,13 +8,13 @@ import type { FinalState } from '../verdict/results.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, finalChecksOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Caveat, Environment } from '../environment/environment.ts';
+import type { Mistake } from '../environment/message-relay.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import type { Phase, Rule, RunStart } from '../history/run-notes.ts';
+import type { Phase, Rule } from '../history/run-notes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
-import { builtInOptions } from '../workloads/built-in.ts';
-import { DEFAULT_READS, type Workload } from '../workloads/workload.ts';
+import type { Workload } from '../workloads/workload.ts';
 import { awaitNodes } from './await-nodes.ts';
 import { awaitFirstLeader, awaitStart } from './await-start.ts';
 import { awaitWrites } from './await-writes.ts';
@@ -23,6 +22,7 @@ import { CallGuard } from './call-guard.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import { CrashMonitor } from './crash-monitor.ts';
+import { describeRun } from './describe-run.ts';
 import type { Experiment } from './experiment.ts';
 import { formCluster } from './form-cluster.ts';
 import { LiveCheck } from './live-check.ts';
@@ -98,6 +98,8 @@ export class Run {
   readonly #interrupted: AbortSignal;
   /** Aborted by an interruption, or when the rest of the run could not change its verdict. */
   readonly #decided = new AbortController();
+  /** Aborted when the operations under way are no longer awaited. */
+  readonly #abandoned = new AbortController();
   #isViolated = false;
   readonly #over = new AbortController();
   readonly #folder: RunFolder;
@@ -160,7 +162,8 @@ export class Run {
     // Every client listens to it.
     setMaxListeners(0, this.#interrupted, this.#decided.signal);
     if (stop.signal.aborted) this.#decided.abort();
-    stop.signal.addEventListener('abort', () => this.#decided.abort(stop.signal.reason));
+    for (const next of [this.#decided, this.#abandoned])
+      stop.signal.addEventListener('abort', () => next.abort(stop.signal.reason));
   }
 
   /** How many operations must succeed. The rate does not tell that if the generator has ended or waited. */
@@ -227,7 +230,7 @@ export class Run {
   }
 
   #noteEnd(): void {
-    const { caveats = [] } = this.#environment;
+    const { caveats = [], relay } = this.#environment;
     const casting = (...kinds: Caveat['doubts'][]): string[] =>
       caveats.filter(({ doubts }) => kinds.includes(doubts)).map(({ text }) => text);
     const doubts = [...(this.#environment.doubts ?? []), ...casting('a violation', 'any verdict')];
@@ -252,26 +255,9 @@ export class Run {
         ...storeTroubles(this.runErrors),
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
+        ...(relay && { messages: relay.counts }),
       },
     });
-  }
-
-  #describe(): RunStart {
-    const { nodes, waive = [], tolerates } = this.#experiment;
-    const spared = this.#environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
-    const { name, reads = DEFAULT_READS } = this.#workload;
-    const options = builtInOptions(this.#workload);
-    return {
-      workload: name,
-      ...(options === undefined ? {} : { options }),
-      reads,
-      nodes,
-      ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
-      ...definedOf({ tolerates }),
-      leadership: this.#environment.system.leadership ?? 'elected',
-      recoveryMs: this.#startTimeoutMs,
-      waived: [...new Set(waive)],
-    };
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {
@@ -294,7 +280,13 @@ export class Run {
 
   async #setUp(): Promise<void> {
     const environment = this.#environment;
-    this.#phase('set-up', 'starting the nodes', { run: this.#describe() });
+    const run = describeRun(this.#experiment, environment, this.#workload, this.#startTimeoutMs);
+    this.#phase('set-up', 'starting the nodes', { run });
+    environment.relay?.observe({
+      now: () => this.recorder.now(),
+      print: (line) => this.#progress.print(line),
+      onMistake: (mistake) => this.#stopAt(mistake),
+    });
     await this.faults.preflight();
     await unlessAborted(environment.start(), this.#interrupted);
     this.awaits('the nodes to answer');
@@ -342,13 +334,16 @@ export class Run {
   }
 
   async #mainPhase(): Promise<void> {
-    if (this.#interrupted.aborted) return;
+    if (this.#decided.signal.aborted) return;
     const { quietMs = 3000 } = this.#experiment;
     this.#phase('main', 'operations and faults');
     const end = new AbortController();
     const endAll = (): void => end.abort();
     this.#decided.signal.addEventListener('abort', endAll, { once: true });
-    const work = this.#clients.mainPhase({ stopGenerating: end.signal, abortPending: this.#interrupted });
+    const work = this.#clients.mainPhase({
+      stopGenerating: end.signal,
+      abortPending: this.#abandoned.signal,
+    });
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
     try {
@@ -374,6 +369,16 @@ export class Run {
   async #awaitWrites(work: Promise<void>, signal: AbortSignal): Promise<void> {
     this.#progress.phase('waiting for writes');
     await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, signal);
+  }
+
+  /** The rest of the run would only repeat the mistake, and bury it under timeouts. */
+  #stopAt({ kind, node, description }: Mistake): void {
+    if (this.#decided.signal.aborted || (kind === 'protocol' && this.#waives(kind))) return;
+    if (kind === 'flood') this.#report('flooded', description);
+    else this.recorder.note({ kind, node, description });
+    this.stoppedAtSeconds = Math.round(this.recorder.now() / 1e6) / 1e3;
+    this.#decided.abort();
+    this.#abandoned.abort(new Error('the run was stopped'));
   }
 
   #checkSoFar(): void {
@@ -412,7 +417,7 @@ export class Run {
     );
     this.#progress.phase('final reads');
     const { nodes } = this.#network;
-    const compares = nodes.length > 1 && !this.#waives('convergence');
+    const compares = nodes.length > 1 && !this.#waives('convergence') && !this.#workload.readsEveryNode;
     const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;
     const unread = await this.#clients.finalReads(this.#decided.signal, compared);
     if (unread > 0 && !this.#decided.signal.aborted)

@@ -45,9 +45,9 @@ export const runName = z
 const MAX_NODES = 9;
 
 /** The name of a node is also that of its log file. */
-function areNodeNames(names: readonly string[]): boolean {
+function areNodeNames(names: readonly string[], most: number): boolean {
   const areDistinct = new Set(names).size === names.length;
-  return areDistinct && names.length <= MAX_NODES && names.every((name) => /^\w[\w.-]*$/.test(name));
+  return areDistinct && names.length <= most && names.every((name) => /^\w[\w.-]*$/.test(name));
 }
 
 /** Nodes by role, `{ db: 2 }` or `db=2`, become entries such as `db=db1` and `db=db2`. */
@@ -66,27 +66,28 @@ function entriesOf(given: unknown): string[] {
 
 const ROLE_PREFIX = /^[A-Za-z][\w-]*=(?![\d.]+$)/;
 
-const nodes = z.unknown().transform((given, context): number | string[] => {
-  const isCount = typeof given === 'number' || (typeof given === 'string' && !Number.isNaN(Number(given)));
-  const count = isCount ? whole(1, MAX_NODES).safeParse(given).data : undefined;
-  if (count !== undefined) return count;
-  const entries = isCount ? [] : entriesOf(given);
-  const haveRoles = entries.every((entry) => ROLE_PREFIX.test(entry));
-  const names = haveRoles ? entries.map((entry) => entry.replace(ROLE_PREFIX, '')) : entries;
-  if (names.length > 0 && areNodeNames(names)) return entries;
-  const message = entries.some((entry) => entry.includes('='))
-    ? `expected 1 to ${MAX_NODES} different nodes, each with a role, such as db=3,app=web`
-    : `expected a whole number from 1 to ${MAX_NODES}, or as many different names`;
-  context.addIssue({ code: 'custom', message });
-  return z.NEVER;
-});
+export const nodesUpTo = (most: number): z.ZodType<number | string[]> =>
+  z.unknown().transform((given, context): number | string[] => {
+    const isCount = typeof given === 'number' || (typeof given === 'string' && !Number.isNaN(Number(given)));
+    const count = isCount ? whole(1, most).safeParse(given).data : undefined;
+    if (count !== undefined) return count;
+    const entries = isCount ? [] : entriesOf(given);
+    const haveRoles = entries.every((entry) => ROLE_PREFIX.test(entry));
+    const names = haveRoles ? entries.map((entry) => entry.replace(ROLE_PREFIX, '')) : entries;
+    if (names.length > 0 && areNodeNames(names, most)) return entries;
+    const message = entries.some((entry) => entry.includes('='))
+      ? `expected 1 to ${most} different nodes, each with a role, such as db=3,app=web`
+      : `expected a whole number from 1 to ${most}, or as many different names`;
+    context.addIssue({ code: 'custom', message });
+    return z.NEVER;
+  });
 
 const roles = list.refine((names) => names.length > 0, 'expected the names of roles');
 
 /** The settings that a test file, an experiment file and the flags have in common. */
 export const SETTINGS = {
   name: runName,
-  nodes,
+  nodes: nodesUpTo(MAX_NODES),
   clientRoles: roles,
   faultRoles: roles,
   clientService: z.string().min(1, 'expected the name of a service'),

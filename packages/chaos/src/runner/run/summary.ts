@@ -1,6 +1,7 @@
 import { withError } from '../environment/process/exits/log-tail.ts';
 import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
+import { describeFigures } from '../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
 import { describeCrash } from '../verdict/rules/crashes.ts';
 import { firstFew } from '../report/finished-run.ts';
@@ -25,6 +26,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...crashes(results),
     ...exits(results),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
+    ...describeFigures(results).flatMap(([label, text]) => labelled(label, [text])),
     ...labelled('Checked', checked(results)),
     ...workloadChecks(results).flatMap((check) => isolation(check, results)),
     ...firstViolation(experiment, results),

@@ -122,6 +122,8 @@ describe('a test', () => {
       isolation: true,
       waive: true,
       tolerates: true,
+      availability: true,
+      maelstrom: true,
     };
     const listed = ManualPage.read('reference/chaos-test-file.md').section('Fields').names();
     expect(listed).toEqual(Object.keys(fields).sort());

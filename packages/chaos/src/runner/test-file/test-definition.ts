@@ -11,11 +11,13 @@ import { ChaosError } from '../../errors.ts';
 import type { Rule } from '../history/run-notes.ts';
 import type { NemesisOptions } from '../nemesis/make-nemesis.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
-import { SETTINGS, whole } from '../run/settings.ts';
+import { nodesUpTo, SETTINGS, whole } from '../run/settings.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
 import { isolationLevel } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
 import type { BuiltInWorkloadName } from '../workloads/workloads.ts';
+import type { MaelstromWorkloadName } from '../workloads/maelstrom/index.ts';
+import { maelstromSchema, MAX_PROGRAMS, type MaelstromOptions } from './maelstrom.ts';
 
 /** A number of seconds, or a text such as `'90s'` or `'6h'`. */
 export type Duration = number | string;
@@ -26,9 +28,11 @@ export interface TestDefinition<Port extends string = string> {
   readonly name?: string;
   /** Optional with `compose`. */
   readonly system?: SystemDescription<Port> | SystemUnderTest;
-  /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. */
-  readonly client: Client<Port> | string | readonly string[];
-  readonly workload: BuiltInWorkloadName | Workload;
+  /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. Required without `maelstrom`. */
+  readonly client?: Client<Port> | string | readonly string[];
+  /** The nodes are processes of this program. It takes the place of `system` and `client`. */
+  readonly maelstrom?: MaelstromOptions;
+  readonly workload: BuiltInWorkloadName | MaelstromWorkloadName | Workload;
   /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
   readonly isolation?: IsolationLevelName;
   /** Names of faults and of their groups, and faults of your own. Default: those that the goals need. */
@@ -73,6 +77,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly waive?: readonly Rule[];
   /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
   readonly tolerates?: number;
+  /** The share of the operations that must succeed, from 0 to 1. Default: it promises nothing. */
+  readonly availability?: number;
   /** The size of a node's disk under disk faults, in MiB. */
   readonly diskSize?: number;
   /** The timeout of an operation. Default 2000. */
@@ -100,6 +106,8 @@ const schema = z
     isolation: isolationLevel,
     env: z.enum(ENVIRONMENT_CHOICES),
     tolerates: whole(0, 8),
+    availability: z.number().min(0).max(1),
+    maelstrom: maelstromSchema,
     operationTimeoutMs: milliseconds,
     startTimeoutMs: milliseconds,
     callTimeoutMs: milliseconds,
@@ -125,10 +133,25 @@ export type ParsedTest = Omit<TestDefinition, 'timeLimit' | 'interval' | 'nodes'
 
 /** Throws `bad_arguments` with every mistake. */
 export function parseTest(definition: TestDefinition): ParsedTest {
+  if ((definition as Partial<TestDefinition> | undefined)?.maelstrom !== undefined)
+    return parseMaelstromTest(definition);
   const test = parseDefinition('test', schema, definition) as ParsedTest;
   const conflict = findMisplacement(test) ?? findConflict(test);
   if (conflict !== undefined) throw new ChaosError('bad_arguments', conflict);
   return test;
+}
+
+function parseMaelstromTest(definition: TestDefinition): ParsedTest {
+  const { nodes: _nodes, startTimeoutMs: _start, ...places } = PLACEMENT;
+  const absent = z.undefined('not together with maelstrom').optional();
+  const refused = Object.fromEntries(
+    [...Object.keys(places), 'client', 'clientService'].map((name) => [name, absent]),
+  );
+  return parseDefinition(
+    'test',
+    schema.extend({ ...refused, nodes: nodesUpTo(MAX_PROGRAMS).optional() }),
+    definition,
+  ) as ParsedTest;
 }
 
 const PLACEMENT = {

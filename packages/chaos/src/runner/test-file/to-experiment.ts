@@ -14,31 +14,33 @@ import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import { isOrderedKeysName } from '../workloads/workload-names.ts';
 import { defineWorkload, type Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
+import { maelstromNodes, maelstromParts } from './maelstrom.ts';
 import { place } from './place.ts';
-import { readRoles } from './roles.ts';
+import { readRoles, type Roles } from './roles.ts';
 import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
 
 /** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
 export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {
   const test = parseTest(definition);
-  const { keys, minOperations, operationTimeoutMs } = test;
+  const { keys, minOperations, operationTimeoutMs, maelstrom } = test;
   const workload = workloadOf(test);
   const faults = nemesisOf(test, plan);
-  const roles = readRoles(test);
+  const roles = readRoles(
+    maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? 3) },
+  );
   const { nodes } = roles;
   // A service may have several replicas.
   if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
-  const { system, makeEnvironment } = place(test, roles);
   // The number of operations that must succeed follows from this time, and not from what the goals add to it.
   const leastSeconds = Math.max(
     30,
     test.nemesis === undefined ? 40 * roles.withFaults.length : 6 * (faults.names?.length ?? 0),
   );
   const experiment: Experiment = {
-    name: test.name ?? `${system?.name ?? 'compose'}-${workload.name}`.replace(/^\W|[^\w.-]/g, '_'),
-    makeEnvironment,
-    client: clientOf(test, faults),
+    ...(maelstrom === undefined
+      ? systemParts(test, roles, workload.name, faults)
+      : maelstromParts(maelstrom, workload.name, seed)),
     nemesis: faults,
     timeLimitSeconds: test.timeLimit ?? leastSeconds,
     isOpenEnded: test.timeLimit === undefined,
@@ -49,6 +51,8 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     workload,
     seed,
     ...definedOf({
+      name: test.name,
+      availability: test.availability,
       keys,
       minOperations,
       operationTimeoutMs,
@@ -80,7 +84,18 @@ export function workloadOf({
   );
 }
 
-function clientOf({ client, clientService }: ParsedTest, { facilities = [] }: Nemesis): Client {
+function systemParts(
+  test: ParsedTest,
+  roles: Roles,
+  workload: string,
+  faults: Nemesis,
+): Pick<Experiment, 'name' | 'makeEnvironment' | 'client'> {
+  const { system, makeEnvironment } = place(test, roles);
+  const name = `${system?.name ?? 'compose'}-${workload}`.replace(/^\W|[^\w.-]/g, '_');
+  return { name, makeEnvironment, client: clientOf(test, faults) };
+}
+
+function clientOf({ client = [], clientService }: ParsedTest, { facilities = [] }: Nemesis): Client {
   if (typeof client === 'function') return client;
   if (clientService === undefined) return programClient(client);
   if (!facilities.includes('clients')) return serviceClient(clientService, client);
@@ -90,9 +105,15 @@ function clientOf({ client, clientService }: ParsedTest, { facilities = [] }: Ne
   );
 }
 
-function nemesisOf({ nemesis: faults, overlap, interval }: ParsedTest, plan: FaultPlan | undefined): Nemesis {
-  if (faults === undefined || !('run' in faults))
-    return nemesis({ faults, overlap, intervalMs: interval && 1000 * interval, plan });
+function nemesisOf(
+  { nemesis: faults, overlap, interval, maelstrom }: ParsedTest,
+  plan: FaultPlan | undefined,
+): Nemesis {
+  if (faults === undefined || !('run' in faults)) {
+    // Such a program cannot name its leader, so the advice to let it do that would only confuse.
+    const except = maelstrom && faults?.includes('partition-leader') === false ? ['partition-leader'] : [];
+    return nemesis({ faults, except, overlap, intervalMs: interval && 1000 * interval, plan });
+  }
   const [stray] = Object.keys(definedOf({ overlap, interval, plan }));
   if (stray === undefined) return faults;
   throw new ChaosError('bad_arguments', `${stray}: requires a list of faults as the test's nemesis`);

@@ -11,7 +11,7 @@ import type { HistoryTally } from './history-tally.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
-import { judgeRules } from './rules/judge-rules.ts';
+import { judgeRules, remarkOnStricterRules } from './rules/judge-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnDurability, remarkOnOutages, remarkOnShutdowns } from './survival.ts';
 import { countElections, findFaults, findLeaderTerms } from './timeline.ts';
@@ -70,7 +70,7 @@ export function concludeRun(findings: RunFindings): Results {
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const { verdict, causes } = conclude(reports, located, findDoubts(findings, facts, reports, endedEarly));
   const ofData = reports
-    .filter(({ name }) => name !== 'liveness' && name !== 'crashes')
+    .filter(({ name }) => !['liveness', 'availability', 'crashes'].includes(name))
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
   const isSafe = verdict === 'valid' && lost === 0;
@@ -83,12 +83,14 @@ export function concludeRun(findings: RunFindings): Results {
       ...(lost > 0 && ruled.waived?.includes('durability') === true
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
         : []),
+      ...remarkOnStricterRules(tally, reports),
       ...remarkOnOutages(tally, faults.windows),
       ...remarkOnShutdowns(faults.windows),
       ...remarkOnDurability(tally, faults.windows, ofData),
     ],
     survival: describeSurvival(tally, faults.windows, isSafe, ofData),
     ...(first < Infinity && { firstViolationSeconds: Math.round(first / 1e6) / 1e3 }),
+    ...(tally.end?.messages && { messages: tally.end.messages }),
     checks,
     ...ruled,
     linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),
@@ -117,6 +119,7 @@ function findDoubts(
   // Nothing else needs saying about a run that was interrupted while it started.
   if (hasReason(runErrors, 'interrupted') && tally.phases.has('set-up') && !tally.phases.has('main'))
     return doubts;
+  if (hasReason(runErrors, 'flooded')) return doubts;
   if (wasStopped !== true)
     doubts.push(...findInconclusiveReasons(facts, requirements, (f) => tally.mostCommonError(f)));
   else if (reports.every(({ verdict }) => verdict !== 'invalid'))
@@ -159,7 +162,8 @@ function conclude(
   const undecided = reports
     .filter(({ verdict }) => verdict === 'unknown')
     .map(({ name, reason }): Reason => ({ code: 'undecided', message: reason ?? name }));
-  const causes = [...undecided, ...others];
+  // A flood explains why the checks lack their operations.
+  const causes = hasReason(others, 'flooded') ? others : [...undecided, ...others];
   return { verdict: causes.length > 0 ? 'unknown' : 'valid', causes };
 }
 

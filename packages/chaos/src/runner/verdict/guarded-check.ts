@@ -28,6 +28,7 @@ const checkerResult = z
     violations: z.array(violationSchema).default([]),
     reason: z.string().optional(),
     counts: z.record(z.string(), z.number()).optional(),
+    stableLatencies: z.record(z.string(), z.number()).optional().catch(undefined),
     ...ISOLATION_FIELDS,
   })
   .refine(({ verdict, violations }) => verdict === 'invalid' || violations.length === 0, {

@@ -2,6 +2,8 @@ import { TRANSACTION_MODELS, type TransactionModel } from '@seaworthy/porcupine'
 
 import { ChaosError } from '../../errors.ts';
 import type { Json } from '../history/operation.ts';
+import { markBuiltIn } from './built-in.ts';
+import { MAELSTROM_WORKLOADS, type MaelstromWorkloadName } from './maelstrom/index.ts';
 import { isOrderedKeysName, ORDERED_KEYS_WORKLOAD_NAMES, type WorkloadName } from './workload-names.ts';
 import { defineWorkload, type Workload } from './workload.ts';
 import { workloads, type BuiltInWorkloadName } from './workloads.ts';
@@ -11,6 +13,8 @@ export function builtInWorkload(
   name: string,
   options?: Readonly<Record<string, Json>>,
 ): Workload | undefined {
+  if (Object.hasOwn(MAELSTROM_WORKLOADS, name))
+    return markBuiltIn(MAELSTROM_WORKLOADS[name as MaelstromWorkloadName](options));
   return Object.hasOwn(workloads, name) ? workloads[name as BuiltInWorkloadName](options) : undefined;
 }
 

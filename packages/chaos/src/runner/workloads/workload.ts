@@ -58,6 +58,8 @@ export interface Workload {
   readonly options?: Readonly<Record<string, Json>>;
   /** Of a built-in workload: its part in the rules of a run, each checker with the name of its rule. */
   readonly rules?: readonly Checker[];
+  /** @internal Set if the final operations and `rules` compare the nodes, so that the runner does not. */
+  readonly readsEveryNode?: boolean;
   /** Of `kv` and `register`, whose operations a `TestClient` can perform too. */
   readonly storeModel?: SingleKeyWorkloadName;
 }
@@ -97,6 +99,7 @@ const schema = z.strictObject({
   describe: functionSchema.optional(),
   options: z.record(z.string(), z.json()).optional(),
   rules: z.array(z.custom(isChecker)).optional(),
+  readsEveryNode: z.boolean().optional(),
   storeModel: z.enum(['kv', 'register']).optional(),
 });
 

@@ -3,6 +3,7 @@ import type { Json } from '../history/operation.ts';
 import { bankWorkload } from './bank/bank-workload.ts';
 import { markBuiltIn } from './built-in.ts';
 import { counterWorkload } from './counter/counter-workload.ts';
+import { kafkaWorkload } from './kafka/kafka-workload.ts';
 import { lockWorkload } from './lock/lock-workload.ts';
 import { logWorkload } from './log/log-workload.ts';
 import { queueWorkload } from './queue/queue-workload.ts';
@@ -25,6 +26,7 @@ export const workloads = {
   'unique-ids': builtIn<Readonly<Record<string, Json>>>(uniqueIdsWorkload),
   'list-append': builtIn(listAppendWorkload),
   'rw-register': builtIn(rwRegisterWorkload),
+  kafka: builtIn(kafkaWorkload),
 } as const;
 
 export type BuiltInWorkloadName = keyof typeof workloads;

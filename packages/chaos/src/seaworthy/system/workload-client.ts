@@ -17,6 +17,7 @@ type Perform = (call: Call) => Promise<Json | typeof REFUSED>;
 
 const REFUSED = Symbol('refused');
 const ACCOUNTS = 'bank/';
+const COMMITTED = 'committed/';
 
 /** Lists are stored as text, with a space after each element. */
 const append: Perform = async ({ store, key, value, options }) => {
@@ -47,6 +48,28 @@ const OPERATIONS: Readonly<Record<string, Readonly<Record<string, Perform>>>> = 
   counter: {
     add: ({ store, key, value, options }) => store.increment(key, Number(value), options).then(() => value),
     read: async ({ store, key, options }) => (await store.get(key, options))?.text ?? null,
+  },
+  // A message's revision is its offset.
+  kafka: {
+    send: async ({ store, key, value, options }) =>
+      (await store.put(`${key}/${JSON.stringify(value)}`, '', options)).revision,
+    async poll({ store, value, options }) {
+      const polled: Record<string, [number, string][]> = {};
+      for (const [key, from] of Object.entries(value as Record<string, number>)) {
+        const records: [number, string][] = (polled[key] = []);
+        for await (const entry of store.list({ prefix: `${key}/`, ...options }))
+          if (entry.modRevision >= from) records.push([entry.modRevision, entry.key.slice(key.length + 1)]);
+        const last = records.sort(([a], [b]) => a - b).at(-1);
+        if (last !== undefined) await store.put(COMMITTED + key, String(last[0]), options);
+      }
+      return polled;
+    },
+    assign: async (call) =>
+      Object.fromEntries(
+        Object.entries(await readFolder(COMMITTED, call)).filter(([key]) =>
+          (call.value as string[]).includes(key),
+        ),
+      ),
   },
   'unique-ids': {
     generate: async ({ store, options }) => (await store.increment('id', 1, options)).value,

@@ -28,6 +28,8 @@ export interface NodeLaunch extends NodeCommand {
   readonly cwd?: string | undefined;
   /** Turns `argv` into what is spawned. */
   readonly wrap?: Shell;
+  /** Makes its standard input and output pipes, and is called with each process. Only standard error is then logged. */
+  readonly attach?: (child: Child) => void;
 }
 
 /** One start of a node. */
@@ -116,7 +118,7 @@ export class NodeProcess {
   /** Resolves when the process exists. */
   async start(): Promise<void> {
     if (this.running) return;
-    const { argv, env, cwd, wrap = LOCAL_SHELL } = this.#readCommand();
+    const { argv, env, cwd, attach, wrap = LOCAL_SHELL } = this.#readCommand();
     const marker = newMarker();
     this.#exitCode = undefined;
     this.#paused = false;
@@ -124,7 +126,13 @@ export class NodeProcess {
     this.#removeAtExit({ marker, since: 0, members: [] });
     try {
       const [program = '', ...args] = wrap(argv);
-      const child = this.#spawn({ program, args, env: { ...process.env, ...env } }, marker, cwd);
+      const child = this.#spawn(
+        { program, args, env: { ...process.env, ...env } },
+        marker,
+        cwd,
+        attach !== undefined,
+      );
+      attach?.(child);
       if (child.pid !== undefined) this.#follow(child, child.pid, marker);
       await once(child.process, 'spawn');
     } catch (cause) {
@@ -195,13 +203,17 @@ export class NodeProcess {
     }
   }
 
-  #spawn(launch: Launch, marker: number, cwd: string | undefined): Child {
+  #spawn(launch: Launch, marker: number, cwd: string | undefined, isPiped: boolean): Child {
     const { program, args, env } = withMarker(launch, marker);
     const log = openSync(this.#logFile, 'a');
     let markerFile: number | undefined;
     try {
       markerFile = openMarkerFile(dirname(this.#logFile), marker);
-      return new Child([program, ...args], { stdio: ['ignore', log, log, markerFile], env, cwd });
+      return new Child([program, ...args], {
+        stdio: [isPiped ? 'pipe' : 'ignore', isPiped ? 'pipe' : log, log, markerFile],
+        env,
+        cwd,
+      });
     } finally {
       closeSync(log);
       if (markerFile !== undefined) closeSync(markerFile);

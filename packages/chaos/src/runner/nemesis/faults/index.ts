@@ -11,6 +11,7 @@ import { gracefulStop, rollingRestart } from './deployments.ts';
 import { diskFreeze } from './disk-freeze.ts';
 import { diskFull } from './disk-full.ts';
 import { diskSlow } from './disk-slow.ts';
+import { duplicate } from './duplicate.ts';
 import { jitter } from './jitter.ts';
 import { kill } from './kill.ts';
 import { latency } from './latency.ts';
@@ -103,6 +104,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: sequenceClock, group: 'sequence', builtOn: [partitionLeader, clockJump] },
   { fault: gracefulStop, group: 'deployment', builtOn: [kill] },
   { fault: rollingRestart, group: 'deployment', builtOn: [kill] },
+  { fault: duplicate },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -1,4 +1,5 @@
 import { describeCounts } from '../../verdict/all-checks.ts';
+import { describeFigures } from '../../verdict/figures.ts';
 import type { CheckReport, FinalState, ExperimentRecord } from '../../verdict/results.ts';
 import { h, masthead, verdictBadge } from '@seaworthy/porcupine/page';
 import { byReason } from '../by-reason.ts';
@@ -196,6 +197,7 @@ function facts(model: Model): HTMLElement {
       'Load',
       `${format.plural(experiment.concurrency, 'process', 'processes')}, ${format.count(experiment.ratePerSecond)}/s`,
     ],
+    ...describeFigures(results).map(([name, text]) => [name, text, true] as const),
     ['Checks', model.data.checks.map(describeCheck).join('; '), true],
     ...(first === undefined
       ? []

@@ -8,6 +8,7 @@ import { makeHeader, makeMasthead } from './header.ts';
 import { makeIsolation } from './isolation.ts';
 import { attachKeyboard, keys } from './keyboard.ts';
 import { makeLegend } from './legend.ts';
+import { makeMessages } from './messages.ts';
 import { makeMinimap } from './minimap.ts';
 import { anomaliesOf, makeModel } from './model.ts';
 import { makePlots } from './plots.ts';
@@ -40,6 +41,7 @@ function build(): void {
   const findings = [
     makeViolations(context, timeline),
     makeCrashes(context, timeline),
+    makeMessages(model),
     ...(isValid ? [] : isolation),
     makeAllowed(context, timeline),
   ];

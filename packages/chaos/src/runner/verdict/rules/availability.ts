@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../util/temporal.ts';
-import type { CheckerResult } from '../../checkers/checker.ts';
+import type { CheckerViolation } from '../../checkers/checker.ts';
 import { effectsOf } from '../../compat/stored/fault-names.ts';
 import { isTolerated } from '../../history/effects.ts';
 import type { FaultRecord, OperationEvent } from '../../history/event.ts';
 import type { RunStart } from '../../history/run-notes.ts';
-import type { Results } from '../results.ts';
+import type { Counts, Results } from '../results.ts';
 
 /** So many writes through nodes that a fault spares must fail before the system is said not to serve. */
 const ENOUGH_FAILURES = 3;
@@ -31,6 +31,8 @@ export class Availability {
   /** When the latest write began that succeeded, and the latest that has ended at all. */
   servedAt = -1;
   triedAt = -1;
+  /** The first operation that did not succeed. */
+  firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
   readonly #active = new Map<string, Service>();
   /** By process: the faults during which its operation began. */
   readonly #pending = new Map<number, readonly Service[]>();
@@ -61,8 +63,13 @@ export class Availability {
     this.#pending.set(process, [...this.#active.values()]);
   }
 
-  complete({ process, node = '', time }: OperationEvent, completion: OperationEvent, isWrite: boolean): void {
+  complete(
+    { process, node = '', time, index }: OperationEvent,
+    completion: OperationEvent,
+    isWrite: boolean,
+  ): void {
     const isOk = completion.type === 'ok';
+    if (!isOk) this.firstFailure ??= { ...completion, index };
     for (const service of this.#pending.get(process) ?? []) {
       service.operations++;
       if (isOk) service.ok++;
@@ -103,16 +110,29 @@ function endOutage(service: Service, time: number): boolean {
 }
 
 /** A system that tolerates failures gets as long for a failover as for any recovery. */
-export function judgeAvailability(
+export function findOutages(
   { tolerates = 0, recoveryMs }: RunStart,
   availability: Availability,
   { windows }: Results['faults'],
-): CheckerResult {
-  const violations = availability
+): CheckerViolation[] {
+  return availability
     .outages(windows, tolerates)
     .filter(({ outage }) => outage / 1e6 >= recoveryMs)
     .map(({ outage, description }) => ({
       sentence: `no write succeeded for ${formatDuration(outage / 1e6)} with ${description}, although the test says \`tolerates: ${tolerates}\`.`,
     }));
-  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
+}
+
+/** A violation if less than this share of the operations succeeded. */
+export function findShortfall(
+  share: number,
+  { ok, fail, info }: Counts,
+  { firstFailure }: Availability,
+): CheckerViolation[] {
+  const all = ok + fail + info;
+  if (firstFailure === undefined || ok / all >= share) return [];
+  const { index, f, node, error = 'no reason given' } = firstFailure;
+  const demanded = share === 1 ? 'all' : `${Number((100 * share).toPrecision(6))} %`;
+  const sentence = `${ok} of ${all} operations succeeded, but ${demanded} must. The first that did not was a ${f}${node === undefined ? '' : ` on ${node}`}: ${error}.`;
+  return [{ sentence, operations: [index] }];
 }

@@ -5,7 +5,10 @@ import { formatDuration } from '../../../util/temporal.ts';
 import type { Crash } from '../results.ts';
 
 /** The exits and restarts of nodes that the runner did not cause, in their order. */
-export function findCrashes(events: readonly NemesisEvent[], kind: 'crash' | 'exit' = 'crash'): Crash[] {
+export function findCrashes(
+  events: readonly NemesisEvent[],
+  kind: 'crash' | 'exit' | 'protocol' = 'crash',
+): Crash[] {
   const mainAt = events.find((event) => phaseOf(event) === 'main')?.time ?? Infinity;
   const crashes = events.flatMap((event) => {
     const note = noteOf(event);

@@ -1,11 +1,11 @@
-import type { CheckerResult } from '../../checkers/checker.ts';
+import type { CheckerResult, CheckerViolation } from '../../checkers/checker.ts';
 import { hasEffect } from '../../compat/stored/fault-names.ts';
 import { reachesMajority } from '../../history/effects.ts';
-import type { Rule } from '../../history/run-notes.ts';
+import type { Rule, RunStart } from '../../history/run-notes.ts';
 import type { HistoryTally } from '../history-tally.ts';
 import type { CheckReport, Results } from '../results.ts';
 import { findFaults } from '../timeline.ts';
-import { judgeAvailability } from './availability.ts';
+import { findOutages, findShortfall } from './availability.ts';
 import { findCrashes, judgeCrashes } from './crashes.ts';
 import { describeExposure, judgeExposure } from './exposure.ts';
 
@@ -22,15 +22,15 @@ export function judgeRules(
   const { run, liveness, comparison } = tally;
   if (run === undefined) return {};
   const crashes = findCrashes(tally.nemesisEvents);
+  const mistakes = findCrashes(tally.nemesisEvents, 'protocol');
   const excusedFrom = mayNeedOperator ? startOfExcuse(facts.faults.windows, run.nodes) : Infinity;
   const general: Partial<Record<Rule | 'availability', CheckerResult | false>> = {
     convergence: comparison.nodes.asked.length > 0 && comparison.result(tally.readers()),
     // A run that ended early has not waited for the recovery.
     liveness: liveness.quietUntil !== undefined && liveness.result(tally.writers()),
-    availability:
-      (run.tolerates ?? 0) > 0 &&
-      !run.waived.includes('liveness') &&
-      judgeAvailability(run, tally.availability, facts.faults),
+    availability: judgeAvailability(run, tally, facts.faults),
+    protocol:
+      mistakes.length > 0 && resultOf(mistakes.map(({ description }) => ({ sentence: `${description}.` }))),
     crashes: judgeCrashes(crashes.filter(({ time }) => time < excusedFrom)),
     exposure:
       facts.faults.installed > 0 &&
@@ -48,6 +48,37 @@ export function judgeRules(
     exits: findCrashes(tally.nemesisEvents, 'exit'),
     exposure: describeExposure(run, tally, facts, rules),
   };
+}
+
+function resultOf(violations: readonly CheckerViolation[]): CheckerResult {
+  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
+}
+
+/** False if the test promises no availability. The share of operations is known only at the end of a whole run. */
+function judgeAvailability(
+  run: RunStart,
+  tally: HistoryTally,
+  faults: Results['faults'],
+): CheckerResult | false {
+  const mustServe = (run.tolerates ?? 0) > 0 && !run.waived.includes('liveness');
+  const share = tally.phases.has('last look') ? run.availability : undefined;
+  if (!mustServe && share === undefined) return false;
+  return resultOf([
+    ...(mustServe ? findOutages(run, tally.availability, faults) : []),
+    ...findShortfall(share ?? 0, tally.operations(), tally.availability),
+  ]);
+}
+
+/** Says so if only rules that the system's own tool does not have stand between the run and a valid verdict. */
+export function remarkOnStricterRules({ run }: HistoryTally, reports: readonly CheckReport[]): string[] {
+  const { tool, rules = [] } = run?.stricterThan ?? {};
+  const isStricter = ({ name }: CheckReport): boolean => rules.some((rule) => rule === name);
+  const names = reports.filter((one) => one.verdict !== 'valid' && isStricter(one)).map(({ name }) => name);
+  if (names.length === 0 || reports.some((one) => one.verdict === 'invalid' && !isStricter(one))) return [];
+  const subject = names.length === 1 ? `The rule ${names.join()} is` : `The rules ${names.join(' and ')} are`;
+  return [
+    `${subject} stricter than ${tool}. To leave that out, add --waive ${[...(run?.waived ?? []), ...names].join()}.`,
+  ];
 }
 
 /** A server that waits for an operator may refuse to start. One that has come back from a total outage before does not wait. */

@@ -91,7 +91,10 @@ export class Liveness {
   }
 
   #doubt(stuck: readonly (readonly [string, Streak | undefined])[]): string | undefined {
-    if (this.#all.takenAt < this.healedAt || stuck.some(([, one]) => one !== undefined && this.#isStuck(one)))
+    if (
+      this.#all.takenAt < this.healedAt ||
+      stuck.some(([, one]) => one !== undefined && this.#isInDoubt(one))
+    )
       return 'too few writes were tried after the last fault to show a recovery; let the generator write until the run ends';
     const [f, streak] = [...this.#byFunction].find(([, one]) => this.#isRefusing(one)) ?? [];
     if (streak === undefined) return undefined;
@@ -100,6 +103,13 @@ export class Liveness {
 
   #isStuck({ takenAt, failures }: Streak): boolean {
     return takenAt >= 0 && takenAt < (this.quietAt ?? Infinity) && failures > 0;
+  }
+
+  /** A quiet phase may be too short for another write. A last one that failed before it does not undo a recovery that was seen. */
+  #isInDoubt(streak: Streak): boolean {
+    const { takenAt, failures, last } = streak;
+    const isBeforeQuiet = (last?.time ?? 0) < (this.quietAt ?? 0);
+    return this.#isStuck(streak) && !(takenAt >= this.healedAt && failures === 1 && isBeforeQuiet);
   }
 
   /** Whether the attempts went on long enough: those of a generator that ended early say nothing of the recovery. */

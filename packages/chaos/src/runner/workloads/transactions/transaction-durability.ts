@@ -10,6 +10,7 @@ interface Version {
   /** Missing while the transaction that wrote it has not completed, and if that has failed. */
   writtenBy?: number;
   isAcknowledged?: boolean;
+  node?: string | undefined;
   /** The first committed transaction that read it. */
   seenBy?: number;
   /** The history index from which it was known to be there: its acknowledgement, or the end of `seenBy`. */
@@ -25,11 +26,21 @@ type Versions = Map<Json, Version>;
 export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
   readonly #model: TransactionModel;
   readonly #readsAreCommitted: boolean;
+  readonly #isMultiPrimary: boolean;
 
-  /** `readsAreCommitted`: whether the level forbids reading the writes of a transaction that may still abort. */
-  constructor(model: TransactionModel, readsAreCommitted: boolean, convergenceMs: number) {
+  /**
+   * `readsAreCommitted`: whether the level forbids reading the writes of a transaction that may still abort.
+   * `isMultiPrimary`: whether nodes take writes on their own, so that a write through one may win over a later one through another.
+   */
+  constructor(
+    model: TransactionModel,
+    readsAreCommitted: boolean,
+    convergenceMs: number,
+    isMultiPrimary = false,
+  ) {
     super(() => new Map(), convergenceMs);
     this.#model = model;
+    this.#isMultiPrimary = isMultiPrimary;
     this.#readsAreCommitted = readsAreCommitted;
   }
 
@@ -48,8 +59,9 @@ export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
     }
   }
 
-  #write({ type, index, endIndex }: CompletedOperation, version: Version): void {
+  #write({ type, index, endIndex, node }: CompletedOperation, version: Version): void {
     version.writtenBy = index;
+    if (this.#isMultiPrimary) version.node = node;
     if (type !== 'ok') return;
     version.isAcknowledged = true;
     version.knownAt = Math.min(version.knownAt, endIndex);
@@ -65,10 +77,12 @@ export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
     if (!read.final) return;
     const isList = this.#model === 'list-append';
     // A register's value accounts for every write that began before the value was known to be there.
-    const knownAt = found.length === 0 ? -1 : (versions.get(found[0] as Json)?.knownAt ?? Infinity);
+    const last = versions.get(found[0] as Json);
+    const knownAt = found.length === 0 ? -1 : (last?.knownAt ?? Infinity);
     const losses = [...versions].flatMap(
-      ([value, { writtenBy, isAcknowledged, seenBy }]): CheckerViolation[] => {
+      ([value, { writtenBy, isAcknowledged, seenBy, node }]): CheckerViolation[] => {
         if (writtenBy === undefined || found.includes(value) || (!isList && writtenBy < knownAt)) return [];
+        if (!isList && last !== undefined && node !== last.node) return [];
         const witness = isAcknowledged === true ? [] : [seenBy];
         if (witness.includes(undefined)) return [];
         const write = `${isList ? 'append' : 'write'} of ${JSON.stringify(value)} to key ${String(key)}`;

@@ -47,7 +47,11 @@ export function rwRegisterWorkload(given?: TransactionOptions): Workload {
 }
 
 /** `txn`: a list of steps that read and write lists or registers, as one transaction. */
-function transactionWorkload(model: TransactionModel, given?: TransactionOptions): Workload {
+export function transactionWorkload(
+  model: TransactionModel,
+  given?: TransactionOptions,
+  { isMultiPrimary = false } = {},
+): Workload {
   const options = parseOptions(model, schema, given);
   const { isolation: level = 'strict-serializable', convergenceMs = CONVERGENCE_MS, ...shape } = options;
   const start = ({ keys }: GeneratorSetting): OperationSource => {
@@ -57,7 +61,7 @@ function transactionWorkload(model: TransactionModel, given?: TransactionOptions
   // Only strict serializability forbids a stale final read.
   const staleMs = level === 'strict-serializable' ? 0 : convergenceMs;
   const durability = (): TransactionDurabilityCheck =>
-    new TransactionDurabilityCheck(model, impliesLevel(level, 'read-committed'), staleMs);
+    new TransactionDurabilityCheck(model, impliesLevel(level, 'read-committed'), staleMs, isMultiPrimary);
   const readAll = (keys: readonly string[]): Operation => ({
     f: 'txn',
     value: keys.map((key) => ['r', JSON.parse(key) as Json, null]),

@@ -14,7 +14,7 @@ export const linkShapeSchema = z.strictObject({
 });
 
 /** All shapes of one link together. A `bitsPerSecond` of 0 is no limit. */
-export type CombinedShape = Required<LinkShape>;
+export type CombinedShape = Required<Omit<LinkShape, 'duplication'>>;
 
 export function combineShapes(shapes: readonly LinkShape[]): CombinedShape {
   const rates = shapes.flatMap(({ bitsPerSecond }) => bitsPerSecond ?? []);

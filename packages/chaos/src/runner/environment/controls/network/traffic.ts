@@ -8,6 +8,8 @@ export interface LinkShape {
   /** The probability that a packet is dropped, from 0 to 1. */
   readonly loss?: number;
   readonly bitsPerSecond?: number;
+  /** @internal The probability that a message arrives a second time. The delay is then that of the copy. */
+  readonly duplication?: number;
 }
 
 /** The nodes' own packets on the links of a shape, since it was added. */
@@ -19,6 +21,8 @@ export interface ShapedTraffic {
   readonly bytes: number;
   /** Packets that were dropped at random. */
   readonly dropped: number;
+  /** @internal */
+  readonly duplicated?: number;
   /** Packets that were held back. */
   readonly delayed: number;
   /** How long they were held in all. The delay line measures it; for netem it is the delay that was set. */

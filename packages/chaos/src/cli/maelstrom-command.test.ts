@@ -1,0 +1,91 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { afterAll, describe, expect, it } from 'vitest';
+
+import { runCli } from './program.ts';
+
+const NODE = fileURLToPath(new URL('../runner/test-file/maelstrom-node.test.support.mjs', import.meta.url));
+const folder = await mkdtemp(join(tmpdir(), 'seaworthy-maelstrom-'));
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+async function cli(...args: string[]): Promise<{ code: number; text: string }> {
+  let text = '';
+  const write = (more: string): void => void (text += more);
+  const code = await runCli(args, { output: { isTerminal: false, columns: 80, write }, printError: write });
+  return { code, text };
+}
+
+describe('test', () => {
+  it('takes the flags of Maelstrom, also after an en dash, and its run can be judged again', async () => {
+    const flags =
+      '-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 2 --rate 50 –-availability total';
+    const more = '--consistency-models read-committed,read-uncommitted --log-net-recv --no-ssh --seed 1';
+    const { code, text } = await cli(
+      'test',
+      '--bin',
+      NODE,
+      '--store',
+      folder,
+      ...`${flags} ${more}`.split(' '),
+    );
+    expect(code, text).toBe(0);
+    expect(text).toContain('–-availability begins with a typographic dash, and is read as --availability');
+    expect(text).toMatch(/^recv .*"node_ids":\["n0","n1"\]/m);
+    expect(text).toMatch(/Messages: +[\d.]+ per operation between servers/);
+    expect(text).toContain('rw-register at read-committed');
+    expect(text).toMatch(/Run again: +seaworthy-chaos test .*--availability total.* --seed 1/);
+    expect(await cli('analyze', join(folder, 'latest'))).toMatchObject({ code: 0 });
+    expect(
+      await cli('check', join(folder, 'latest', 'history.jsonl'), '--model', 'txn-rw-register'),
+    ).toMatchObject({ code: 0 });
+  });
+
+  it.each([
+    ['-w brodcast', /--workload: .*"broadcast"/],
+    ['--concurrency n2', /--concurrency: expected a number such as 10, or 2n/],
+    ['--availability 99', /--availability: expected total/],
+    ['--nemesis partitions', /the nearest is partition/],
+    ['--node-count 0', /--node-count: expected a whole number from 1 to 100/],
+  ])('refuses %s', async (flags, message) => {
+    expect(await cli('test', '--bin', NODE, ...flags.split(' '))).toEqual({
+      code: 254,
+      text: expect.stringMatching(message) as string,
+    });
+  });
+});
+
+describe.each(['\n', '\r\n', '\r'])('check, with the line end %j', (end) => {
+  const sends = [
+    ['assign', '["9" "8"]'],
+    ['send', '[[:send "9" 1]]', '[[:send "9" [0 1]]]'],
+  ];
+  it.each([
+    ['echo', [], ['echo', '"a"'], '{:type "echo_ok", :echo "a"}', '{:echo "b"}'],
+    [
+      'unique-ids',
+      [['generate', 'nil', '9223372036854775806']],
+      ['generate', 'nil'],
+      '9223372036854775807',
+      '9223372036854775806N',
+    ],
+    ['pn-counter', [['add', '-3']], ['read', 'nil'], '-3', '3'],
+    ['kafka', sends, ['poll', '[[:poll]]'], '[[:poll {"9" [[0 1]]}]]', '[[:poll {"9" [[0 2]]}]]'],
+  ])("judges Maelstrom's two files of %s", async (model, before, last, right, wrong) => {
+    const formats = [
+      (type: string, f = '', value = '') => `{:type :${type}, :process 0, :f :${f}, :value ${value}}`,
+      (type: string, f = '', value = '') => `0\t:${type}\t:${f}\t${value}`,
+    ];
+    for (const line of formats)
+      for (const [code, answer] of [right, wrong].entries()) {
+        const lines = [...before, [...last, answer]].flatMap(([f, value, result = value]) => [
+          line('invoke', f, value),
+          line('ok', f, result),
+        ]);
+        await writeFile(join(folder, 'history'), lines.join(end));
+        expect(await cli('check', join(folder, 'history'), '--model', model)).toMatchObject({ code });
+      }
+  });
+});

@@ -1,0 +1,38 @@
+// What an environment offers if the runner itself carries every message of the nodes, as it does for their standard streams.
+
+/** A message's body. An integer beyond 2^53 is a `bigint`. */
+export type Body = Readonly<Record<string, unknown>>;
+
+/** How one client exchanges messages with its node. */
+export interface Channel {
+  /** False while the node is down or starts, so that a request would certainly not reach it. */
+  readonly isOpen: boolean;
+  /** Adds the `msg_id`, and resolves with the body of the reply. One request at a time. */
+  request(body: Body, signal: AbortSignal): Promise<Body>;
+  /** Reports the latest reply as a mistake of the node that printed it. */
+  refuseReply(why: string): void;
+}
+
+/** Something that a node did, and with which a run cannot go on as usual. */
+export interface Mistake {
+  /** `flood`: it sent more than the runner or its peers can take. */
+  readonly kind: 'protocol' | 'flood';
+  readonly node: string;
+  /** A sentence that names the node and its line, without a full stop. */
+  readonly description: string;
+}
+
+/** The run, as the environment needs it. */
+export interface RelayObserver {
+  /** Nanoseconds since the start of the run. */
+  now(): number;
+  print(line: string): void;
+  onMistake(mistake: Mistake): void;
+}
+
+export interface MessageRelay {
+  /** Called before the nodes start. */
+  observe(observer: RelayObserver): void;
+  /** The messages sent so far, lost ones included. Those of `servers` are neither from nor to a client. */
+  readonly counts: { readonly all: number; readonly servers: number };
+}

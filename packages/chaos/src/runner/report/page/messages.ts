@@ -1,0 +1,90 @@
+import { h, section, svg } from '@seaworthy/porcupine/page';
+
+import type { MessageExcerpt } from '../data.ts';
+import * as format from './format.ts';
+import { operationAt, operationsByIndex, type Model } from './model.ts';
+
+type Message = MessageExcerpt['messages'][number];
+
+const COLUMN = 48;
+const ROW = 26;
+
+/** Sequence diagrams of the messages around the first violations; undefined if the run has none. */
+export function makeMessages(model: Model): HTMLElement | undefined {
+  const { messages: excerpts = [] } = model.data;
+  if (excerpts.length === 0) return undefined;
+  return section(
+    'messages',
+    'Messages',
+    'What each node of a violation sent and received. Shaded rows are from the time of its operation. All messages are in messages.tsv.',
+    ...excerpts.flatMap((excerpt) => [h('h3', {}, titleOf(model, excerpt)), drawExcerpt(excerpt)]),
+  );
+}
+
+function titleOf(model: Model, { node, subject }: MessageExcerpt): string {
+  if (typeof subject === 'string') return `Before ${format.clip(format.visible(subject), 100)}`;
+  const [number] = operationsByIndex(model, [subject]);
+  return number === undefined
+    ? node
+    : `${node}, around ${format.clip(format.summary(operationAt(model, number)), 100)}`;
+}
+
+function drawExcerpt({ node, from, to, messages }: MessageExcerpt): HTMLElement {
+  const others = [...new Set(messages.flatMap((message) => [message.from, message.to]))]
+    .filter((name) => name !== node)
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  const isClient = (name: string): boolean => /^c\d+$/.test(name);
+  const names = [...others.filter(isClient), node, ...others.filter((name) => !isClient(name))];
+  const size = { width: COLUMN * names.length, height: ROW };
+  const xOf = (name: string): number => COLUMN * (names.indexOf(name) + 0.5);
+  const rows = messages.map((message) =>
+    h(
+      'div',
+      {
+        class: `message${message.arrived === null ? ' lost' : ''}${message.sent >= from && message.sent <= to ? ' during' : ''}`,
+      },
+      h('span', {}, format.moment(message.sent, 1e5)),
+      svg(
+        'svg',
+        { ...size, role: 'img', 'aria-label': `${message.from} to ${message.to}` },
+        svg('path', { class: 'lifeline', d: names.map((name) => `M${xOf(name)} 0v${ROW}`).join('') }),
+        svg('path', {
+          class: 'arrow',
+          d: arrow(xOf(message.from), xOf(message.to), message.arrived === null),
+        }),
+      ),
+      h('span', {}, describeFate(message)),
+      h('code', { title: message.text }, format.visible(bodyOf(message))),
+    ),
+  );
+  const labels = svg(
+    'svg',
+    size,
+    ...names.map((name) => svg('text', { x: xOf(name), y: ROW - 8 }, format.clip(name, 7))),
+  );
+  return h(
+    'div',
+    { class: 'sequence', attributes: { tabindex: '0' } },
+    h('div', { class: 'message' }, h('span', {}, 'sent at'), labels),
+    ...rows,
+  );
+}
+
+/** A lost message ends in a cross before its receiver. */
+function arrow(from: number, to: number, isLost: boolean): string {
+  const way = to > from ? 1 : -1;
+  const line = from === to ? `M${from} 5h16V${ROW / 2}` : `M${from} ${ROW / 2}`;
+  return isLost
+    ? `${line}H${to - 12 * way}m-4 -4l8 8m0 -8l-8 8`
+    : `${line}H${to}m${-7 * way} -4l${7 * way} 4l${-7 * way} 4`;
+}
+
+function describeFate({ sent, arrived }: Message): string {
+  if (arrived === null) return 'lost';
+  return arrived > sent ? `+${format.duration(arrived - sent)}` : '';
+}
+
+/** The diagram shows sender and receiver already. A text that was cut is no JSON any more. */
+function bodyOf({ text }: Message): string {
+  return text.replace(/^.*?"body"\s*:\s*/, '').replace(/(?:,\s*"(?:src|dest|id)"\s*:[^,{}]*)*}$/, '');
+}

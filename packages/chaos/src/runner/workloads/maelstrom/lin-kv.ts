@@ -1,0 +1,65 @@
+import { register } from '@seaworthy/porcupine';
+
+import type { Checker } from '../../checkers/checker.ts';
+import { linearizable } from '../../checkers/linearizable.ts';
+import {
+  isWait,
+  startGenerator,
+  type OperationGenerator,
+  type StatefulGenerator,
+} from '../../generators/generator.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { KeyOptions } from '../options.ts';
+import { registerWorkload } from '../single-key/store-workload.ts';
+import type { Workload } from '../workload.ts';
+
+/** `register` with numbers as keys. Maelstrom discards "missing" and "did not match", so a rule of its own judges those. */
+export function linKvWorkload(given?: KeyOptions): Workload {
+  // At Maelstrom's low default rate, operations on many keys would hardly ever meet.
+  const workload = registerWorkload({ keys: 2, ...given });
+  const all = linearizable(register);
+  const withoutRefusals: Checker = {
+    ...all,
+    start(options) {
+      const check = all.start(options);
+      return {
+        observe: (event) => check.observe(discardRefusal(event)),
+        isViolated: () => check.isViolated?.() ?? false,
+        finish: () => check.finish(),
+      };
+    },
+  };
+  return {
+    ...workload,
+    name: 'lin-kv',
+    generator: numberKeys(workload.generator),
+    checker: withoutRefusals,
+    rules: [{ name: 'integrity', start: (options) => all.start(options) }],
+  };
+}
+
+function discardRefusal(event: HistoryEvent): HistoryEvent {
+  return event.type === 'ok' && (event.value === null || event.value === false)
+    ? { ...event, type: 'fail' }
+    : event;
+}
+
+function numberKeys(generator: OperationGenerator): StatefulGenerator {
+  return {
+    start(setting) {
+      const source = startGenerator(generator, setting);
+      const names: string[] = [];
+      const numbers = new Map<string, number>();
+      return {
+        next(context) {
+          const next = source.next(context);
+          if (next === null || isWait(next)) return next;
+          const { key = '' } = next;
+          if (!numbers.has(key)) numbers.set(key, names.push(key) - 1);
+          return { ...next, key: String(numbers.get(key)) };
+        },
+        observe: (operation) => source.observe({ ...operation, key: names[Number(operation.key)] ?? '' }),
+      };
+    },
+  };
+}
