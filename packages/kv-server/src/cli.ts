@@ -1,29 +1,41 @@
 #!/usr/bin/env node
 import { EXIT } from './commands/exit-codes.ts';
+import { COMMANDS, type CommandName } from './config/command-list.ts';
 
-const USAGE = `Usage: seaworthy-server [run] [flags]     one node of a cluster
-       seaworthy-server up [flags]        a local cluster, each node a process
-       seaworthy-server inspect DIR       what a data directory holds, verified
-       seaworthy-server recover DIR…      a new cluster of what is left when a majority is lost for good
-       seaworthy-server restore FILE      a new cluster of a backup, or of a snapshot of etcd
-       seaworthy-server certs DIR NODE…   certificates for servers and clients
-       seaworthy-server <command> --help  the flags of a command
-`;
+type Command = (argv: readonly string[]) => number | Promise<number>;
 
 /** Each command imports only what it needs: loading all modules takes longer than the start itself. */
+const LOADERS: Record<CommandName, () => Promise<Command>> = {
+  run: async () => (await import('./commands/run/run.ts')).run,
+  up: async () => (await import('./commands/up/up.ts')).up,
+  inspect: async () => (await import('./commands/inspect.ts')).inspect,
+  recover: async () => (await import('./commands/recover/recover.ts')).recover,
+  restore: async () => (await import('./commands/restore/restore.ts')).restore,
+  certs: async () => (await import('./commands/certs/certs.ts')).certs,
+};
+
+function usage(): string {
+  const all = {
+    ...COMMANDS,
+    '<command>': { operands: '--help', summary: 'the flags of a command, and an example' },
+  };
+  const lines = Object.entries(all).map(
+    ([name, { operands, summary }]) => `seaworthy-server ${`${name} ${operands}`.padEnd(18)}${summary}`,
+  );
+  return `Usage: ${lines.join('\n       ')}\n`;
+}
+
 async function main([command = 'run', ...rest]: readonly string[]): Promise<number> {
-  if (command === 'run') return await (await import('./commands/run/run.ts')).run(rest);
-  if (command === 'up') return await (await import('./commands/up/up.ts')).up(rest);
-  if (command === 'inspect') return await (await import('./commands/inspect.ts')).inspect(rest);
-  if (command === 'recover') return await (await import('./commands/recover/recover.ts')).recover(rest);
-  if (command === 'restore') return await (await import('./commands/restore/restore.ts')).restore(rest);
-  if (command === 'certs') return (await import('./commands/certs/certs.ts')).certs(rest);
+  if (Object.hasOwn(LOADERS, command)) {
+    const perform = await LOADERS[command as CommandName]();
+    return await perform(rest);
+  }
   if (command === 'help') {
-    process.stdout.write(USAGE);
+    process.stdout.write(usage());
     return EXIT.ok;
   }
   if (command.startsWith('-')) return await main(['run', command, ...rest]);
-  process.stderr.write(`seaworthy-server: there is no command ${JSON.stringify(command)}\n${USAGE}`);
+  process.stderr.write(`seaworthy-server: there is no command ${JSON.stringify(command)}\n${usage()}`);
   return EXIT.configuration;
 }
 

@@ -5,6 +5,7 @@ import { runCli } from '../../../packages/chaos/src/cli/program.ts';
 import { commandsOf } from '../../../packages/client/src/cli/commands-in-help.test.support.ts';
 import { factsOf } from '../../../packages/kv-server/src/config/option-reader.ts';
 import { configurationSchema } from '../../../packages/kv-server/src/config/schema.ts';
+import { TOPICS } from '../../../packages/kv-server/src/config/topics.ts';
 import { USAGE } from '../../../packages/porcupine/src/cli/command.ts';
 import { code, inOrderOf, listNames, PageTables } from './page-tables.test.support.ts';
 
@@ -20,7 +21,7 @@ async function listedInHelp(command: readonly string[], pattern: RegExp): Promis
 
 it('the manual lists the commands and flags of seaworthy-chaos', async () => {
   const page = new PageTables('docs/reference/chaos.md');
-  const commands = await listedInHelp([], /(?<=^ {2})(?!help)[a-z]+/gm);
+  const commands = await listedInHelp([], /(?<=^ {2})(?!help)[a-z]+(?= )/gm);
   listNames(page.all('command'), commands);
   for (const command of commands)
     listNames(
@@ -53,11 +54,17 @@ it('the manual lists the flags of porcupine', async () => {
 
 it('the manual lists the options of the server', async () => {
   const page = new PageTables('docs/reference/configuration.md');
-  page.first('flag').rows = Object.entries(configurationSchema.shape).map(([name, schema]) => {
-    const { description, placeholder, default: fallback, defaultText } = factsOf(schema);
-    const flag = placeholder === undefined ? `--${name}` : `--${name} <${placeholder}>`;
-    // Markdown would take a placeholder for a tag, and hide it.
-    return [code(flag), defaultText?.replaceAll('<', '\\<') ?? code(String(fallback)), description];
-  });
+  for (const [topic, names] of Object.entries(TOPICS))
+    page.first('flag', topic).rows = names.map((name) => {
+      const {
+        description,
+        placeholder,
+        default: fallback,
+        defaultText,
+      } = factsOf(configurationSchema.shape[name]);
+      const flag = placeholder === undefined ? `--${name}` : `--${name} <${placeholder}>`;
+      // Markdown would take a placeholder for a tag, and hide it.
+      return [code(flag), defaultText?.replaceAll('<', '\\<') ?? code(String(fallback)), description];
+    });
   await page.expectUpToDate();
 });

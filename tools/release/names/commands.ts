@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 
 import { Command } from 'commander';
@@ -10,7 +9,8 @@ import { inspect } from '../../../packages/kv-server/dist/commands/inspect.js';
 import { recover } from '../../../packages/kv-server/dist/commands/recover/recover.js';
 import { restore } from '../../../packages/kv-server/dist/commands/restore/restore.js';
 import { upHelp } from '../../../packages/kv-server/dist/commands/up/up-options.js';
-import { configurationHelp } from '../../../packages/kv-server/dist/config/configuration.js';
+import { configurationHelp } from '../../../packages/kv-server/dist/config/configuration-help.js';
+import { COMMANDS } from '../../../packages/kv-server/dist/config/command-list.js';
 import { USAGE as PORCUPINE_HELP } from '../../../packages/porcupine/dist/cli/command.js';
 import type { Names } from './name-list.ts';
 
@@ -55,9 +55,7 @@ async function serverEntries(): Promise<Entry[]> {
       () => command(['--help']),
       (text: string) => (helps[name] = text),
     );
-  // Importing the server's main module would start a node, so its commands are read from the source.
-  const main = readFileSync(new URL('../../../packages/kv-server/src/cli.ts', import.meta.url), 'utf8');
-  return [...main.matchAll(/command === '([\w-]+)'/g)].map(([, name = '']) => {
+  return [...Object.keys(COMMANDS), 'help'].map((name) => {
     const help = helps[name];
     if (help === undefined) throw new Error(`add the help of seaworthy-server ${name} to ${import.meta.url}`);
     return [`seaworthy-server ${name}`, flagsIn(help)];

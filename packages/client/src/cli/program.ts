@@ -6,6 +6,7 @@ import { accessOf, textIn, type AccessOptions } from './access-options.ts';
 import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addCommands } from './commands/index.ts';
+import { examplesOf } from './examples.ts';
 import { checkArguments } from './input/check-arguments.ts';
 import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
@@ -137,6 +138,7 @@ function globalProgram(io: CliIo, printer: Printer): Command {
       '\nExit codes: 0 success; 1 failed; 2 invalid arguments; 3 the key or lease does not exist (get, lease),\n' +
         'or the condition does not hold (cas, txn, put --if-absent); 130 interrupted. lock: the exit code of the command.',
     )
+    .addHelpText('afterAll', ({ command }) => examplesOf(command))
     .helpCommand(true);
 }
 

@@ -40,7 +40,7 @@ describe('connection slots', () => {
       FakeConnection,
     ];
     expect([a, b, c].map((tracked) => limiter.take(tracked))).toEqual([true, true, false]);
-    limiter.leave(a);
+    limiter.release(a);
     expect(limiter.take(c)).toBe(true);
     expect(limiter.taken).toBe(2);
   });
@@ -66,7 +66,7 @@ describe('connection slots', () => {
     const leaving = new FakeConnection('leaving');
     limiter.take(new FakeConnection('silent'));
     limiter.take(leaving);
-    limiter.leaves(leaving);
+    limiter.markClosing(leaving);
     expect(limiter.taken).toBe(2);
     clock.advance(200);
     expect(limiter.take(new FakeConnection('third'))).toBe(true);

@@ -58,22 +58,32 @@ export class ConnectionLimiter {
   }
 
   /** The connection had its last answer, and should end soon. */
-  leaves(tracked: TrackedConnection): void {
+  markClosing(tracked: TrackedConnection): void {
     if (this.#silent.delete(tracked) || this.#active.delete(tracked))
       this.#leaving.set(tracked, this.#clock.monotonicNow());
   }
 
   /** Frees the slot of a closed connection. */
-  leave(tracked: TrackedConnection): void {
+  release(tracked: TrackedConnection): void {
     this.#silent.delete(tracked);
     this.#active.delete(tracked);
     this.#leaving.delete(tracked);
   }
 
+  /** @deprecated Use `markClosing`. */
+  leaves(tracked: TrackedConnection): void {
+    this.markClosing(tracked);
+  }
+
+  /** @deprecated Use `release`. */
+  leave(tracked: TrackedConnection): void {
+    this.release(tracked);
+  }
+
   #evictOne(): boolean {
     const idle = this.#longLeaving() ?? this.#longSilent() ?? this.#longIdle();
     if (idle === null) return false;
-    this.leave(idle);
+    this.release(idle);
     idle.evict();
     return true;
   }

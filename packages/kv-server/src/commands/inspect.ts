@@ -2,12 +2,18 @@ import { describeInspection, inspectStorage, StorageError } from '@seaworthy/sto
 
 import { otherProgramIn } from '../server/directory-kind.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
+import { helpOf } from './help.ts';
 
-const USAGE = `Usage: seaworthy-server inspect <data directory> [--json]
+const OPTIONS = {
+  json: { type: 'boolean', description: 'Print the result as JSON' },
+} as const;
 
-Prints a node's identity, log and snapshots, and verifies their checksums.
-Changes nothing. If the node is running, a write in progress may look torn.
-`;
+const USAGE = helpOf(
+  'inspect',
+  `Prints a node's identity, log and snapshots, and verifies their checksums.
+Changes nothing. If the node is running, a write in progress may look torn.`,
+  OPTIONS,
+);
 
 /** `seaworthy-server inspect`: resolves with 0 for a sound directory, 65 for one with problems. */
 export async function inspect(argv: readonly string[]): Promise<number> {
@@ -16,7 +22,7 @@ export async function inspect(argv: readonly string[]): Promise<number> {
     return EXIT.ok;
   }
   const directories = argv.filter((word) => !word.startsWith('--'));
-  const strange = argv.find((word) => word.startsWith('--') && word !== '--json');
+  const strange = argv.find((word) => word.startsWith('--') && !Object.hasOwn(OPTIONS, word.slice(2)));
   const [directory] = directories;
   if (strange !== undefined || directory === undefined || directories.length > 1) {
     const what = strange === undefined ? 'expected one directory' : `unknown flag ${strange}`;

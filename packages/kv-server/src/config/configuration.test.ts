@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { configurationHelp, readConfiguration, type Configuration } from './configuration.ts';
+import { COMMANDS } from './command-list.ts';
+import { configurationHelp } from './configuration-help.ts';
+import { readConfiguration, type Configuration } from './configuration.ts';
 import { configurationSchema } from './schema.ts';
 
 interface Given {
@@ -396,9 +398,14 @@ describe('readConfiguration', () => {
 });
 
 describe('configurationHelp', () => {
-  it('lists every option', () => {
+  it('has an example that is valid', () => {
+    expect(mistakes({ argv: COMMANDS.run.example.split(' ') })).toEqual([]);
+  });
+
+  it('lists every option once', () => {
     const help = configurationHelp();
-    for (const name of Object.keys(configurationSchema.shape)) expect(help).toContain(`--${name}`);
+    for (const name of Object.keys(configurationSchema.shape))
+      expect(help.split(`\n  --${name} `), name).toHaveLength(2);
     expect(help).toContain('--config <file>');
     expect(help).toContain('(default: 127.0.0.1:7400)');
   });

@@ -39,7 +39,7 @@ import { defaultSizes, frameBytesFor } from './request-sizes.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 import { urlWarnings } from './url-warnings.ts';
 
-const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
+export const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
 /** Variables of the command-line client and the chaos runner, which may be set where a server runs. */
 const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
   'SEAWORTHY_ENDPOINTS',
@@ -118,7 +118,7 @@ export type ConfigurationResult =
 
 const { shape } = configurationSchema;
 /** The file itself can be named by a flag or the environment, but not within a file. */
-const fileShape = {
+export const fileShape = {
   config: described(path(), {
     description: 'JSON file with options',
     placeholder: 'file',
@@ -423,21 +423,4 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
 
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
-}
-
-/** The help of `seaworthy-server run`. */
-export function configurationHelp(): string {
-  const command = commandFor('seaworthy-server run', 'Runs one node of a cluster.', {
-    ...fileShape,
-    'print-config': described(path(), {
-      description: 'Print all options with their values and sources, then exit',
-    }),
-    version: described(path(), { description: 'Print the version and exit' }),
-    help: described(path(), { description: 'Print this help and exit' }),
-  });
-  return `${command.helpInformation()}
-Other commands: up (start a local cluster), inspect, recover; see seaworthy-server help.
-
-Flags override environment variables (${ENVIRONMENT_PREFIX}NODE_ID for --node-id), which override the file.
-`;
 }

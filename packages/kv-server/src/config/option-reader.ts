@@ -59,6 +59,12 @@ export function commandFor(name: string, summary: string, shape: Shape): Command
     .helpOption(false)
     .allowUnknownOption()
     .allowExcessArguments();
+  command.configureHelp({ optionTerm: ({ flags }) => flags.replace('[', '<').replace(']', '>') });
+  addOptions(command, shape);
+  return command;
+}
+
+export function addOptions(command: Command, shape: Shape): void {
   for (const [option, schema] of Object.entries(shape)) {
     const { description, placeholder, default: fallback, defaultText } = factsOf(schema);
     const shown =
@@ -69,8 +75,6 @@ export function commandFor(name: string, summary: string, shape: Shape): Command
       new Option(flags, shown === undefined ? description : `${description} (default: ${shown})`),
     );
   }
-  command.configureHelp({ optionTerm: ({ flags }) => flags.replace('[', '<').replace(']', '>') });
-  return command;
 }
 
 /** Reads flags. Unknown flags and positional arguments are mistakes. */

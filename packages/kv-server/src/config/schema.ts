@@ -70,7 +70,7 @@ export const configurationSchema = z.strictObject({
   }),
   'shutdown-wait-ms': described(wholeNumber(0, 86_400_000), {
     description:
-      'Maximum further time for which a stopping node stays while the majority needs it, or until it has left the members if it was scaled away',
+      'Maximum time after --shutdown-delay-ms for which a stopping node waits until the others have a majority without it or, after scaling down, until it is no member',
     placeholder: 'ms',
     defaultText: '`0`; with --stateful-set, `15000`',
   }),
@@ -277,7 +277,7 @@ export const configurationSchema = z.strictObject({
   }),
   'max-transaction-keys': described(wholeNumber(10_000, 10_000_000), {
     description:
-      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Multiples of the default raise related limits. Replicated',
+      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Twice the default also doubles the related limits. Replicated',
     placeholder: 'n',
     default: DEFAULT_SETTINGS.maxTransactionKeys,
   }),
@@ -303,7 +303,8 @@ export const configurationSchema = z.strictObject({
     defaultText: '64 MiB, at most 1/16 of the memory',
   }),
   'max-queue-delay-ms': described(wholeNumber(0, 60_000), {
-    description: 'Bulk work gives way while it delays light clients by more than this; 0 turns that off',
+    description:
+      'The busiest clients are slowed down while they delay the requests of others by more than this; 0 turns that off',
     placeholder: 'ms',
     default: DEFAULT_QUEUE_DELAY_MS,
   }),

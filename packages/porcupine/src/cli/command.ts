@@ -11,42 +11,106 @@ import type { ModelFlags, TransactionCheck } from '../transaction-command/choose
 
 const MODELS = MODEL_NAMES.join(', ');
 
+/** For the parser and the help. */
+const OPTIONS = {
+  model: {
+    type: 'string',
+    placeholder: 'NAME',
+    description: `${MODELS}, or the path of a module whose default export is a model (./mine.mjs)`,
+  },
+  isolation: {
+    type: 'string',
+    placeholder: 'LEVEL',
+    description:
+      'with list-append and rw-register: read-uncommitted, read-committed, read-atomic, causal, snapshot-isolation, repeatable-read, serializable, strict-serializable (default), or one of them after strong-session- or strong-',
+  },
+  'commit-order': {
+    type: 'string',
+    placeholder: 'FIELD',
+    description:
+      "with list-append and rw-register: the field of ok events that holds the database's commit order, such as a revision",
+  },
+  total: {
+    type: 'string',
+    placeholder: 'NUMBER',
+    description: 'with bank: the sum of all balances (default: that of the first read)',
+  },
+  'negative-balances': { type: 'boolean', description: 'with bank: a balance may be below 0' },
+  format: {
+    type: 'string',
+    placeholder: 'NAME',
+    description: `${HISTORY_FORMATS.join(', ')} (default: detected)`,
+  },
+  encoding: {
+    type: 'string',
+    placeholder: 'NAME',
+    description: 'utf-8, utf-16le, latin1, ... (default: detected)',
+  },
+  initial: {
+    type: 'string',
+    placeholder: 'VALUE',
+    description: 'initial value of registers and keys (default: none); "0" in quotes is a string',
+  },
+  nil: {
+    type: 'string',
+    placeholder: 'MEANING',
+    description: 'meaning of a read of nil or null: absent (default), or unknown as in Knossos',
+  },
+  order: {
+    type: 'string',
+    placeholder: 'WAY',
+    description: 'order of events if line order and time differ: lines or time',
+  },
+  html: {
+    type: 'string',
+    placeholder: 'FILE',
+    description: 'write a visualization of the history and the result',
+  },
+  json: { type: 'boolean', description: 'print the result as JSON' },
+  orders: {
+    type: 'boolean',
+    description: 'with --json: include the complete linearizations instead of their lengths',
+  },
+  workers: {
+    type: 'string',
+    placeholder: 'NUMBER',
+    description: 'check partitions in parallel with this many threads (default 1)',
+  },
+  'time-limit': {
+    type: 'string',
+    placeholder: 'SECONDS',
+    description: 'stop with "unknown" after this time',
+  },
+  'memory-limit': {
+    type: 'string',
+    placeholder: 'MB',
+    description:
+      'stop with "unknown" above this memory (default 512, more for histories with over two million operations)',
+  },
+  version: { type: 'boolean', description: 'print the version' },
+  help: { type: 'boolean', short: 'h', description: 'print this help' },
+} as const;
+
+function describeOption([name, option]: [string, { placeholder?: string; description: string }]): string {
+  const term = `  --${name} ${option.placeholder ?? ''}`.padEnd(25);
+  return term + option.description.replace(/(?=.{76})(.{1,75}) /g, `$1\n${' '.repeat(term.length)}`);
+}
+
 export const USAGE = `Usage: porcupine check FILE --model NAME [options]
 
 Checks whether a history is linearizable, or whether its transactions keep an isolation level.
 FILE can be - for standard input.
 
 Options:
-  --model NAME           kv, register, cas-register, counter, set, queue, stack, mutex, list-append,
-                         or the path of a module whose default export is a model (./mine.mjs);
-                         for transactions: list-append, rw-register, bank, long-fork
-  --isolation LEVEL      with list-append and rw-register: read-uncommitted, read-committed, read-atomic,
-                         causal, snapshot-isolation, repeatable-read, serializable, strict-serializable
-                         (default), or one of them after strong-session- or strong-
-  --commit-order FIELD   with list-append and rw-register: the field of ok events that holds the
-                         database's commit order, such as a revision
-  --total NUMBER         with bank: the sum of all balances (default: that of the first read)
-  --negative-balances    with bank: a balance may be below 0
-  --format NAME          ${HISTORY_FORMATS.join(', ')}
-                         (default: detected)
-  --encoding NAME        utf-8, utf-16le, latin1, ... (default: detected)
-  --initial VALUE        initial value of registers and keys (default: none); "0" in quotes is a string
-  --nil MEANING          meaning of a read of nil or null: absent (default), or unknown as in Knossos
-  --order WAY            order of events if line order and time differ: lines or time
-  --html FILE            write a visualization of the history and the result
-  --json                 print the result as JSON
-  --orders               with --json: include the complete linearizations instead of their lengths
-  --workers NUMBER       check partitions in parallel with this many threads (default 1)
-  --time-limit SECONDS   stop with "unknown" after this time
-  --memory-limit MB      stop with "unknown" above this memory (default 512,
-                         more for histories with over two million operations)
-  --version              print the version
-  --help                 print this help
+${Object.entries(OPTIONS).map(describeOption).join('\n')}
 
 Ctrl-C stops a search and prints what is known so far; a second Ctrl-C exits immediately.
 A check of transactions does not search: it needs no limits, and Ctrl-C ends it at once.
 
 Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid arguments or history, 255 crash
+
+Example:
+  porcupine check history.jsonl --model kv --html history.html
 `;
 
 /** What `porcupine check` is asked to do. */
@@ -125,26 +189,7 @@ function parse(args: readonly string[]) {
     return parseArgs({
       args: [...args],
       allowPositionals: true,
-      options: {
-        model: { type: 'string' },
-        isolation: { type: 'string' },
-        'commit-order': { type: 'string' },
-        total: { type: 'string' },
-        'negative-balances': { type: 'boolean' },
-        format: { type: 'string' },
-        encoding: { type: 'string' },
-        initial: { type: 'string' },
-        nil: { type: 'string' },
-        order: { type: 'string' },
-        html: { type: 'string' },
-        json: { type: 'boolean' },
-        orders: { type: 'boolean' },
-        workers: { type: 'string' },
-        'time-limit': { type: 'string' },
-        'memory-limit': { type: 'string' },
-        version: { type: 'boolean' },
-        help: { type: 'boolean', short: 'h' },
-      },
+      options: OPTIONS,
     });
   } catch (error) {
     throw new UsageError((error as Error).message, { cause: error });

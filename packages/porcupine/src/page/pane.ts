@@ -129,7 +129,7 @@ export abstract class Pane<T> {
   protected abstract drawPicture(): void;
   protected abstract drawOverlay(): void;
   protected abstract describe(target: T): Description;
-  /** What a target is the same as another by. */
+  /** Returns the key by which targets are compared. */
   protected abstract identify(target: T): unknown;
   /** Where the card of a pinned thing goes when the picture moves. */
   protected abstract follow(shown: Shown<T>): Point;

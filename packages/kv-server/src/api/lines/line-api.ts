@@ -103,7 +103,7 @@ export class LineApi {
     this.#open.set(socket, connection);
     socket.once('close', () => {
       this.#open.delete(socket);
-      limiter.leave(connection);
+      limiter.release(connection);
     });
     if (limiter.take(connection)) return void connection.serve();
     this.turnedAway++;

@@ -56,7 +56,7 @@ export class Acceptor {
     socket.once('close', () => {
       this.#open.delete(tracked);
       if (!tracked.isUpgraded) this.#closedAt = this.#clock.monotonicNow();
-      this.limiter.leave(tracked);
+      this.limiter.release(tracked);
     });
     serve();
   }
@@ -92,7 +92,7 @@ export class Acceptor {
     if (tracked === undefined) return;
     tracked.onRequest(response);
     response.once('close', () => {
-      if (!response.shouldKeepAlive) this.limiter.leaves(tracked);
+      if (!response.shouldKeepAlive) this.limiter.markClosing(tracked);
     });
   }
 

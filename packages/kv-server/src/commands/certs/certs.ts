@@ -8,20 +8,36 @@ import { systemClock } from '@seaworthy/core';
 
 import { EXIT } from '../exit-codes.ts';
 import { createAuthority, createCertificate, type Issued, type Subject } from './certificate.ts';
+import { helpOf } from '../help.ts';
 
-const USAGE = `Usage: seaworthy-server certs DIR [NODE[=HOST,…]]… [--client USER]… [--days N]
+const AUTHORITY_DAYS = 3650;
 
-Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
-A node's certificate is valid for its name, localhost and every HOST, which may be an address or begin with "*.".
+const OPTIONS = {
+  client: {
+    type: 'string',
+    multiple: true,
+    placeholder: 'user',
+    description: 'Common name of a client certificate; may be repeated',
+  },
+  days: {
+    type: 'string',
+    default: '398',
+    placeholder: 'n',
+    description: `Days until the certificates expire; the authority lasts ${AUTHORITY_DAYS}`,
+  },
+} as const;
+
+const USAGE = helpOf(
+  'certs',
+  `Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
+A node is given as NAME or NAME=HOST,HOST. Its certificate is valid for its name, localhost and every HOST,
+which may be an address or begin with "*.".
 The authority that signs them is DIR/ca.crt with its key, and is created by the first call. Further calls add certificates or
-renew them; running servers reload them automatically.
-
-  --client USER   common name of a client certificate
-  --days N        days until the certificates expire (default: 398; the authority: 3650)
-`;
+renew them; running servers reload them automatically.`,
+  OPTIONS,
+);
 
 const DAY_MS = 86_400_000;
-const AUTHORITY_DAYS = 3650;
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i;
 const HOST = /^(?:\*\.)?[a-z0-9_](?:[a-z0-9._-]{0,251}[a-z0-9])?$/i;
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
@@ -66,13 +82,9 @@ export function certs(argv: readonly string[]): number {
 }
 
 function readArguments(argv: readonly string[]): CertsOptions {
-  const options = {
-    client: { type: 'string', multiple: true },
-    days: { type: 'string', default: '398' },
-  } as const;
   let given;
   try {
-    given = parseArgs({ args: [...argv], options, allowPositionals: true });
+    given = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
   } catch (error) {
     throw new Mistake((error as Error).message);
   }

@@ -9,22 +9,30 @@ import { requestRecovery } from './deferred-recovery.ts';
 import { describeReport } from './describe.ts';
 import { lastWrittenAt } from './last-written.ts';
 import { inspectSurvivors, recoverBest } from './recover-best.ts';
+import { helpOf } from '../help.ts';
 
-const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--at-next-start] [--json]
+const OPTIONS = {
+  yes: { type: 'boolean', description: 'Create the new cluster' },
+  'disable-access': {
+    type: 'boolean',
+    description:
+      'Turn access control off in the new cluster, for when no root can log in; users, roles and tokens stay',
+  },
+  'at-next-start': {
+    type: 'boolean',
+    description:
+      'With --yes and one directory, whose server may be running: recover when that server starts again',
+  },
+  json: { type: 'boolean', description: 'Print the result as JSON' },
+} as const;
 
-Recovers a cluster that has lost most of its voters for good. Shows the contents of the remaining data directories and which one
-is the most complete. With --yes it creates a new cluster from that one, with a single voter; otherwise it changes nothing.
-
-  --disable-access  the new cluster has access control off, for when no root can log in; users, roles and tokens stay
-  --at-next-start   with --yes and one directory, whose server may be running: it recovers when it starts again
-`;
-const FLAGS: ReadonlySet<string> = new Set([
-  '--yes',
-  '--disable-access',
-  '--at-next-start',
-  '--json',
-  '--help',
-]);
+const USAGE = helpOf(
+  'recover',
+  `Recovers a cluster that has lost most of its voters for good. Shows the contents of the remaining data directories and which one
+is the most complete. With --yes it creates a new cluster from that one, with a single voter; otherwise it changes nothing.`,
+  OPTIONS,
+);
+const FLAGS: ReadonlySet<string> = new Set(Object.keys(OPTIONS).map((name) => `--${name}`));
 
 /** `seaworthy-server recover`: resolves with an exit code. */
 export async function recover(argv: readonly string[]): Promise<number> {

@@ -16,41 +16,70 @@ import {
 } from './restore-node.ts';
 import type { Source, SourceOptions } from './source.ts';
 import { explainUnreadable } from './unreadable-file.ts';
-
-const USAGE = `Usage: seaworthy-server restore FILE --node-id ID [--data-dir DIR] [flags]
-
-Makes a new cluster of a backup, or of a snapshot of etcd 3.4 to 3.6: DIR becomes the data directory of its first node.
-Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
-from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
-after etcd's snapshot, their watches and leases go on.
-
-  --node-id ID        name of the first node
-  --data-dir DIR      its new data directory (default: ./data/<node-id>)
-  --cluster MEMBERS   the list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)
-  --cluster-id NAME   name of the new cluster (default: seaworthy)
-  --key-file FILE     the secret with which the backup was encrypted
-  --skip-revisions N  minimum gap between the backup's revisions and new ones. Give 100000000000000 if the store
-                      has had revisions of 16 digits since the backup
-  --drop-access       without the users of the backup, and with access control off
-  --verify            check the whole backup, and write nothing
-
-For etcd's snapshot:
-  --skip-hash-check   accept a copy of member/snap/db, which has no SHA-256 at its end
-  --end-leases        leases cannot be renewed; use it if locks may have changed hands since the snapshot
-`;
+import { helpOf } from '../help.ts';
 
 const OPTIONS = {
-  'node-id': { type: 'string' },
-  'data-dir': { type: 'string' },
-  cluster: { type: 'string' },
-  'cluster-id': { type: 'string', default: 'seaworthy' },
-  'key-file': { type: 'string' },
-  'skip-revisions': { type: 'string', default: '0' },
-  'drop-access': { type: 'boolean', default: false },
-  'skip-hash-check': { type: 'boolean', default: false },
-  'end-leases': { type: 'boolean', default: false },
-  verify: { type: 'boolean', default: false },
+  'node-id': {
+    type: 'string',
+    placeholder: 'id',
+    description: 'Name of the first node; required unless --verify is given',
+  },
+  'data-dir': {
+    type: 'string',
+    placeholder: 'path',
+    description: 'Its new data directory (default: ./data/<node-id>)',
+  },
+  cluster: {
+    type: 'string',
+    placeholder: 'members',
+    description:
+      'The list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)',
+  },
+  'cluster-id': {
+    type: 'string',
+    default: 'seaworthy',
+    placeholder: 'id',
+    description: 'Name of the new cluster',
+  },
+  'key-file': {
+    type: 'string',
+    placeholder: 'path',
+    description: 'File with the secret with which the backup was encrypted',
+  },
+  'skip-revisions': {
+    type: 'string',
+    default: '0',
+    placeholder: 'n',
+    description:
+      "Minimum gap between the backup's revisions and new ones. Give 100000000000000 if the store has had revisions of 16 digits since the backup",
+  },
+  'drop-access': {
+    type: 'boolean',
+    default: false,
+    description: 'Leave out the users of the backup, and turn access control off',
+  },
+  verify: { type: 'boolean', default: false, description: 'Check the whole backup, and write nothing' },
+  'skip-hash-check': {
+    type: 'boolean',
+    default: false,
+    description: "Accept a copy of etcd's member/snap/db, which has no SHA-256 at its end",
+  },
+  'end-leases': {
+    type: 'boolean',
+    default: false,
+    description:
+      "The leases of etcd's snapshot cannot be renewed; use it if locks may have changed hands since",
+  },
 } as const;
+
+const USAGE = helpOf(
+  'restore',
+  `Makes a new cluster of a backup, or of a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
+Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
+from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
+after etcd's snapshot, their watches and leases go on.`,
+  OPTIONS,
+);
 
 interface RestoreOptions extends SourceOptions {
   /** Null: the file is only verified. */

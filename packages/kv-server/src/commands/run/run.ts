@@ -15,7 +15,8 @@ import {
 } from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
-import { configurationHelp, readConfiguration, type Configuration } from '../../config/configuration.ts';
+import { configurationHelp } from '../../config/configuration-help.ts';
+import { readConfiguration, type Configuration } from '../../config/configuration.ts';
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';

@@ -10,6 +10,7 @@ import {
 } from '../../config/option-reader.ts';
 import { origins, path, truth, wholeNumber } from '../../config/option-types.ts';
 import { MAX_NODES, PEER_PORT_OFFSET } from './topology.ts';
+import { exampleOf } from '../../config/command-list.ts';
 
 const upSchema = z.strictObject({
   nodes: described(wholeNumber(1, MAX_NODES), {
@@ -61,7 +62,7 @@ const SUMMARY =
 
 export function upHelp(): string {
   const help = described(path(), { description: 'Print this help and exit' });
-  return commandFor(NAME, SUMMARY, { ...upSchema.shape, help }).helpInformation();
+  return commandFor(NAME, SUMMARY, { ...upSchema.shape, help }).helpInformation() + exampleOf('up');
 }
 
 export function readUpOptions(

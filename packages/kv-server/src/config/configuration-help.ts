@@ -1,0 +1,28 @@
+import { COMMANDS, exampleOf } from './command-list.ts';
+import { ENVIRONMENT_PREFIX, fileShape } from './configuration.ts';
+import { addOptions, commandFor, described } from './option-reader.ts';
+import { path } from './option-types.ts';
+import { TOPICS } from './topics.ts';
+
+/** The help of `seaworthy-server run`. */
+export function configurationHelp(): string {
+  const command = commandFor('seaworthy-server run', 'Runs one node of a cluster.', {});
+  for (const [topic, names] of Object.entries(TOPICS))
+    addOptions(
+      command.optionsGroup(`${topic}:`),
+      Object.fromEntries(names.map((name) => [name, fileShape[name]])),
+    );
+  addOptions(command.optionsGroup('Configuration and help:'), {
+    config: fileShape.config,
+    'print-config': described(path(), {
+      description: 'Print all options with their values and sources, then exit',
+    }),
+    version: described(path(), { description: 'Print the version and exit' }),
+    help: described(path(), { description: 'Print this help and exit' }),
+  });
+  const others = Object.keys(COMMANDS).filter((name) => name !== 'run');
+  return `${command.helpInformation()}
+Flags override environment variables (${ENVIRONMENT_PREFIX}NODE_ID for --node-id), which override the file.
+Other commands: ${others.join(', ')}; see seaworthy-server help.
+${exampleOf('run')}`;
+}
