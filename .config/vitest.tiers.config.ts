@@ -35,6 +35,7 @@ const SLOW = [
   'packages/kv-server/src/e2e/growing.cluster.test.ts',
   'packages/kv-server/src/e2e/stateful-set.cluster.test.ts',
   'tools/docs/manual-replicas.cluster.test.ts',
+  'tools/docs/site/site.browser.test.ts',
   'tools/platforms/platforms.browser.test.ts',
   'tools/release/all-in-one.package.test.ts',
   'tools/release/module-formats.package.test.ts',

@@ -6,6 +6,7 @@ import { defineConfig, type MarkdownRenderer } from 'vitepress';
 
 import { fileAddress, repositoryAddress } from '../../../release/address/repository-address.ts';
 import { linkOnSite, slugOf } from '../links.ts';
+import { SEARCH } from '../search.ts';
 import { sidebarOf } from '../sidebar.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -42,8 +43,7 @@ export default defineConfig({
   ignoreDeadLinks: 'localhostLinks',
   head: [
     ['link', { rel: 'icon', href: 'data:,' }],
-    // A flag that wraps at its hyphens cannot be read. The table scrolls instead.
-    ['style', {}, '.vp-doc td:first-child code { white-space: nowrap }'],
+    ['style', {}, readFileSync(join(ROOT, 'tools', 'docs', 'site', 'layout.css'), 'utf8')],
   ],
   markdown: { anchor: { slugify: slugOf }, attrs: { disable: true }, config: asOnGitHub },
   // The build puts the API reference and the report there.
@@ -56,7 +56,7 @@ export default defineConfig({
     ],
     sidebar: sidebarOf(readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8')),
     outline: [2, 3],
-    search: { provider: 'local', options: { detailedView: true } },
+    search: { provider: 'local', options: { detailedView: true, miniSearch: SEARCH } },
     socialLinks: REPOSITORY === null ? [] : [{ icon: 'github', link: REPOSITORY }],
   },
 });
