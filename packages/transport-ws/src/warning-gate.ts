@@ -9,8 +9,8 @@ const REPEAT_AFTER_MS = 60_000;
 const MAX_REMEMBERED = 64;
 
 /**
- * Keeps strangers from filling the log: lets so many warnings through per second, each text once per minute, and counts
- * the rest.
+ * Rate-limits warnings, so that rejected peers cannot flood the log. It lets a few through per second, each text once per
+ * minute, and counts the rest.
  */
 export class WarningGate {
   readonly #clock: Clock;

@@ -17,7 +17,7 @@ import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { checkCommand } from './check-command.ts';
 import { CHECK_MODELS, CONSISTENCIES, DELIVERIES } from './check/models.ts';
-import type { CheckCommandOptions } from './check/options.ts';
+import { DEFAULT_TIME_LIMIT_MS, type CheckCommandOptions } from './check/options.ts';
 import type { FeaturesFlags } from './features-command.ts';
 import { findPath, startFolder } from './files.ts';
 import type { HostileFlags } from './hostile-command.ts';
@@ -34,6 +34,24 @@ export interface CliIo {
 
 const EXIT_HELP = `
 Exit codes: 0 valid, 1 invalid, 2 unknown or interrupted, 254 invalid arguments or input, 255 crash.`;
+
+/** A test demands one for each command, and has the parser read it. */
+const EXAMPLES = [
+  'run chaos/test.mjs --nemesis partition,kill --time-limit 2m',
+  'test -w broadcast --bin ./broadcast.py --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
+  'init chaos',
+  'features --seed 7',
+  'hostile --time-limit 40s',
+  'check history.edn --model list-append --isolation serializable',
+  'analyze store/latest --test chaos/test.mjs',
+  'live --nodes 3',
+  'serve --port 8080',
+];
+
+function exampleOf(command: Command): string {
+  const name = command.parent === null ? 'run' : command.name();
+  return `\nExample:\n  seaworthy-chaos ${EXAMPLES.find((line) => line.startsWith(`${name} `))}`;
+}
 
 /** Runs a command line; returns the exit code. */
 export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
@@ -81,7 +99,8 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
       writeErr: (text) => printError(text.trimEnd()),
     })
     .showHelpAfterError('(see --help)')
-    .addHelpText('after', EXIT_HELP);
+    .addHelpText('after', EXIT_HELP)
+    .addHelpText('afterAll', ({ command }) => exampleOf(command));
   addRun(program).action(async (file: string | undefined, flags: Record<string, unknown>) => {
     exit(await runIn(file, flags, { output, printError }));
   });
@@ -145,7 +164,11 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     )
     .option('--html <file>', 'write a visualization of the history and the result')
     .option('--json', 'print the result as JSON', false)
-    .option('--time-limit <duration>', 'stop the search after this time (default: 2m)', toMs)
+    .option(
+      '--time-limit <duration>',
+      `stop the search after this time (default: ${DEFAULT_TIME_LIMIT_MS / 60_000}m)`,
+      toMs,
+    )
     .action(async (file: string, { timeLimit, ...flags }: CheckFlags) => {
       exit(await checkUntilInterrupted(file, { ...flags, timeLimitMs: timeLimit, print }, printError));
     });

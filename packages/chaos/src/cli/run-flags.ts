@@ -5,6 +5,7 @@ import { RULES } from '../runner/history/run-notes.ts';
 import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
 import { WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
 import { API_NAMES, SYSTEM_NAMES } from './options.ts';
+import { DEFAULTS } from '../util/defaults.ts';
 
 /** Adds the command `run` with its flags, whose values `readSettings` and `readSimSettings` validate. */
 export function addRun(program: Command): Command {
@@ -21,7 +22,7 @@ export function addRun(program: Command): Command {
     .option('--variant <name>', 'a test that the test file or example system exports by name')
     .option(
       '--nodes <nodes>',
-      'number of nodes, or their names, also by role: db=3,app=web (default: 3; of Seaworthy: 5)',
+      `number of nodes, or their names, also by role: db=3,app=web (default: ${DEFAULTS.nodes}; of Seaworthy: ${DEFAULTS.seaworthy.nodes})`,
     )
     .option('--client-roles <roles>', 'roles whose nodes clients connect to')
     .option('--fault-roles <roles>', 'roles whose nodes faults aim at (default: all)')
@@ -45,7 +46,7 @@ export function addRun(program: Command): Command {
     .optionsGroup('Workload:')
     .option(
       '--workload <name>',
-      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to 30m also txn, watch, lease, lock and list-append)`,
+      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to ${DEFAULTS.seaworthy.orderedKeysSeconds / 60}m also txn, watch, lease, lock and list-append)`,
     )
     .option(
       '--consistency <name>',
@@ -57,8 +58,14 @@ export function addRun(program: Command): Command {
     )
     .option('--client <program>', 'client in any language, which answers lines of JSON')
     .option('--client-service <service>', 'with --compose: service in which the client program runs')
-    .option('--concurrency <number>', 'number of client processes (default: three per node)')
-    .option('--rate <number>', 'operations per second, in total (default: 100; of Seaworthy: 200)')
+    .option(
+      '--concurrency <number>',
+      `number of client processes (default: ${DEFAULTS.clientsPerNode} per node)`,
+    )
+    .option(
+      '--rate <number>',
+      `operations per second, in total (default: ${DEFAULTS.rate}; of Seaworthy: ${DEFAULTS.seaworthy.rate})`,
+    )
     .option('--keys <number>', 'number of keys in use at a time')
     .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')
 
@@ -71,9 +78,18 @@ export function addRun(program: Command): Command {
       '--time-limit <duration>',
       'duration of the faults, such as 60, 2m or 6h (default: until the goals of the run are met)',
     )
-    .option('--interval <duration>', 'about how long a fault, and the gap after it, lasts (default: 3)')
-    .option('--overlap <number>', "most faults at once (default: 1; of Seaworthy's default faults: 2)")
-    .option('--disk-size <MiB>', "size of a node's disk under disk faults (default: 4096)");
+    .option(
+      '--interval <duration>',
+      `about how long a fault, and the gap after it, lasts (default: ${DEFAULTS.intervalMs / 1000})`,
+    )
+    .option(
+      '--overlap <number>',
+      `most faults at once (default: 1; of Seaworthy's default faults: ${DEFAULTS.seaworthy.overlap})`,
+    )
+    .option(
+      '--disk-size <MiB>',
+      `size of a node's disk under disk faults (default: ${DEFAULTS.diskMegabytes})`,
+    );
   return addSeriesFlags(command)
     .optionsGroup('Only for Seaworthy:')
     .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
@@ -88,9 +104,9 @@ export function addRun(program: Command): Command {
     .option('--from <file>', 'with --operators: server program of an older release to begin with')
 
     .optionsGroup('Only for --env sim:')
-    .option('--seeds <range>', 'seeds, such as 7 or 1..1000 (default: 1..100)')
+    .option('--seeds <range>', `seeds, such as 7 or 1..1000 (default: 1..${DEFAULTS.sim.seeds})`)
     .option('--steer <number>', 'of every so many seeds, run the most promising one (default: 1)')
-    .option('--duration <duration>', 'virtual time of each run (default: 60s)')
+    .option('--duration <duration>', `virtual time of each run (default: ${DEFAULTS.sim.durationMs / 1000}s)`)
     .option('--workers <number>', 'number of parallel runs (default: one per core)')
     .option('--json', 'print the results as JSON')
     .option('--trace <file>', 'write the trace of a single run to a file, or - for standard output');
@@ -111,7 +127,10 @@ export function addSeriesFlags(command: Command): Command {
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
     .option('--shrink', 'after an invalid run, find the fewest faults that still show a violation')
-    .option('--shrink-runs <number>', 'most runs for shrinking (default: 40; in sim: 200)')
+    .option(
+      '--shrink-runs <number>',
+      `most runs for shrinking (default: ${DEFAULTS.shrinkRuns}; in sim: ${DEFAULTS.sim.shrinkRuns})`,
+    )
     .option('--junit <file>', 'write the results as JUnit XML')
     .option('--markdown <file>', 'write a summary in Markdown')
     .option(

@@ -33,11 +33,12 @@ import {
 import { faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { commandOfClient, sshOf } from './test-of-settings.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';
+import { DEFAULTS } from '../util/defaults.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 120;
 /** A longer run has only `kv` by default: the check of ordered keys needs their whole history in memory. */
-const ORDERED_KEYS_LIMIT = 1800;
+const ORDERED_KEYS_LIMIT = DEFAULTS.seaworthy.orderedKeysSeconds;
 /** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
 const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
 /** With `--operators`, a request that is retried for this long must succeed. */
@@ -45,9 +46,14 @@ const OPERATION_TIMEOUT_MS = 60_000;
 
 /** One run of a built-in system: Seaworthy, or the naive store that speaks its HTTP API. Throws `bad_arguments`. */
 export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: FaultPlan): Experiment {
-  const { env = 'auto', timeLimit = TIME_LIMIT, rate = 200, system: name = 'seaworthy' } = settings;
+  const {
+    env = 'auto',
+    timeLimit = TIME_LIMIT,
+    rate = DEFAULTS.seaworthy.rate,
+    system: name = 'seaworthy',
+  } = settings;
   const ssh = sshOf({}, settings);
-  const { nodes: count = plan?.nodes.length ?? ssh?.hosts.length ?? 5 } = settings;
+  const { nodes: count = plan?.nodes.length ?? ssh?.hosts.length ?? DEFAULTS.seaworthy.nodes } = settings;
   if (typeof count !== 'number')
     throw new ChaosError(
       'bad_arguments',
@@ -85,7 +91,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
     seed,
     timeLimitSeconds: timeLimit,
     isOpenEnded: settings.timeLimit === undefined && operators === null,
-    concurrency: settings.concurrency ?? 3 * count,
+    concurrency: settings.concurrency ?? DEFAULTS.clientsPerNode * count,
     ratePerSecond: rate,
     ...definedOf({ keys, minOperations, waive }),
   };

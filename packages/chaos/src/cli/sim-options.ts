@@ -5,11 +5,12 @@ import { runName, whole } from '../runner/run/settings.ts';
 import { parseSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { flagOf, SIM_FLAGS } from './options.ts';
+import { DEFAULTS } from '../util/defaults.ts';
 
 /** Flags of `run` that the simulation shares with other environments. */
 const SHARED = ['env', 'nodes', 'seed', 'store', 'name', 'plan', 'shrinkRuns'] as const;
 
-const DEFAULT_SEEDS: SeedRange = { first: 1, last: 100 };
+const DEFAULT_SEEDS: SeedRange = { first: 1, last: DEFAULTS.sim.seeds };
 
 /** Turns a parser that throws {@link ChaosError} into a schema. */
 function read<Value>(parse: (text: string) => Value): z.ZodType<Value, unknown> {

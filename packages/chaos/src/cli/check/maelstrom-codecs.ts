@@ -29,7 +29,7 @@ const READINGS: Readonly<Record<string, Readonly<Record<string, Reading>>>> = {
   },
   kafka: {
     send: {
-      input: (value) => ({ key: String(stepOf(value)[1] as string), value: stepOf(value)[2] ?? null }),
+      input: (value) => ({ key: `${stepOf(value)[1] as string | number}`, value: stepOf(value)[2] ?? null }),
       output: (value) => readOffset((stepOf(value)[2] as readonly Json[] | undefined)?.[0]),
     },
     poll: { output: (value) => (stepOf(value).length > 1 ? readRecords(stepOf(value)[1] ?? null) : null) },

@@ -23,12 +23,12 @@ export type Hold = (context: FaultContext, effects: readonly Effect[]) => Promis
 /**
  * Makes faults last long enough for a failover. A fault that has taken the leader away is held until another node leads
  * or, in a system without `status`, until another node takes writes. Each kind is held until that was seen once, and
- * none any more after a hold was in vain.
+ * if no new leader appears in time, later faults end as planned.
  */
 export class FailoverWatch {
   readonly #run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>;
   readonly #seen = new Set<string>();
-  #isInVain = false;
+  #hasTimedOut = false;
 
   constructor(run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>) {
     this.#run = run;
@@ -62,7 +62,7 @@ export class FailoverWatch {
         if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
         return {};
       }
-      while (!this.#isInVain && !context.signal.aborted && elapsedMs() < patienceMs) {
+      while (!this.#hasTimedOut && !context.signal.aborted && elapsedMs() < patienceMs) {
         await context.wait(POLL_MS);
         if (!(await isReplaced())) continue;
         const failoverMs = Math.round(elapsedMs());
@@ -71,7 +71,7 @@ export class FailoverWatch {
         if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
         return leadership === 'elected' && hitsLeader ? { failoverMs } : {};
       }
-      this.#isInVain = true;
+      this.#hasTimedOut = true;
       return {};
     };
   }

@@ -14,6 +14,7 @@ import type { Nemesis } from './nemesis.ts';
 import { peersOf, targetsOf } from './nodes.ts';
 import { planFromGoals, timeForGoals } from './planner.ts';
 import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 export interface NemesisOptions {
   /**
@@ -39,7 +40,6 @@ export interface NemesisOptions {
 }
 
 const REPEATS = 2;
-const USUAL_INTERVAL_MS = 3000;
 
 const schema = z.strictObject({
   faults: z.array(z.unknown(), 'expected a list of names and faults').optional(),
@@ -85,7 +85,8 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         durationMs: timeLimitSeconds * 1000,
         electionTimeoutMs,
         overlap,
-        stretch: (given.intervalMs ?? Math.max(USUAL_INTERVAL_MS, 3 * electionTimeoutMs)) / USUAL_INTERVAL_MS,
+        stretch:
+          (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs,
         leadership,
         named: [named, groups.flat()],
         callTimeoutMs: run?.callTimeoutMs,

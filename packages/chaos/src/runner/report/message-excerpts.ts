@@ -61,5 +61,6 @@ function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckRepo
       sent < time ? 4 * (time - sent) : Math.min(sent - time, Math.abs(sent - endTime));
     if (named.has(index)) focuses.push({ node, subject: index, from: time, to: endTime, distance });
   }
-  return focuses.slice(0, MOST.excerpts);
+  const rankOf = ({ subject }: Focus): number => [...named].indexOf(Number(subject));
+  return focuses.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, MOST.excerpts);
 }

@@ -2,7 +2,7 @@ import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment, NodeExit } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
 import { ExpectedExits } from './expected-exits.ts';
-import { FateWatch } from './fate-watch.ts';
+import { ExitPoller } from './exit-poller.ts';
 
 /** For each node and phase, so that a crash loop at the start cannot use up the notes of the main phase. */
 const MAX_NOTES = 10;
@@ -36,7 +36,7 @@ export class CrashMonitor {
     wrapper.intercept({ ...this.#expected.interceptors, 'environment.stop': (call) => this.#stop(call) });
     if (environment.watchExits !== undefined) environment.watchExits(record);
     else if ((environment.pool ?? environment).fate !== undefined)
-      wrapper.intercept(new FateWatch(environment, record).interceptors);
+      wrapper.intercept(new ExitPoller(environment, record).interceptors);
     this.environment = wrapper.environment;
     recorder.subscribe((event) => {
       if (event.process !== 'nemesis') return;

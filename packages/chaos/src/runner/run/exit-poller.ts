@@ -17,7 +17,7 @@ interface Start {
 }
 
 /** Finds the exits in an environment without `watchExits`, by polling its `fate`. It misses what restarts between two polls. */
-export class FateWatch {
+export class ExitPoller {
   readonly #environment: Environment;
   readonly #report: (exit: NodeExit) => void;
   readonly #starts = new Map<string, Start>();

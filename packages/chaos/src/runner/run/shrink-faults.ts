@@ -11,6 +11,7 @@ import { parseDefinition } from '../../util/parse-definition.ts';
 import type { Output } from './progress.ts';
 import { readFaultPlan } from './read-fault-plan.ts';
 import type { RunFolder } from './run-folder.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 /** Runs the same test with `nemesis({ plan })`, and with the seed and the time limit of the plan. */
 export type RunAgain = (plan: FaultPlan) => Promise<{
@@ -43,7 +44,7 @@ export interface ShrunkFaults {
 
 const schema = z.strictObject({
   attempts: z.number().int().positive().default(2),
-  maxRuns: z.number().int().positive().default(40),
+  maxRuns: z.number().int().positive().default(DEFAULTS.shrinkRuns),
   signal: z.instanceof(AbortSignal).optional(),
   output: z.unknown().optional(),
 });

@@ -23,7 +23,7 @@ const load = async (key, initial) => (await call('lin-kv', { type: 'read', key }
 async function update(key, initial, change) {
   for (;;) {
     const from = await load(key, initial);
-    const to = structuredClone(from);
+    const to = globalThis.structuredClone(from);
     const result = change(to);
     const { type } = await call('lin-kv', { type: 'cas', key, from, to, create_if_not_exists: true });
     if (type === 'cas_ok') return result;

@@ -5,6 +5,7 @@ import type { Environment } from '../environment/environment.ts';
 import { roleOfFault } from '../nemesis/faults/index.ts';
 import { numberedNodes } from '../run/settings.ts';
 import type { ParsedTest } from './test-definition.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 export interface Roles {
   readonly nodes: readonly string[];
@@ -21,7 +22,7 @@ export function readRoles(
   test: Pick<ParsedTest, 'nodes' | 'ssh' | 'clientRoles' | 'faultRoles' | 'nemesis'>,
   { needsClientRoles = true } = {},
 ): Roles {
-  const { nodes: given = test.ssh?.hosts.length ?? 3, clientRoles, faultRoles } = test;
+  const { nodes: given = test.ssh?.hosts.length ?? DEFAULTS.nodes, clientRoles, faultRoles } = test;
   const entries = (typeof given === 'number' ? numberedNodes(given) : given).map((entry) => entry.split('='));
   const nodes = entries.map((entry) => entry.at(-1) as string);
   const byNode = new Map(entries.flatMap(([role = '', node]) => (node === undefined ? [] : [[node, role]])));

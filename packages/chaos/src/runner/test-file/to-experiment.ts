@@ -18,6 +18,7 @@ import { maelstromNodes, maelstromParts } from './maelstrom.ts';
 import { place } from './place.ts';
 import { readRoles, type Roles } from './roles.ts';
 import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 /** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
 export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {
@@ -26,7 +27,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const workload = workloadOf(test);
   const faults = nemesisOf(test, plan);
   const roles = readRoles(
-    maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? 3) },
+    maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? DEFAULTS.nodes) },
   );
   const { nodes } = roles;
   // A service may have several replicas.
@@ -44,8 +45,10 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     nemesis: faults,
     timeLimitSeconds: test.timeLimit ?? leastSeconds,
     isOpenEnded: test.timeLimit === undefined,
-    concurrency: test.concurrency ?? 3 * Math.max(roles.withClients.length, roles.withFaults.length),
-    ratePerSecond: test.rate ?? 100,
+    concurrency:
+      test.concurrency ??
+      DEFAULTS.clientsPerNode * Math.max(roles.withClients.length, roles.withFaults.length),
+    ratePerSecond: test.rate ?? DEFAULTS.rate,
     hasRaftLogs: false,
     nodes,
     workload,

@@ -10,6 +10,7 @@ import type { Exercised, Plan, RunResult } from './plan.ts';
 import { WorkerPool, type Outcome, type WorkerPoolOptions } from './pool/worker-pool.ts';
 import { shrink, type ShrinkResult } from './shrink.ts';
 import { Tally, type Failure, type SeedNote } from './tally.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 export interface RunSeedsOptions {
   /** The seeds to draw plans from, or one plan to run as it is. */
@@ -176,7 +177,7 @@ class SeedsRun {
   }
 
   async #shrink(result: RunResult): Promise<ShrinkResult | null> {
-    const { shrinkRuns = 200 } = this.#options;
+    const { shrinkRuns = DEFAULTS.sim.shrinkRuns } = this.#options;
     if (shrinkRuns === 0 || this.#isInterrupted) return null;
     const tryPlan = async (plan: Plan): Promise<RunResult | null> => {
       const outcome = await this.#pool.run(plan, { urgent: true });

@@ -1,11 +1,16 @@
 import { SINGLE } from '../../runner/nemesis/faults/index.ts';
 import { makeNemesis, type NemesisOptions } from '../../runner/nemesis/make-nemesis.ts';
 import type { Nemesis } from '../../runner/nemesis/nemesis.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 
 /** The nemesis of Seaworthy's own runs: unless faults are named, two of them overlap. */
 export function seaworthyNemesis(options: NemesisOptions = {}): Nemesis {
   return makeNemesis(
-    { ...options, overlap: options.overlap ?? ((options.faults ?? [SINGLE]).includes(SINGLE) ? 2 : 1) },
+    {
+      ...options,
+      overlap:
+        options.overlap ?? ((options.faults ?? [SINGLE]).includes(SINGLE) ? DEFAULTS.seaworthy.overlap : 1),
+    },
     { isStrict: true },
   );
 }

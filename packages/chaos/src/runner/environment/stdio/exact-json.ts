@@ -15,13 +15,17 @@ export function parseExact(text: string): unknown {
   );
 }
 
-/** JSON with sorted fields, so that equal structures have equal texts. */
+/** JSON with sorted fields, so that equal structures have equal texts. Some parsers need `type` to come first. */
 export function stringifyExact(value: unknown): string {
   if (typeof value === 'bigint') return String(value);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null);
   if (Array.isArray(value)) return `[${value.map(stringifyExact).join()}]`;
+  const isType = (field: string): boolean => field.startsWith('"type":');
   const fields = Object.entries(value).map(
     ([name, field]) => `${JSON.stringify(name)}:${stringifyExact(field)}`,
   );
-  return `{${fields.sort().join()}}`;
+  return `{${fields
+    .sort()
+    .sort((a, b) => Number(isType(b)) - Number(isType(a)))
+    .join()}}`;
 }

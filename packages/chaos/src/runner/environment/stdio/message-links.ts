@@ -10,6 +10,12 @@ export interface Latency {
   readonly distribution: (typeof LATENCY_DISTRIBUTIONS)[number];
 }
 
+interface LinkState {
+  arrived: number;
+  lost: number;
+  isCut: boolean;
+}
+
 interface Shaping {
   readonly links: ReadonlySet<string>;
   readonly shape: LinkShape;
@@ -22,7 +28,7 @@ export class MessageLinks implements TrafficControl {
   readonly #random: Random;
   readonly #shapings = new Map<string, Shaping>();
   /** By sender and receiver, since the cuts last changed. */
-  readonly #states = new Map<string, Map<string, { arrived: number; lost: number; isCut: boolean }>>();
+  readonly #states = new Map<string, Map<string, LinkState>>();
 
   constructor(latency: Latency, random: Random) {
     this.#latency = latency;
@@ -113,9 +119,9 @@ export class MessageLinks implements TrafficControl {
     return meanMs * (distribution === 'uniform' ? 2 * draw : -Math.log(1 - draw));
   }
 
-  #stateOf(from: string, to: string): { arrived: number; lost: number; isCut: boolean } {
+  #stateOf(from: string, to: string): LinkState {
     let states = this.#states.get(from);
-    if (states === undefined) this.#states.set(from, (states = new Map()));
+    if (states === undefined) this.#states.set(from, (states = new Map<string, LinkState>()));
     let state = states.get(to);
     if (state === undefined) states.set(to, (state = { arrived: 0, lost: 0, isCut: false }));
     return state;

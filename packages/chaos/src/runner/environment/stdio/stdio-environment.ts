@@ -33,7 +33,8 @@ import { StdioNode, type NodeEvents } from './stdio-node.ts';
 const INIT_MS = 10_000;
 /** Longer than the usual wait for a first election. */
 const SILENCE_NS = 4.9e9;
-const LOG_POLL_MS = 200;
+const POLL_MS = 200;
+const LAG_MS = 2000;
 const NO_CLOCKS = 'the clocks of a program for Maelstrom are not controlled';
 
 export interface StdioOptions
@@ -77,7 +78,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   /** When all nodes had started, and how often they had printed by then. */
   #started: { readonly at: number; readonly outputs: number } | undefined;
   #clients = 0;
-  #logPoll: NodeJS.Timeout | undefined;
+  #poll: NodeJS.Timeout | undefined;
 
   constructor(options: StdioOptions, system: SystemUnderTest, folders: NodeFolders) {
     super();
@@ -108,9 +109,15 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   }
 
   get caveats(): readonly Caveat[] {
-    return this.#router.journal.isFull
-      ? [{ text: 'messages.tsv is full, and lacks the later messages.', doubts: 'nothing' }]
-      : [];
+    const lagging = [...this.#nodes.values()]
+      .filter(({ longestLagMs }) => longestLagMs > LAG_MS)
+      .map(({ id }) => id);
+    const texts = [
+      lagging.length > 0 &&
+        `For seconds, ${lagging.join(', ')} read messages more slowly than they came. If this machine is overloaded, timeouts and missing data may be due to that; try a lower --rate.`,
+      this.#router.journal.isFull && 'messages.tsv is full, and lacks the later messages.',
+    ];
+    return texts.flatMap((text) => (text === false ? [] : { text, doubts: 'nothing' }));
   }
 
   capability(fault: FaultClass): Capability {
@@ -186,7 +193,10 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   protected async startNodes(): Promise<void> {
     const nodes = [...this.#nodes.values()];
     this.#folders.removeAtExit();
-    this.#logPoll = setInterval(() => this.#pollLogs(), LOG_POLL_MS);
+    this.#poll = setInterval(() => {
+      for (const node of nodes) node.sampleLag(performance.now());
+      this.#pollLogs();
+    }, POLL_MS);
     this.#options.onWaiting?.('the nodes to answer init, and to flush their output');
     // A message to a node whose process does not exist yet would be lost.
     const spawned = Promise.all(nodes.map((node) => node.start()));
@@ -195,7 +205,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   }
 
   protected async stopNodes(): Promise<void> {
-    clearInterval(this.#logPoll);
+    clearInterval(this.#poll);
     this.#router.close();
     await Promise.all([...this.#nodes.keys()].map((id) => this.kill(id)));
     this.#pollLogs();
@@ -283,7 +293,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
         log.trim();
       }
     } catch (error) {
-      clearInterval(this.#logPoll);
+      clearInterval(this.#poll);
       warn(`the logs of the nodes are no longer followed or shortened: ${messageOf(error)}`);
     }
   }

@@ -31,6 +31,9 @@ export class StdioNode {
   lastLine = '';
   /** What it has printed since its last line end. */
   partialLine = '';
+  /** The longest time for which its input was full, except around a pause or a start. */
+  longestLagMs = 0;
+  #lagsSinceMs: number | undefined;
   readonly #dataDir: string;
   readonly #events: NodeEvents;
   #child: Child | undefined;
@@ -58,6 +61,13 @@ export class StdioNode {
   /** How much input waits for it. */
   get backlog(): number {
     return (this.#child?.process.stdin?.writableLength ?? 0) + this.#input.length + (this.#held?.length ?? 0);
+  }
+
+  sampleLag(nowMs: number): void {
+    const isFull =
+      this.isReady && !this.process.paused && (this.#child?.process.stdin?.writableLength ?? 0) > 0;
+    this.#lagsSinceMs = isFull ? (this.#lagsSinceMs ?? nowMs) : undefined;
+    this.longestLagMs = Math.max(this.longestLagMs, nowMs - (this.#lagsSinceMs ?? nowMs));
   }
 
   async start(): Promise<void> {

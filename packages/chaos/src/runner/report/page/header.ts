@@ -1,8 +1,6 @@
-import { describeCounts } from '../../verdict/all-checks.ts';
 import { describeFigures } from '../../verdict/figures.ts';
-import type { CheckReport, FinalState, ExperimentRecord } from '../../verdict/results.ts';
+import type { FinalState, ExperimentRecord } from '../../verdict/results.ts';
 import { h, masthead, verdictBadge } from '@seaworthy/porcupine/page';
-import { byReason } from '../by-reason.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 
@@ -49,20 +47,14 @@ function isShownBelow(line: string, model: Model): boolean {
   return findings.some(({ sentence }) => sentence !== '' && line.includes(sentence));
 }
 
-function plainReason({ data: { results, checks } }: Model): string {
-  const { verdict, linearizability, invariants, faults, waived = [] } = results;
-  const isLinearizable = checks.some(({ model }) => model !== undefined);
+function plainReason({ data: { results } }: Model): string {
+  const { verdict, linearizability, faults, waived = [] } = results;
   const { ok, fail, info } = results.operations;
-  const operations = format.plural(
-    isLinearizable ? linearizability.operations : ok + fail + info,
-    'operation',
-  );
+  const operations = format.plural(ok + fail + info, 'operation');
   if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
   if (verdict === 'unknown') return linearizability.reason ?? 'The run is inconclusive.';
-  const kept = invariants.verdict === 'valid' ? ', and no invariant was violated' : '';
-  const passed = isLinearizable ? 'are linearizable' : 'passed every check';
   const waives = waived.length === 0 ? '' : ` The test waives ${waived.join(', ')}.`;
-  return `All ${operations} ${passed}${kept} under ${format.plural(faults.installed, 'fault')}.${waives}`;
+  return `All ${operations} passed their checks under ${format.plural(faults.installed, 'fault')}.${waives}`;
 }
 
 function excerptNotice({ data: { results }, count }: Model): string {
@@ -129,9 +121,7 @@ function tiles(model: Model): HTMLElement {
     tile(
       'Checked in',
       format.milliseconds(model.data.checks.reduce((sum, { milliseconds = 0 }) => sum + milliseconds, 0)),
-      results.linearizability.operations === 0
-        ? format.plural(model.data.checks.length, 'check')
-        : `${format.plural(results.linearizability.operations, 'operation')}, model ${results.linearizability.model}`,
+      format.plural(model.data.checks.length, 'check'),
     ),
   );
 }
@@ -161,27 +151,6 @@ function shares(counts: Readonly<Record<'ok' | 'fail' | 'info', number>>): HTMLE
   );
 }
 
-function describeCheck(check: CheckReport): string {
-  if (check.model !== undefined) return `linearizability ${check.verdict}`;
-  const counts = describeCounts(check);
-  return `${check.name} ${check.verdict}${counts === '' ? '' : ` (${counts})`}`;
-}
-
-function exposure({ data: { experiment, results } }: Model): (readonly [string, string, boolean])[] {
-  const { exercised = [], notExercised = [] } = results.exposure ?? {};
-  const { leftOut = [] } = experiment;
-  const left = byReason(leftOut).map(({ kinds, reason }) => `${kinds} (${reason})`);
-  const lists = {
-    Waived: results.waived ?? [],
-    Exercised: exercised,
-    Untested: notExercised,
-    'Left out': left,
-  };
-  return Object.entries(lists).flatMap(([name, list]) =>
-    list.length === 0 ? [] : [[name, list.join('; '), true] as const],
-  );
-}
-
 function facts(model: Model): HTMLElement {
   const { experiment, results } = model.data;
   const { firstViolationSeconds: first, memory } = results;
@@ -198,7 +167,6 @@ function facts(model: Model): HTMLElement {
       `${format.plural(experiment.concurrency, 'process', 'processes')}, ${format.count(experiment.ratePerSecond)}/s`,
     ],
     ...describeFigures(results).map(([name, text]) => [name, text, true] as const),
-    ['Checks', model.data.checks.map(describeCheck).join('; '), true],
     ...(first === undefined
       ? []
       : [['Violation', `first at ${format.moment(first * 1e9)}${stopped}`] as const]),
@@ -211,8 +179,6 @@ function facts(model: Model): HTMLElement {
           ] as const,
         ]),
     ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
-    ...exposure(model),
-    ['Nemeses', nemeses(model), true],
   ];
   return h(
     'dl',
@@ -221,12 +187,4 @@ function facts(model: Model): HTMLElement {
       h('div', wide === true ? { class: 'wide' } : {}, h('dt', {}, name), h('dd', {}, format.visible(text))),
     ),
   );
-}
-
-/** The experiment lists only the kinds that had to take effect. */
-function nemeses({ data: { experiment, results } }: Model): string {
-  const injected = results.faults.windows
-    .filter(({ status }) => status === 'installed')
-    .map(({ kind }) => kind);
-  return [...new Set([...experiment.nemeses, ...injected])].join(', ') || 'none';
 }

@@ -2,6 +2,7 @@ import { attachPointer, keyTable, section } from '@seaworthy/porcupine/page';
 import type { ReportData } from '../data.ts';
 import { makeAllowed, makeViolations } from './anomalies.ts';
 import { Context } from './context.ts';
+import { makeCoverage } from './coverage.ts';
 import { makeCrashes } from './crashes.ts';
 import { makeFooter } from './footer.ts';
 import { makeHeader, makeMasthead } from './header.ts';
@@ -59,6 +60,7 @@ function build(): void {
       makeLegend(context),
       keyTable(keys),
     ),
+    makeCoverage(model),
     ...[makeSurvival(context)].filter((part) => part !== undefined),
     ...(isValid ? isolation : []),
     plots.element,

@@ -58,7 +58,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
   const showCount = (): void => {
     const { matches, all } = context.selection;
     found.textContent = all
-      ? format.plural(model.count, 'operation')
+      ? describeAll(model)
       : `${format.count(matches)} of ${format.plural(model.count, 'operation')}`;
     reset.hidden = isEmpty(context.filter);
   };
@@ -106,4 +106,14 @@ function isEmpty(filter: Filter): boolean {
     filter.functions.size === 0 &&
     filter.outcomes.size === 0
   );
+}
+
+/** The reads by which the runner compares the nodes are drawn, but are no operations of the workload. */
+function describeAll({ count, data }: Context['model']): string {
+  const { ok, fail, info } = data.results.operations;
+  const comparisons = data.overview === undefined ? Math.max(0, count - ok - fail - info) : 0;
+  const operations = format.plural(count - comparisons, 'operation');
+  return comparisons === 0
+    ? operations
+    : `${operations}, and ${format.plural(comparisons, 'read')} to compare the nodes`;
 }

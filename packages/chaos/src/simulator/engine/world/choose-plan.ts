@@ -3,6 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { ClusterPlan, LinkQuality } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
 import { addStress, type ChooseOwn } from './choose-stress.ts';
+import { DEFAULTS } from '../../../util/defaults.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 
@@ -18,7 +19,7 @@ export function chooseClusterPlan(
 ): ClusterPlan {
   const random = new SeededRandom(seed);
   const size = overrides.size ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
-  const durationMs = overrides.durationMs ?? 60_000;
+  const durationMs = overrides.durationMs ?? DEFAULTS.sim.durationMs;
   const spares = random.pick([0, 0, 1, 2]);
   const base: ClusterPlan = {
     seed,

@@ -18,8 +18,8 @@ import type {
   PowerLoss,
 } from './disks.ts';
 import { Freezer } from './freezer.ts';
+import { DEFAULTS } from '../../../../util/defaults.ts';
 
-const DEFAULT_MEGABYTES = 4096;
 const MIN_MEGABYTES = 16;
 /** Not the run's folder, which the system's user may not be able to reach, nor `/tmp`, which may be memory. */
 const PARENT = '/var/tmp';
@@ -72,7 +72,7 @@ export class NodeDisks implements Disks {
     host: (node: string) => DiskHost,
     obstacle?: string,
   ) {
-    const { diskMegabytes = DEFAULT_MEGABYTES, facilities = [] } = options;
+    const { diskMegabytes = DEFAULTS.diskMegabytes, facilities = [] } = options;
     if (!Number.isSafeInteger(diskMegabytes) || diskMegabytes < MIN_MEGABYTES)
       throw new ChaosError(
         'bad_arguments',
@@ -87,7 +87,7 @@ export class NodeDisks implements Disks {
   /** Makes the node's disk, unless it has one. Does nothing if the run needs no disks, or the machine cannot make them. */
   async create(node: string): Promise<void> {
     if (this.#noDevice !== undefined || this.#disks.has(node)) return;
-    const { runId, diskMegabytes = DEFAULT_MEGABYTES } = this.#options;
+    const { runId, diskMegabytes = DEFAULTS.diskMegabytes } = this.#options;
     const { machine } = this.#host(node);
     const name = `seaworthy-disk-${runId}-${node}-${randomBytes(4).toString('hex')}`;
     const folder = `${PARENT}/${name.replaceAll(/[^\w-]/g, '_')}`;
