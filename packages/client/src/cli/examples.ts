@@ -30,7 +30,7 @@ const EXAMPLES = [
   'member move-leader n3',
   'access status --json',
   'access on --strict',
-  'access off --user root',
+  'access off --endpoints host-1:7400',
   'user list --json',
   'user set ann --role shop --password',
   'user delete ann',
