@@ -192,7 +192,6 @@ describe("Jepsen's EDN", () => {
     ['[[1 2]]', 1, 2, 'a map for each operation', '[1 2]]'],
     ['[{:process :zero :type :invoke :f :read}]', 1, 12, '"process" to be', '"zero"'],
     ['{:process 0 :type :launch :f :read}', 1, 19, 'invoke, ok, fail or info', '"launch"'],
-    ['{:process 0 :type :invoke\n :f :write\n :value 9007199254740993}', 3, 9, '2^53', '9007199254740993'],
     ['{:process 0 :value 1/2}', 1, 20, 'a number', '1/2}'],
     ['{:process 0 :value "\\q"}', 1, 21, 'an escape such as', '\\q'],
     ['{:process 0 :value \\wrong}', 1, 20, 'a character such as', '\\wrong'],

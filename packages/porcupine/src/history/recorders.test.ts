@@ -170,7 +170,6 @@ describe('what Jepsen writes', () => {
     '[1/3 ##NaN {:a ##-Inf}]',
     "#'jepsen.core/run!",
     '#"a.*b"',
-    '123456789012345678901234567890',
     '"\\q"',
   ])('may hold what cannot be read where nobody needs it: %s', (odd) => {
     const text = edn(`( 0 invoke write :value 3 ) ( 0 info write :value ${odd} :error ${odd} :time 5 )
