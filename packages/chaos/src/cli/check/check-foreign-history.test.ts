@@ -198,7 +198,7 @@ describe('a history of another tool', () => {
   });
 
   it.each<[string, string[], RegExp]>([
-    ['pn-counter', ADDS, /no checker for pn-counter/],
+    ['causal-reverse', ADDS, /no checker for causal-reverse/],
     ['g-counter', write('add', -1), /line 1: .*only grows/],
     ['set-full', [...ADDS, ...write('add', 1)], /line 6: .*not written before/],
     ['set-full', write('remove', 1), /"f" to be one of add/],

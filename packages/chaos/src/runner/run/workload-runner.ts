@@ -293,7 +293,11 @@ export class WorkloadRunner {
     );
     let waitMs: number | undefined;
     while (!stopGenerating.aborted) {
-      await pauseFor(waitMs ?? pace.next(performance.now()), stopGenerating);
+      const pauseMs = waitMs ?? pace.next(performance.now());
+      // A timer takes a millisecond, which a process that is behind does not have.
+      await (waitMs === undefined && pauseMs === 0
+        ? new Promise(setImmediate)
+        : pauseFor(pauseMs, stopGenerating));
       if (stopGenerating.aborted) return;
       const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);

@@ -74,7 +74,7 @@ function registers() {
   const forward = (request) =>
     bug === 'refuses' && request.type === 'read'
       ? { type: 'error', code: 20 }
-      : call(bug === 'stale' ? 'seq-kv' : 'lin-kv', request);
+      : call('lin-kv', { ...request, ...(bug === 'garbles' && { value: -1 }) });
   return { read: forward, write: forward, cas: forward };
 }
 

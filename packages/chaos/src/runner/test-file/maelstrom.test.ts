@@ -81,7 +81,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['g-set', 'local', /add of \d+ on n\d was acknowledged/],
     ['g-counter', 'local', /the acknowledged adds sum up to/],
     ['pn-counter', 'unsigned', /the acknowledged adds sum up to/],
-    ['lin-kv', 'stale', /^not linearizable/],
+    ['lin-kv', 'garbles', /^not linearizable/],
     ['txn-list-append', 'local', /^list-append at strict-serializable/],
     ['txn-rw-register', 'local', /^rw-register at strict-serializable/],
     ['kafka', 'local', /both have the offset/],

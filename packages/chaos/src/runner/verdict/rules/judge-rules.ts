@@ -73,8 +73,10 @@ function judgeAvailability(
 export function remarkOnStricterRules({ run }: HistoryTally, reports: readonly CheckReport[]): string[] {
   const { tool, rules = [] } = run?.stricterThan ?? {};
   const isStricter = ({ name }: CheckReport): boolean => rules.some((rule) => rule === name);
-  const names = reports.filter((one) => one.verdict !== 'valid' && isStricter(one)).map(({ name }) => name);
-  if (names.length === 0 || reports.some((one) => one.verdict === 'invalid' && !isStricter(one))) return [];
+  const worst = reports.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : 'unknown';
+  const failed = reports.filter(({ verdict }) => verdict === worst);
+  if (failed.length === 0 || !failed.every(isStricter)) return [];
+  const names = failed.map(({ name }) => name);
   const subject = names.length === 1 ? `The rule ${names.join()} is` : `The rules ${names.join(' and ')} are`;
   return [
     `${subject} stricter than ${tool}. To leave that out, add --waive ${[...(run?.waived ?? []), ...names].join()}.`,
