@@ -70,7 +70,7 @@ const PAUSE_BYTES = 4 * 1_048_576;
 /**
  * The server side of one HTTP/2 connection (RFC 9113), which multiplexes many requests.
  *
- * It is written by hand for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which
+ * It is our own for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which
  * creates a duplex stream and header objects for each. That difference is as much as all the rest of a put.
  * It has only what a gRPC server needs: no push, no priorities, and no dynamic table for responses.
  * `conformance.test.ts` goes through the requirements of the RFCs by section.
