@@ -134,6 +134,10 @@ describe("Jepsen's EDN", () => {
     expect(tell(parseHistory(EDN.replace('[{', '({').replace(/\]$/, ')'), register))).toEqual(expected);
   });
 
+  it.each(['\r\n', '\r'])('is read with the line end %j, which also ends a comment', (end) => {
+    expect(tell(parseHistory(EDN.replaceAll('\n', end), register))).toEqual(expected);
+  });
+
   it('takes keys from independent tuples, also where a failure has none', () => {
     const text = `[{:process 0 :type :invoke :f :read :value ["a" nil]}
       {:process 1 :type :invoke :f :cas :value [7 [1 2]]}
@@ -175,6 +179,9 @@ describe("Jepsen's EDN", () => {
     expect(read('-1.5e3')).toBe(-1500);
     expect(read('2.50M')).toBe(2.5);
     expect(read('+7N')).toBe(7);
+    // As a number, this would be rounded to its neighbour.
+    expect(read('9007199254740993')).toBe('9007199254740993');
+    expect(read('+9007199254740993N')).toBe('9007199254740993');
     expect(read('#inst "2014-01-01"')).toBe('2014-01-01');
     expect(read('#_ #_ 1 2 3')).toBe(3);
     expect(() => read('#{1 [2 (true)]}')).toThrow('found [2,[true]]');
