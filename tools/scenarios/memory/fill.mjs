@@ -7,7 +7,8 @@ import { EtcdClient } from '../../bench/etcd/client.mjs';
 import { inBatches } from '../../bench/load/in-parallel.mjs';
 import { MIB } from '../../bench/numbers.mjs';
 
-const MOST_OPERATIONS = 2000;
+/** As in etcd, a transaction has no more. */
+const MOST_OPERATIONS = 128;
 
 export const keyOf = (number) => `k${number.toString(36).padStart(6, '0')}`;
 
