@@ -79,9 +79,11 @@ describe('the command line', () => {
     const version = start(['--version']);
     expect(await version.exited()).toBe(0);
     expect(version.stdout).toBe(`${VERSION}\n`);
-    const help = start(['run', '--help']);
-    expect(await help.exited()).toBe(0);
-    expect(help.stdout).toContain('--election-timeout-ms <ms>');
+    for (const args of [['run', '--help'], ['-h'], ['help', 'run']]) {
+      const help = start(args);
+      expect(await help.exited()).toBe(0);
+      expect(help.stdout).toContain('--election-timeout-ms <ms>');
+    }
     const print = start(['--print-config', '--node-id', 'x'], { SEAWORTHY_HEARTBEAT_MS: '50' });
     expect(await print.exited()).toBe(0);
     expect(JSON.parse(print.stdout)).toMatchObject({

@@ -28,9 +28,11 @@ function usage(): string {
 async function main([command = 'run', ...rest]: readonly string[]): Promise<number> {
   if (Object.hasOwn(LOADERS, command)) {
     const perform = await LOADERS[command as CommandName]();
-    return await perform(rest);
+    return await perform(rest.length === 1 && rest[0] === '-h' ? ['--help'] : rest);
   }
   if (command === 'help') {
+    const [topic = ''] = rest;
+    if (Object.hasOwn(LOADERS, topic)) return await main([topic, '--help']);
     process.stdout.write(usage());
     return EXIT.ok;
   }

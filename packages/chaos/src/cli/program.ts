@@ -125,7 +125,11 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
   program
     .command('hostile')
     .description('Runs misbehaving clients against a local cluster and checks that it keeps working.')
-    .option('--time-limit <duration>', 'total duration, such as 40s', toMs, 300_000)
+    .addOption(
+      new Option('--time-limit <duration>', 'total duration, such as 40s')
+        .argParser(toMs)
+        .default(300_000, '5m'),
+    )
     .option('--seed <number>', 'seed for the choices of the clients (default: random)', toSeed)
     .option('--only <kinds>', 'comma-separated kinds of clients (default: all)')
     .option('--json', 'print the results as JSON', false)

@@ -54,7 +54,7 @@ export function addRun(program: Command): Command {
     )
     .option(
       '--isolation <level>',
-      'promise of list-append, rw-register and bank, such as read-committed, snapshot-isolation or serializable (default: strict-serializable)',
+      'promise of list-append, rw-register and bank, such as read-committed, snapshot-isolation or serializable (default: strict-serializable; for bank, none)',
     )
     .option('--client <program>', 'client in any language, which answers lines of JSON')
     .option('--client-service <service>', 'with --compose: service in which the client program runs')

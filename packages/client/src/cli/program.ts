@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { Client } from '../client.ts';
 import { createClient } from '../connect.ts';
 import { accessOf, textIn, type AccessOptions } from './access-options.ts';
@@ -116,11 +116,10 @@ function globalProgram(io: CliIo, printer: Printer): Command {
       'comma-separated servers as host:port; also SEAWORTHY_ENDPOINTS',
       textIn(io.env, 'SEAWORTHY_ENDPOINTS') ?? DEFAULT_ENDPOINTS,
     )
-    .option(
-      '--timeout <time>',
-      'timeout of a command, such as 500ms, 5s or 1m',
-      timeParser('--timeout', io.stderr, { minMs: 0 }),
-      DEFAULT_TIMEOUT_MS,
+    .addOption(
+      new Option('--timeout <time>', 'timeout of a command, such as 500ms, 5s or 1m')
+        .argParser(timeParser('--timeout', io.stderr, { minMs: 0 }))
+        .default(DEFAULT_TIMEOUT_MS, `${DEFAULT_TIMEOUT_MS / 1000}s`),
     )
     .option(
       '--tls-dir <dir>',

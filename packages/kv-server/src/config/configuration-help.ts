@@ -23,6 +23,7 @@ export function configurationHelp(): string {
   const others = Object.keys(COMMANDS).filter((name) => name !== 'run');
   return `${command.helpInformation()}
 Flags override environment variables (${ENVIRONMENT_PREFIX}NODE_ID for --node-id), which override the file.
+Of a replicated option, the leader's value applies on all nodes.
 Other commands: ${others.join(', ')}; see seaworthy-server help.
 ${exampleOf('run')}`;
 }

@@ -68,7 +68,8 @@ export function addOptions(command: Command, shape: Shape): void {
   for (const [option, schema] of Object.entries(shape)) {
     const { description, placeholder, default: fallback, defaultText } = factsOf(schema);
     const shown =
-      defaultText ?? (fallback === undefined || fallback === false ? undefined : String(fallback));
+      defaultText?.replaceAll('`', '') ??
+      (fallback === undefined || fallback === false ? undefined : String(fallback));
     // The value is optional to the parser alone, so that a missing one is reported together with other mistakes.
     const flags = placeholder === undefined ? `--${option}` : `--${option} [${placeholder}]`;
     command.addOption(
