@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
+import { readFaultPlan } from '../runner/run/read-fault-plan.ts';
 import { runCli } from './program.ts';
 
 const NODE = fileURLToPath(new URL('../runner/test-file/maelstrom-node.test.support.mjs', import.meta.url));
@@ -41,6 +42,17 @@ describe('test', () => {
     expect(
       await cli('check', join(folder, 'latest', 'history.jsonl'), '--model', 'txn-rw-register'),
     ).toMatchObject({ code: 0 });
+  });
+
+  it('reads a flag with one hyphen, and plans a long partition in the time of a challenge', async () => {
+    const flags = '-w echo --node-count 3 --time-limit 20 -nemesis partition --seed 1';
+    // The plan is stored before the nodes' first answer ends the run.
+    const args = ['--bin', NODE, '--store', folder, ...flags.split(' '), 'echo', 'surplus'];
+    const { text } = await cli('test', ...args);
+    expect(text).toContain('-nemesis lacks a hyphen, and is read as --nemesis');
+    const { faults } = await readFaultPlan(join(folder, 'latest', 'plan.json'));
+    // A node that gives up after a few retries would survive a short one.
+    expect(Math.max(...faults.map(({ startMs, stopMs }) => stopMs - startMs))).toBeGreaterThan(8000);
   });
 
   it.each([

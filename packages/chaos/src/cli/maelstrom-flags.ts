@@ -1,4 +1,4 @@
-import { Option, type Command } from 'commander';
+import { Command, Option } from 'commander';
 
 import { REQUESTS } from '../runner/clients/maelstrom/requests.ts';
 import { TOPOLOGY_NAMES } from '../runner/clients/maelstrom/topologies.ts';
@@ -88,12 +88,21 @@ export function addMaelstromTest(program: Command): Command {
   return addSeriesFlags(command);
 }
 
-/** Editors and web pages turn `--` into a dash. Maelstrom would pass such a flag to the nodes, and run without its faults. */
+/**
+ * Editors and web pages turn `--` into a dash, and people then type that as one hyphen. Maelstrom would take such a flag for an
+ * argument of the nodes, or for `-n`, and run without its faults.
+ */
 export function restoreHyphens(args: readonly string[], warn: (text: string) => void): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
+  const { options } = addMaelstromTest(new Command());
   return args.map((word, at) => {
+    if (at >= end) return word;
+    if (options.some(({ long }) => long === `-${word.split('=')[0]}`)) {
+      warn(`warning: ${word} lacks a hyphen, and is read as -${word}.`);
+      return `-${word}`;
+    }
     const [, name] = /^-?[\u2010-\u2015\u2212]+-?([a-z].*)$/.exec(word) ?? [];
-    if (name === undefined || at >= end) return word;
+    if (name === undefined) return word;
     const flag = `${name.length === 1 ? '-' : '--'}${name}`;
     warn(`warning: ${word} begins with a typographic dash, and is read as ${flag}.`);
     return flag;

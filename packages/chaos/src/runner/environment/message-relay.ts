@@ -15,8 +15,8 @@ export interface Channel {
 
 /** Something that a node did, and with which a run cannot go on as usual. */
 export interface Mistake {
-  /** `flood`: it sent more than the runner or its peers can take. */
-  readonly kind: 'protocol' | 'flood';
+  /** `flood`: it sent more than the runner or its peers can take. `exit`: it ended by itself, and no supervisor restarts it. */
+  readonly kind: 'protocol' | 'flood' | 'exit';
   readonly node: string;
   /** A sentence that names the node and its line, without a full stop. */
   readonly description: string;

@@ -374,8 +374,10 @@ export class Run {
   /** The rest of the run would only repeat the mistake, and bury it under timeouts. */
   #stopAt({ kind, node, description }: Mistake): void {
     if (this.#decided.signal.aborted || (kind === 'protocol' && this.#waives(kind))) return;
+    // The crash monitor has recorded the exit, and the rules may excuse it.
+    if (kind === 'exit' && !this.#liveCheck.isViolated()) return;
     if (kind === 'flood') this.#report('flooded', description);
-    else this.recorder.note({ kind, node, description });
+    if (kind === 'protocol') this.recorder.note({ kind, node, description });
     this.stoppedAtSeconds = Math.round(this.recorder.now() / 1e6) / 1e3;
     this.#decided.abort();
     this.#abandoned.abort(new Error('the run was stopped'));

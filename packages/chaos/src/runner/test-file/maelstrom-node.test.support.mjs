@@ -115,6 +115,7 @@ const ECHOES = {
   debugs: () => console.log('got a request'),
   'no-reply-id': (echo) => ({ echo, in_reply_to: undefined }),
   surplus: (echo) => ({ echo, extra: 1 }),
+  exits: () => process.exit(3),
   floods: () => new Promise(() => setInterval(() => process.stdout.write('x'.repeat(1 << 20)), 1)),
 };
 

@@ -11,6 +11,7 @@ import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import { judgeHistory } from '../run/judge-history.ts';
 import type { RunOutcome } from '../run/run-experiment.ts';
+import { describeFigures } from '../verdict/figures.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { defineTest } from './define-test.ts';
@@ -117,10 +118,18 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['debugs', 'invalid', /n0 printed `got a request`, but it is not JSON.*standard error/],
     ['no-reply-id', 'invalid', /n0 printed `.*echo_ok.*`, but a reply needs "in_reply_to": 1/],
     ['surplus', 'invalid', /echo_ok must not have the field "extra"/],
+    ['exits', 'invalid', /^crashes: n0 exited with code 3/],
     ['floods', 'unknown', /^n0 floods the network: it printed over 16 MiB without a line end/],
   ])('is stopped at the mistake "%s"', async (bug, verdict, sentence) => {
     const { results } = await run('echo', bug, { nodes: 1, concurrency: 1, timeLimit: 600 });
     expect(results).toMatchObject({ verdict, reasons: [expect.stringMatching(sentence)] });
+    expect(results.remarks?.join()).not.toContain('stricter');
+  });
+
+  it("has the runner's own reads among the operations by which its messages are divided", async () => {
+    // The node forwards each request to a service, which answers it.
+    const { results } = await run('lin-kv');
+    expect(describeFigures(results)[0]?.[1]).toMatch(/^2\.00 per operation/);
   });
 
   it('does not start if it prints text first', async () => {

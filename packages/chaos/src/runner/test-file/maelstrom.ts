@@ -82,7 +82,7 @@ export function maelstromParts(
     quietMs: 0,
     stricterThan: {
       tool: 'Maelstrom',
-      rules: ['durability', 'convergence', 'liveness', 'exposure', 'integrity', 'protocol'],
+      rules: ['durability', 'convergence', 'liveness', 'exposure', 'integrity'],
     },
   };
 }

@@ -90,7 +90,7 @@ export function concludeRun(findings: RunFindings): Results {
     ],
     survival: describeSurvival(tally, faults.windows, isSafe, ofData),
     ...(first < Infinity && { firstViolationSeconds: Math.round(first / 1e6) / 1e3 }),
-    ...(tally.end?.messages && { messages: tally.end.messages }),
+    ...(tally.end?.messages && { messages: { ...tally.end.messages, operations: tally.invocations } }),
     checks,
     ...ruled,
     linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),

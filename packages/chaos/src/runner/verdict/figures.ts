@@ -1,13 +1,9 @@
 import type { Results } from './results.ts';
 
 /** The figures by which programs for Maelstrom are graded, each with its label. */
-export function describeFigures({
-  messages,
-  operations,
-  checks = [],
-}: Results): [label: string, text: string][] {
+export function describeFigures({ messages, checks = [] }: Results): [label: string, text: string][] {
   const figures: [string, string][] = [];
-  const invoked = operations.ok + operations.fail + operations.info;
+  const invoked = messages?.operations ?? 0;
   const each = (count: number): string => (count / invoked).toFixed(2);
   if (messages !== undefined && invoked > 0)
     figures.push([

@@ -33,6 +33,8 @@ export class HistoryTally {
   last = { index: -1, time: 0 };
   /** The number of events: of all, and of those that belong into `history.jsonl`. */
   readonly events = { all: 0, main: 0 };
+  /** The number of operations that were invoked, including the reads that compare the nodes. */
+  invocations = 0;
   /** What the history says of its run; missing in that of an older release. */
   run: RunStart | undefined;
   end: RunEnd | undefined;
@@ -56,6 +58,7 @@ export class HistoryTally {
     if (!isCheckedApart(event)) this.events.main++;
     if (event.process === 'nemesis') return this.#observeNemesis(event);
     if (event.type === 'invoke') {
+      this.invocations++;
       this.#open.set(event.process, event);
       return this.availability.invoke(event);
     }

@@ -121,8 +121,11 @@ export interface Results {
   /** The exits that violate no rule: of services that are no nodes, and those that a fault explains. */
   readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
-  /** Set if the runner carried the messages: how many were sent, and how many of them were neither from nor to a client. */
-  readonly messages?: { readonly all: number; readonly servers: number };
+  /**
+   * Set if the runner carried the messages: how many were sent, how many of them were neither from nor to a client, and how many
+   * operations were invoked, including the runner's own reads.
+   */
+  readonly messages?: { readonly all: number; readonly servers: number; readonly operations: number };
   /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
   readonly firstViolationSeconds?: number;
   readonly memory?: MemoryUse;

@@ -263,6 +263,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       return this.#failStart(node, `${description}; a node must go on reading its input`);
     this.#starts.get(node)?.end.abort();
     this.exits.report({ ...exit, description, log: readLastLines(log.path) });
+    this.#observer?.onMistake({ kind: 'exit', node, description });
   }
 
   #openChannel(id: string): Channel {
@@ -279,7 +280,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       return;
     const what =
       partialLine === ''
-        ? 'no node has printed anything since its start'
+        ? 'no node has printed anything since it answered init'
         : `it printed ${quote(partialLine)}`;
     const description = `${id} did not answer ${quote(line)}: ${what}; end each message with a line end, and flush the output`;
     this.#router.report({ kind: 'protocol', node: id, description });
