@@ -218,6 +218,18 @@ describe('runExperiment', () => {
     expect(cluster.calls).toEqual(['stop']);
   });
 
+  it('stores the results and the report even if the clean-up fails', async () => {
+    cluster.stop = () => Promise.reject(new Error('the engine is slow'));
+    const short = experiment({ timeLimitSeconds: 0.1, minOperations: 1 });
+    await expect(runExperiment(short, { store })).rejects.toThrow('the engine is slow');
+    const folder = new RunFolder(join(store, 'latest'));
+    expect(JSON.parse(await readFile(folder.file('results'), 'utf8'))).toMatchObject({
+      verdict: 'unknown',
+      reasons: ['the environment did not stop: the engine is slow'],
+    });
+    expect(await readFile(folder.file('report'), 'utf8')).not.toBe('');
+  });
+
   it('leaves nothing behind when there is no environment to run in', async () => {
     const makeEnvironment = () => Promise.reject(new Error('no engine'));
     await expect(runExperiment(experiment({ makeEnvironment }), { store })).rejects.toThrow('no engine');

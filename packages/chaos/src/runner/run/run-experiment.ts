@@ -195,6 +195,10 @@ async function runOnce(
   const records = { experiment: final, workload, check, history, clocks };
   const results = await finishCheck(folder, records, logCheck);
   await storeResults(folder, records, results);
+  if (run.stopFailure !== undefined) {
+    output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
+    throw run.stopFailure.error;
+  }
   return {
     folder,
     experiment: final,

@@ -79,6 +79,8 @@ export class Run {
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
+  /** Set if the environment of a completed run failed to stop. The caller throws the error once it has stored the results. */
+  stopFailure: { readonly error: unknown } | undefined;
   readonly faults: NemesisDriver;
   readonly #needsOperator: boolean;
   readonly #experiment: Experiment;
@@ -208,7 +210,7 @@ export class Run {
       () => this.monitor.stop(),
       () => this.#network.close(),
       () => this.#stopObserver(),
-      () => this.#environment.stop(),
+      () => this.#stopEnvironment(),
       async () => this.#guard.close(),
       () => this.#callFinalCheck(),
       async () => this.#noteEnd(),
@@ -227,6 +229,17 @@ export class Run {
     if (failures.length === 0) this.#clients.misuse.throwIfAborted();
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
     if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));
+  }
+
+  async #stopEnvironment(): Promise<void> {
+    try {
+      await this.#environment.stop();
+    } catch (error) {
+      if (!this.#isPerformed) throw error;
+      this.stopFailure = { error };
+      // The last crashes, and doubts about the set-up, are found only as the nodes stop.
+      this.#report('run_failed', `the environment did not stop: ${messageOf(error)}`);
+    }
   }
 
   #noteEnd(): void {
@@ -425,7 +438,7 @@ export class Run {
     if (unread > 0 && !this.#decided.signal.aborted)
       this.#report(
         'not_recovered',
-        `${unread} keys could not be read at the end, after all faults were repaired`,
+        `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
       );
     if (!(await this.#clients.drain(this.#decided.signal)))
       this.#report(
