@@ -9,8 +9,10 @@ export async function askStatus(
 ): Promise<NodeStatus> {
   const { system, nodes } = environment;
   if (hasStatus(system, node)) return await system.status(node.clientUrl, signal, node);
-  if ((await environment.listens?.(node.id)) === false)
-    throw new Error('it does not listen on its first port');
+  if ((await environment.listens?.(node.id)) === false) {
+    const isPortless = node.ports !== undefined && Object.keys(node.ports).length === 0;
+    throw new Error(isPortless ? 'it does not run' : 'it does not listen on its first port');
+  }
   const isPrimary = system.hasStatus === false && system.leadership === 'fixed' && node.id === nodes[0]?.id;
   return { node: node.id, role: isPrimary ? 'leader' : 'member', term: 0 };
 }

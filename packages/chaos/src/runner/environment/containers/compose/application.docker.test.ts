@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { startSystem } from '../../../scripted/start-system.ts';
 import { defineSystem } from '../../define-system.ts';
 import { runIn } from '../../shell.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
@@ -96,5 +97,26 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
     expect(readdirSync(join(directory, 'web'))).not.toContain('added');
     expect(readFileSync(join(directory, 'web/notes'), 'utf8')).toBe('old');
     expect(await leftoversOf(runId)).toBe('');
+  },
+);
+
+it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
+  'startSystem neither fails on a job that it took for a node, nor repeats it (SEAWORTHY_TEST_DOCKER=1)',
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'seaworthy-application-'));
+    const image = await helperImage();
+    const services = {
+      api: { image, entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')], expose: [7000] },
+      app: { image, entrypoint: 'echo built' },
+    };
+    writeFileSync(join(directory, 'compose.yml'), JSON.stringify({ services }));
+    const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => {
+      warnings.mockRestore();
+      rmSync(directory, { recursive: true });
+    });
+    const system = await startSystem({ compose: join(directory, 'compose.yml'), directory });
+    await system.heal().finally(() => system.stop());
+    expect(readFileSync(join(directory, 'logs/app.log'), 'utf8').match(/built/g)).toHaveLength(1);
   },
 );

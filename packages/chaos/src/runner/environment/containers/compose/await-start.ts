@@ -19,17 +19,20 @@ export interface AwaitedNode {
   readonly port: number;
   /** Whether the compose file gives it a health check. That of an image may not suit the file's command. */
   readonly hasHealthCheck: boolean;
+  /** Whether it may be a job that runs once, so that an exit with 0 is no failure. */
+  readonly mayFinish: boolean;
 }
 
 /** Waits until the node listens, and its health check has a result. Throws `environment_failed` if it exits or never listens. */
 export async function awaitStart(
-  { node, port, hasHealthCheck }: AwaitedNode,
+  { node, port, hasHealthCheck, mayFinish }: AwaitedNode,
   signal: AbortSignal,
 ): Promise<void> {
   const end = performance.now() + LISTEN_MS;
   const hasStarted = async (): Promise<boolean> => {
     signal.throwIfAborted();
     const state = await node.refresh();
+    if (mayFinish && isStopped(state) && state.exitCode === 0) return true;
     if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container.name, state))))
       throw new ChaosError('environment_failed', await describeExit(node.id, node.container.name, state));
     // The compose file sets the time that a health check may take.

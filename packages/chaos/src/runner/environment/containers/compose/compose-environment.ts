@@ -113,6 +113,7 @@ export async function createComposeEnvironment(options: ComposeOptions): Promise
     ...options,
     ...engine,
     nodes: project.nodes,
+    areNodesGuessed: nodes.length === 0,
     system,
     project,
     ports,
@@ -123,6 +124,7 @@ export async function createComposeEnvironment(options: ComposeOptions): Promise
 interface Parts extends ComposeOptions {
   readonly system: SystemUnderTest;
   readonly isPodman: boolean;
+  readonly areNodesGuessed: boolean;
   readonly project: ComposeProject;
   readonly ports: ReadonlyMap<string, NodePorts>;
   readonly description: string;
@@ -243,6 +245,20 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return ((await this.node(node).container.state()).health || 'healthy') === 'healthy';
   }
 
+  async hasFinished(node: string): Promise<boolean> {
+    if (!this.#mayFinish(node)) return false;
+    const state = await this.node(node).container.state();
+    return isStopped(state) && state.exitCode === 0;
+  }
+
+  /** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
+  #mayFinish(node: string): boolean {
+    const { areNodesGuessed, ports } = this.#parts;
+    return (
+      areNodesGuessed && ports.get(node)?.named.length === 0 && this.#project.isSetUp(node) === undefined
+    );
+  }
+
   actions(node: string): NodeActions {
     const { container } = this.node(node);
     return {
@@ -360,7 +376,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const hasHealthCheck = this.#project.declarationOf(node.id).healthcheck !== undefined;
       const port = this.#parts.ports.get(node.id)?.named[0]?.port ?? 0;
       const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
-      return [what, awaitStart({ node, hasHealthCheck, port }, this.stopped)] as const;
+      const mayFinish = this.#mayFinish(node.id);
+      return [what, awaitStart({ node, hasHealthCheck, mayFinish, port }, this.stopped)] as const;
     });
     await this.#awaitAll(new Map(waits));
   }
