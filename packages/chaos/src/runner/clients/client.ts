@@ -16,7 +16,7 @@ export type Routing = 'follow' | 'stay' | 'roam';
 export interface ClientContext {
   /** The process whose operations it carries out. */
   readonly process: number;
-  /** All nodes; the first one is the one to prefer. */
+  /** All nodes that have clients; the first one is the one to prefer. */
   readonly nodes: readonly NodeAddress[];
   readonly routing: Routing;
   /** The timeout of an operation. */

@@ -22,7 +22,7 @@ export interface ClientWorkload {
 export interface ClientProcess {
   readonly process: number;
   readonly workload: ClientWorkload;
-  /** All nodes, in the order of the test. */
+  /** All nodes that have clients, in the order of the test. */
   readonly nodes: readonly NodeAddress[];
   /** The node of the process, followed by the others. */
   readonly preferredNodes: readonly NodeAddress[];

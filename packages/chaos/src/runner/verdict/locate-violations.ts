@@ -40,7 +40,7 @@ export function locateViolations(
       events.get(at) ??
       all.findLast(({ final, comparison }) => final !== true && comparison === undefined) ??
       last;
-    const before = injected.filter(({ from }) => from <= last.time);
+    const before = injected.filter((fault) => hasBegun(fault, last.time));
     const since = before.filter(({ to }) => (to ?? Infinity) >= time);
     const faults = since.length >= NEAREST_FAULTS ? since : before.slice(-NEAREST_FAULTS);
     locations.set(violation, { time, seenAt: last.time, node: last.node, faults });
@@ -51,9 +51,14 @@ export function locateViolations(
 /** For a violation without operations, such as a crash. */
 export function locateMoment(time: number, windows: Windows): Location {
   const faults = windows
-    .filter(({ status, from }) => status !== 'skipped' && from <= time)
+    .filter((fault) => fault.status !== 'skipped' && hasBegun(fault, time))
     .slice(-NEAREST_FAULTS);
   return { time, seenAt: time, node: undefined, faults };
+}
+
+/** A fault is recorded once it is in force, but other nodes may feel it while it is being injected. */
+function hasBegun({ from, measured }: Windows[number], time: number): boolean {
+  return from - Number(measured?.['injectMs'] ?? 0) * 1e6 <= time;
 }
 
 /** By the index of its invocation: the answer to each of these operations, or else the invocation. */

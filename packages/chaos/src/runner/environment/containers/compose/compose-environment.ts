@@ -386,7 +386,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     others: readonly ServiceContainer[],
     holders: readonly ServiceContainer[],
   ): Promise<void> {
-    const waits = others.map(({ service, id }) => {
+    const candidates = others.filter(({ service }) => this.#project.isSetUp(service) !== false);
+    const waits = candidates.map(({ service, id }) => {
       const [declared, isSetUp] = [this.#project.declarationOf(service), this.#project.isSetUp(service)];
       const holder = holders.find((one) => one.service === service)?.id;
       const what = `${service} to exit${isSetUp === undefined ? ' (a guess; see setUpServices)' : ''}`;
