@@ -210,10 +210,8 @@ export type { Exercised, Plan, RunResult } from './seaworthy/simulation/plan.ts'
 export { HistoryFormatError } from './errors.ts';
 
 export * from './deprecated.ts';
-export {
-  createComposeEnvironment,
-  type ComposeOptions,
-} from './runner/environment/containers/compose/compose-environment.ts';
+export { createComposeEnvironment } from './runner/environment/containers/compose/compose-environment.ts';
+export type { ComposeOptions } from './runner/environment/containers/compose/compose-options.ts';
 export {
   createSshEnvironment,
   type SshEnvironmentOptions,

@@ -6,7 +6,7 @@ import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import { connectorOf, finalChecksOf, startTimeoutOf } from '../compat/experiment-fields.ts';
+import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Caveat, Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
@@ -18,7 +18,8 @@ import type { Workload } from '../workloads/workload.ts';
 import { awaitNodes } from './await-nodes.ts';
 import { awaitFirstLeader, awaitStart } from './await-start.ts';
 import { awaitWrites } from './await-writes.ts';
-import { CallGuard } from './call-guard.ts';
+import { callFinalChecks } from './call-final-checks.ts';
+import type { CallGuard } from './call-guard.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import { CrashMonitor } from './crash-monitor.ts';
@@ -212,7 +213,8 @@ export class Run {
       () => this.#stopObserver(),
       () => this.#stopEnvironment(),
       async () => this.#guard.close(),
-      () => this.#callFinalCheck(),
+      async () =>
+        this.#report('run_failed', ...(await callFinalChecks(this.#experiment, this.#callTimeoutMs))),
       async () => this.#noteEnd(),
       () => this.recorder.end(),
     ];
@@ -232,14 +234,12 @@ export class Run {
   }
 
   async #stopEnvironment(): Promise<void> {
-    try {
-      await this.#environment.stop();
-    } catch (error) {
+    await this.#environment.stop().catch((error: unknown) => {
       if (!this.#isPerformed) throw error;
       this.stopFailure = { error };
       // The last crashes, and doubts about the set-up, are found only as the nodes stop.
       this.#report('run_failed', `the environment did not stop: ${messageOf(error)}`);
-    }
+    });
   }
 
   #noteEnd(): void {
@@ -279,16 +279,6 @@ export class Run {
 
   #waives(rule: Rule): boolean {
     return this.#experiment.waive?.includes(rule) === true;
-  }
-
-  async #callFinalCheck(): Promise<void> {
-    const limits = { timeoutMs: this.#callTimeoutMs };
-    for (const { name, run } of finalChecksOf(this.#experiment))
-      try {
-        this.#report('run_failed', ...((await new CallGuard().call(`${name}()`, limits, run)) ?? []));
-      } catch (error) {
-        this.#report('run_failed', `the experiment's ${name} failed: ${messageOf(error)}`);
-      }
   }
 
   async #setUp(): Promise<void> {

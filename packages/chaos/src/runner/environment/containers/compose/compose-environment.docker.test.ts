@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { docker } from '../docker/docker-cli.ts';
 import type { Environment } from '../../environment.ts';
-import { createComposeEnvironment, type ComposeOptions } from './compose-environment.ts';
+import { createComposeEnvironment } from './compose-environment.ts';
+import type { ComposeOptions } from './compose-options.ts';
 import { CAN_RUN_ETCD, leftoversOf, writeEtcdImage } from './etcd-image.test.support.ts';
 
 const RETRY = { retryOnError: true, timeoutMs: 60_000 };

@@ -4,8 +4,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
-import { z } from 'zod';
-
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { parseDefinition } from '../../../../util/parse-definition.ts';
 import { describeUnknown, warn } from '../../../../util/unknown-names.ts';
@@ -21,7 +19,6 @@ import type {
   Capability,
   Caveat,
   Environment,
-  EnvironmentOptions,
   FaultClass,
   Link,
   NodeAddress,
@@ -38,6 +35,7 @@ import { expectLocalEngine } from './check-engine-access.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
 import { graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
+import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
 import { deriveSystem } from './derive-system.ts';
 import { helperImage } from './helper-image.ts';
@@ -51,42 +49,12 @@ const ENGINE_MS = 30_000;
 const COPY_MS = 60_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
 
-export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
-  /** A compose file, or several that are merged. `nodes` are names of its services; none means all but the set-ups. */
-  readonly compose: string | readonly string[];
-  /** Adds `status`, and names of ports if all nodes have the same. Its `command` and `setUp` are not used. Default: a system without a leader. */
-  readonly system?: SystemUnderTest | undefined;
-  /** The port for clients inside the containers. Default: the first that the system, the file or the image names. */
-  readonly port?: number | undefined;
-  /** @internal The nodes to which `port` applies. Default: all. */
-  readonly clientNodes?: readonly string[];
-  /** The services that may reach outside the run: by the network, sockets, devices and privileges. Default: none. */
-  readonly allowOutside?: readonly string[] | undefined;
-  /** The services that prepare the system and then exit. All others go on running. Default: a guess. */
-  readonly setUpServices?: readonly string[] | undefined;
-  /** Cuts links through a helper container, also where the runner could enter the nodes' namespaces itself. */
-  readonly useHelper?: boolean | undefined;
-}
-
-const schema = z.object({
-  compose: z.union(
-    [z.string().min(1), z.array(z.string().min(1)).min(1)],
-    'expected the path of a compose file',
-  ),
-  nodes: z
-    .array(z.string())
-    .refine((nodes) => new Set(nodes).size === nodes.length, 'expected each service once'),
-  port: z.int().min(1).max(65_535).optional(),
-  allowOutside: z.array(z.string(), 'expected the names of services').default([]),
-  setUpServices: z.array(z.string(), 'expected the names of services').optional(),
-});
-
 /**
  * Runs the services of a compose file beside whatever else the engine runs, and injects faults from outside their containers.
  * Builds or pulls the images; starts nothing yet.
  */
 export async function createComposeEnvironment(options: ComposeOptions): Promise<Environment> {
-  const { compose, nodes, allowOutside, setUpServices } = parseDefinition('compose', schema, options);
+  const { compose, nodes, allowOutside, setUpServices } = parseDefinition('compose', composeSchema, options);
   const files = [compose].flat();
   const [version, usesPodman] = await Promise.all([
     engineVersion(ENGINE_MS),
