@@ -256,8 +256,6 @@ export interface Environment {
   listens?(node: string): Promise<boolean>;
   /** @internal False while a health check that the user has declared for the node does not pass. */
   isHealthy?(node: string): Promise<boolean>;
-  /** @internal True for a service that was only guessed to be a node, and has turned out to run once. */
-  hasFinished?(node: string): Promise<boolean>;
   /** For a test's own faults: runs programs where the node runs. */
   actions?(node: string): NodeActions;
   /** Runs programs with these variables in a service of a compose file. Throws `bad_arguments` unless the service runs. */

@@ -17,7 +17,7 @@ export interface AbsentNode {
  * `withinMs`.
  */
 export async function awaitNodes(
-  environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'fate' | 'listens' | 'hasFinished'>,
+  environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'fate' | 'listens'>,
   withinMs: number,
   signal: AbortSignal,
   nodes: readonly NodeAddress[] = environment.nodes,
@@ -30,7 +30,7 @@ export async function awaitNodes(
         await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => askStatus(environment, address, late));
         return [];
       } catch (error) {
-        if (signal.aborted || (await environment.hasFinished?.(node)) === true) return [];
+        if (signal.aborted) return [];
         const { runs = true, exitCode } = (await fateOf(environment, node)) ?? {};
         why = runs ? `it does not answer status (${messageOf(error)})` : describeEnd(exitCode);
         // A launcher that exits with 0 may have left a server that is still starting.

@@ -132,9 +132,7 @@ class ScriptedSystem implements RunningSystem {
     await awaitStart(environment, startTimeoutMs, [this.#guard.misuse]);
     this.#guard.misuse.throwIfAborted();
     for (const id of idsOf(environment))
-      if ((await environment.hasFinished?.(id)) === true)
-        warn(`${id} has exited with code 0, and is taken for a set-up; see setUpServices`);
-      else if ((await environment.isHealthy?.(id)) === false)
+      if ((await environment.isHealthy?.(id)) === false)
         warn(`${id} is unhealthy; waiting for its health check to pass`);
     await this.#awaitAnswers(idsOf(environment));
     const isLed = async (): Promise<boolean> =>
@@ -193,7 +191,6 @@ class ScriptedSystem implements RunningSystem {
     const { answering } = await findRoles(environment);
     const silent = idsOf(environment).filter((id) => !answering.includes(id) && !starting.includes(id));
     for (const id of silent) {
-      if ((await environment.hasFinished?.(id)) === true) continue;
       if ((await environment.processes?.(id))?.running === 0)
         warn(`${id} has exited by itself, and is started again`);
       await environment.restart(id);

@@ -3,11 +3,13 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { startSystem } from '../../../scripted/start-system.ts';
 import { defineSystem } from '../../define-system.ts';
 import { runIn } from '../../shell.ts';
+import { docker, lines } from '../docker/docker-cli.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
 import { leftoversOf } from './etcd-image.test.support.ts';
 import { helperImage } from './helper-image.ts';
@@ -101,13 +103,14 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 );
 
 it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
-  'startSystem neither fails on a job that it took for a node, nor repeats it (SEAWORTHY_TEST_DOCKER=1)',
+  'startSystem drops a finished job from the nodes, and restarts a worker that exits later (SEAWORTHY_TEST_DOCKER=1)',
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'seaworthy-application-'));
-    const image = await helperImage();
+    const [image, flag] = [await helperImage(), `/end-${randomBytes(4).toString('hex')}`];
     const services = {
       api: { image, entrypoint: ['perl', '-e', SERVER.replaceAll('$', '$$$$')], expose: [7000] },
       app: { image, entrypoint: 'echo built' },
+      worker: { image, entrypoint: ['perl', '-e', `sleep 1 until unlink '${flag}'`] },
     };
     writeFileSync(join(directory, 'compose.yml'), JSON.stringify({ services }));
     const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
@@ -116,7 +119,26 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       rmSync(directory, { recursive: true });
     });
     const system = await startSystem({ compose: join(directory, 'compose.yml'), directory });
-    await system.heal().finally(() => system.stop());
+    const warned = (): string => warnings.mock.calls.map(([text]) => text).join('\n');
+    try {
+      expect.soft(system.nodes.map(({ id }) => id)).toEqual(['api', 'worker']);
+      expect(warned()).toContain('app has exited with code 0, and is taken for a set-up');
+
+      const containers = lines(await docker(['ps', '--no-trunc', '--format', '{{.ID}} {{.Command}}']));
+      const worker = containers.find((line) => line.includes(flag))?.split(' ')[0] ?? expect.unreachable();
+      await docker(['exec', worker, 'touch', flag]);
+      expect((await docker(['wait', worker])).trim()).toBe('0');
+      // The runner learns of the exit a moment after the engine.
+      await until('the restart', async () => {
+        await system.heal();
+        return warned().includes('worker has exited by itself, and is started again');
+      });
+
+      await system.inject('kill-all');
+      await system.heal();
+    } finally {
+      await system.stop();
+    }
     expect(readFileSync(join(directory, 'logs/app.log'), 'utf8').match(/built/g)).toHaveLength(1);
   },
 );

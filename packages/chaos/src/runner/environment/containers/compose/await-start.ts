@@ -58,6 +58,12 @@ export async function findFailure(containers: readonly ServiceContainer[]): Prom
   return (await Promise.all(failures)).find((failure) => failure !== undefined);
 }
 
+/** Whether the container has exited with 0, and its restart policy leaves it so. */
+export async function hasSucceeded(container: string): Promise<boolean> {
+  const state = await containerState(container);
+  return state.exitCode === 0 && (await staysDown(container, state));
+}
+
 /** Podman reports a container as stopped until its restart policy has started it again. */
 async function staysDown(container: string, state: ContainerState): Promise<boolean> {
   if (!isStopped(state) || !state.hasRestartPolicy) return isStopped(state);

@@ -30,7 +30,7 @@ import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
-import { awaitStart, findFailure } from './await-start.ts';
+import { awaitStart, findFailure, hasSucceeded } from './await-start.ts';
 import { expectLocalEngine } from './check-engine-access.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
 import { graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
@@ -114,7 +114,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
   bypasses?: () => Promise<readonly Bypass[]>;
   routes: readonly Route[] = [];
-  readonly #volumes: ReadonlyMap<string, readonly Mount[]>;
+  readonly #volumes: Map<string, readonly Mount[]>;
+  /** By node. The start removes those that turn out to be jobs. */
+  readonly #ports: Map<string, NodePorts>;
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   protected readonly network = new PacketNetwork();
@@ -132,6 +134,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.traffic = this.network.traffic;
     this.#parts = parts;
     this.#project = parts.project;
+    this.#ports = new Map(parts.ports);
     this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
     const bare = parts.nodes.filter((id) => this.#volumes.get(id)?.length === 0);
     const obstacle =
@@ -142,7 +145,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   }
 
   get nodes(): readonly NodeAddress[] {
-    return [...this.#parts.ports].map(([id, { named, all }]) => {
+    return [...this.#ports].map(([id, { named, all }]) => {
       const { service } = this.#project.replicaOf(id);
       const [peerHost] = this.#addressesOf(id);
       return {
@@ -211,20 +214,6 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   async isHealthy(node: string): Promise<boolean> {
     if (this.#project.declarationOf(node).healthcheck === undefined) return true;
     return ((await this.node(node).container.state()).health || 'healthy') === 'healthy';
-  }
-
-  async hasFinished(node: string): Promise<boolean> {
-    if (!this.#mayFinish(node)) return false;
-    const state = await this.node(node).container.state();
-    return isStopped(state) && state.exitCode === 0;
-  }
-
-  /** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
-  #mayFinish(node: string): boolean {
-    const { areNodesGuessed, ports } = this.#parts;
-    return (
-      areNodesGuessed && ports.get(node)?.named.length === 0 && this.#project.isSetUp(node) === undefined
-    );
   }
 
   actions(node: string): NodeActions {
@@ -330,19 +319,42 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     await this.#awaitSetUps(others, holders);
     const failure = await findFailure(containers);
     if (failure !== undefined) throw new ChaosError('environment_failed', failure);
-    for (const node of this.#nodes) node.watch();
+    await this.#dropFinishedJobs();
+    for (const node of this.#nodes) if (this.#ports.has(node.id)) node.watch();
     const stopped = await Promise.all(
-      others.map(async ({ id }) => (isStopped(await containerState(id)) ? id : undefined)),
+      containers.map(async ({ id, service }) =>
+        !this.#ports.has(service) && isStopped(await containerState(id)) ? id : undefined,
+      ),
     );
     this.#running = containers.filter(({ id }) => !stopped.includes(id));
-    if (this.#running.length === ports.size) this.bypasses = () => Promise.resolve([]);
+    if (this.#running.length === this.#ports.size) this.bypasses = () => Promise.resolve([]);
     this.#warnOf(await this.#project.caveats());
+  }
+
+  /** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
+  #mayFinish(node: string): boolean {
+    const isPortless = this.#ports.get(node)?.named.length === 0;
+    return this.#parts.areNodesGuessed && isPortless && this.#project.isSetUp(node) === undefined;
+  }
+
+  /** Decided once, so that a later exit with 0 counts as a crash, and no fault runs a job again. */
+  async #dropFinishedJobs(): Promise<void> {
+    const candidates = this.#nodes.filter(({ id }) => this.#mayFinish(id));
+    const finished = await Promise.all(candidates.map(({ container }) => hasSucceeded(container.name)));
+    const jobs = candidates.filter((_, index) => finished[index]);
+    for (const { id } of jobs) {
+      this.#ports.delete(id);
+      this.#volumes.delete(id);
+      const text = `${id} has exited with code 0, and is taken for a set-up, not a node; see setUpServices`;
+      this.#warnOf([{ text, doubts: 'nothing' }]);
+    }
+    this.routes = this.routes.filter(({ node }) => this.#ports.has(node));
   }
 
   async #awaitNodes(): Promise<void> {
     const waits = this.#nodes.map((node) => {
       const hasHealthCheck = this.#project.declarationOf(node.id).healthcheck !== undefined;
-      const port = this.#parts.ports.get(node.id)?.named[0]?.port ?? 0;
+      const port = this.#ports.get(node.id)?.named[0]?.port ?? 0;
       const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
       const mayFinish = this.#mayFinish(node.id);
       return [what, awaitStart({ node, hasHealthCheck, mayFinish, port }, this.stopped)] as const;
@@ -356,10 +368,11 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   ): Promise<void> {
     const candidates = others.filter(({ service }) => this.#project.isSetUp(service) !== false);
     const waits = candidates.map(({ service, id }) => {
-      const [declared, isSetUp] = [this.#project.declarationOf(service), this.#project.isSetUp(service)];
+      const declared = this.#project.declarationOf(service);
+      const isGuessed = this.#project.isSetUp(service) === undefined;
       const holder = holders.find((one) => one.service === service)?.id;
-      const what = `${service} to exit${isSetUp === undefined ? ' (a guess; see setUpServices)' : ''}`;
-      return [what, awaitSetUp({ service, id, declared, isSetUp, holder }, this.stopped)] as const;
+      const what = `${service} to exit${isGuessed ? ' (a guess; see setUpServices)' : ''}`;
+      return [what, awaitSetUp({ service, id, declared, isGuessed, holder }, this.stopped)] as const;
     });
     const guesses = await this.#awaitAll(new Map(waits));
     this.#warnOf(guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' })));
@@ -390,7 +403,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       await this.network.clear().catch(() => undefined);
       const containers = await this.#project.containers();
       const daemons = this.#running.filter(
-        ({ service }) => !this.#parts.ports.has(service) && this.#project.isSetUp(service) === undefined,
+        ({ service }) => !this.#ports.has(service) && this.#project.isSetUp(service) === undefined,
       );
       const lateExits = await describeLateExits(daemons).catch(() => []);
       // Those that have exited refuse the kill.

@@ -3,23 +3,22 @@ import { expect, it } from 'vitest';
 import type { ContainerState } from '../container-state.ts';
 import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
 
-it.each<[string, boolean | undefined, number[], ContainerState['health'], RegExp]>([
-  ['init', undefined, [1, 0, 1], undefined, /^done$/],
+it.each<[string, boolean, number[], ContainerState['health'], RegExp]>([
+  ['init', true, [1, 0, 1], undefined, /^done$/],
   [
     'init',
-    undefined,
+    true,
     [1, 3],
     undefined,
     /^the service init was taken for a set-up.*failed 2 times, last with code 3/,
   ],
-  ['init', true, [1, 3], undefined, /^ChaosError.*failed 2 times/],
-  ['init', undefined, [], 'healthy', /^the service init was taken for a set-up/],
-  ['init', false, [], undefined, /^done$/],
-  ['worker', undefined, [], 'healthy', /^done$/],
-  ['invoice-creator', undefined, [], undefined, /taken for a worker/],
+  ['init', false, [1, 3], undefined, /^ChaosError.*failed 2 times/],
+  ['init', true, [], 'healthy', /^the service init was taken for a set-up/],
+  ['worker', true, [], 'healthy', /^done$/],
+  ['invoice-creator', true, [], undefined, /taken for a worker/],
 ])(
-  '%s, declared a set-up: %s, with the exit codes %j and the health %s ends in %s',
-  async (service, isSetUp, codes, health, expected) => {
+  '%s, guessed: %s, with the exit codes %j and the health %s ends in %s',
+  async (service, isGuessed, codes, health, expected) => {
     const state = { runs: true, restarts: 0, health } as ContainerState;
     const first = [state];
     const engine = {
@@ -29,7 +28,7 @@ it.each<[string, boolean | undefined, number[], ContainerState['health'], RegExp
       listens: async () => false,
     };
     const outcome = await awaitSetUp(
-      { service, isSetUp, id: 'id', holder: 'holder', declared: { restart: 'always' } },
+      { service, isGuessed, id: 'id', holder: 'holder', declared: { restart: 'always' } },
       new AbortController().signal,
       { namedMs: 0, otherMs: 0, steadyMs: 0 },
       engine,

@@ -26,8 +26,8 @@ type Engine = typeof ENGINE;
 export interface OtherService extends ServiceContainer {
   /** As the user wrote it. */
   readonly declared: Service;
-  /** Undefined unless the file or the test says whether it runs once. */
-  readonly isSetUp: boolean | undefined;
+  /** False if the file or the test says that it runs once. One that is declared to go on running is not awaited. */
+  readonly isGuessed: boolean;
   /** The container that holds its network namespace, if it has one of its own. */
   readonly holder: string | undefined;
 }
@@ -57,9 +57,8 @@ export async function awaitSetUp(
   deadlines = DEADLINES,
   engine: Engine = ENGINE,
 ): Promise<string | undefined> {
-  const { service, id, isSetUp } = other;
-  if (isSetUp === false) return undefined;
-  const timeoutMs = (isSetUp ?? isNamedLikeSetUp(service)) ? deadlines.namedMs : deadlines.otherMs;
+  const { service, id, isGuessed } = other;
+  const timeoutMs = !isGuessed || isNamedLikeSetUp(service) ? deadlines.namedMs : deadlines.otherMs;
   const observe = activityOf(other, deadlines.steadyMs, engine);
   const exits = new Map<string, number>();
   const hasSucceeded = (): boolean => [...exits.values()].includes(0);
@@ -84,8 +83,7 @@ export async function awaitSetUp(
       ? ''
       : `, and has failed ${exits.size} times, last with code ${[...exits.values()].at(-1)}`;
   const finding = `has not finished ${timeoutMs / 1000} s after the nodes had started${failures}`;
-  if (isSetUp === undefined)
-    return `the service ${service} was taken for a set-up, but ${finding}; ${remedy}`;
+  if (isGuessed) return `the service ${service} was taken for a set-up, but ${finding}; ${remedy}`;
   if (exits.size > 0)
     throw new ChaosError('environment_failed', `the set-up ${service} ${finding}; see logs/${service}.log`);
   await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
@@ -110,7 +108,7 @@ type Activity = 'done' | 'works';
 
 /** Returns a function that looks at a running service, and answers undefined while that may still prepare the system. */
 function activityOf(
-  { service, id, holder, declared, isSetUp }: OtherService,
+  { service, id, holder, declared, isGuessed }: OtherService,
   steadyMs: number,
   engine: Engine,
 ): (health: string | undefined) => Promise<Activity | undefined> {
@@ -119,12 +117,12 @@ function activityOf(
     .flatMap(({ port, protocol }) => (protocol === 'udp' ? port : []));
   let last = { work: '', since: 0 };
   return async (health) => {
-    if (isSetUp !== true && holder !== undefined && (await engine.listens(holder, udpPorts))) return 'done';
+    if (isGuessed && holder !== undefined && (await engine.listens(holder, udpPorts))) return 'done';
     const commands = await engine.commandsOf(id);
     // A script may work in the background while it idles.
     const work = commands.filter((command) => !SHELL.test(command) && !INIT.test(command));
     if (work.length > 0 && work.every((command) => IDLE.test(command))) return 'done';
-    if (isSetUp ?? isNamedLikeSetUp(service)) return undefined;
+    if (!isGuessed || isNamedLikeSetUp(service)) return undefined;
     // A set-up script may be healthy long before its last step.
     if (health === 'healthy' && !SHELL.test(commands[0] ?? 'sh')) return 'done';
     if (work.join('\n') !== last.work) last = { work: work.join('\n'), since: performance.now() };
