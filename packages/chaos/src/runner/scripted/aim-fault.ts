@@ -23,7 +23,8 @@ const targetSchema = z.union([
 
 /** Throws `bad_arguments` for an unknown name, and for that of a group other than `partition`. */
 export function faultOf(given: string | ListedFault): Fault {
-  if (given === 'partition') return partitionOne;
+  // Errors name the fault as the test does.
+  if (given === 'partition') return { ...partitionOne, name: given };
   const { faults } = selectFaults([given], []);
   if (faults.length === 1) return faults[0] as Fault;
   throw new ChaosError(
@@ -75,9 +76,11 @@ function unaimed(fault: Fault): Fault {
       const choose: typeof context.choose = (target) => {
         if (context.environment.nodes.length === 1 || (fault.reach ?? 'node') !== 'node')
           return context.choose(target);
+        const ids = idsOf(context.environment);
+        const link = `, or a link such as { between: ['${ids[0]}', '${ids[1]}'] }`;
         throw new ChaosError(
           'bad_arguments',
-          `${fault.name} needs the name of a node: ${idsOf(context.environment).join(', ')}`,
+          `${fault.name} needs a target: add the name of a node (${ids.join(', ')})${fault.effects?.includes('cuts-links') === true ? link : ''}`,
         );
       };
       return fault.prepare(plan, { ...context, choose });

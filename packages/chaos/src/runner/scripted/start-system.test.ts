@@ -1,0 +1,39 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import type { Environment } from '../environment/environment.ts';
+import { FakeCluster } from '../run/fake-system.test.support.ts';
+import { place } from '../test-file/place.ts';
+import { startSystem, type RunningSystem } from './start-system.ts';
+
+vi.mock('../test-file/place.ts');
+
+async function startFake(members: Partial<Environment> = {}): Promise<RunningSystem> {
+  const cluster = Object.assign(await FakeCluster.create(), members);
+  onTestFinished(() => cluster.remove());
+  vi.mocked(place).mockReturnValue({ system: cluster.system, makeEnvironment: async () => cluster });
+  const system = await startSystem({ system: cluster.system });
+  onTestFinished(() => system.stop());
+  return system;
+}
+
+it('warns of an unhealthy node, and waits until its health check passes', async () => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warnings.mockRestore());
+  const answers = [false, false, true];
+  await startFake({ isHealthy: async (node) => node !== 'n2' || (answers.shift() ?? true) });
+  expect(warnings.mock.calls.map(([text]) => text)).toEqual([
+    'n2 is unhealthy; waiting for its health check to pass',
+  ]);
+  expect(answers).toEqual([]);
+});
+
+it.each([
+  [
+    'partition',
+    "partition needs a target: add the name of a node (n1, n2, n3), or a link such as { between: ['n1', 'n2'] }",
+  ],
+  ['kill', 'kill needs a target: add the name of a node (n1, n2, n3)'],
+])('says what to add to %s without a target', async (fault, message) => {
+  const system = await startFake();
+  await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
+});
