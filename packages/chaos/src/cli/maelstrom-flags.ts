@@ -1,4 +1,4 @@
-import { Command, Option } from 'commander';
+import { Option, type Command } from 'commander';
 
 import { REQUESTS } from '../runner/clients/maelstrom/requests.ts';
 import { TOPOLOGY_NAMES } from '../runner/clients/maelstrom/topologies.ts';
@@ -92,9 +92,12 @@ export function addMaelstromTest(program: Command): Command {
  * Editors and web pages turn `--` into a dash, and people then type that as one hyphen. Maelstrom would take such a flag for an
  * argument of the nodes, or for `-n`, and run without its faults.
  */
-export function restoreHyphens(args: readonly string[], warn: (text: string) => void): string[] {
+export function restoreHyphens(
+  { options }: Command,
+  args: readonly string[],
+  warn: (text: string) => void,
+): string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
-  const { options } = addMaelstromTest(new Command());
   return args.map((word, at) => {
     if (at >= end) return word;
     if (options.some(({ long }) => long === `-${word.split('=')[0]}`)) {

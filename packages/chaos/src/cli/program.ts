@@ -57,10 +57,10 @@ function exampleOf(command: Command): string {
 export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
   let code: number = EXIT.valid;
   const program = makeProgram(io, (exitCode) => (code = exitCode));
+  const command = program.commands.find((each) => each.name() === args[0]);
   try {
-    await program.parseAsync(args[0] === 'test' ? restoreHyphens(args, io.printError) : args, {
-      from: 'user',
-    });
+    const words = command?.name() === 'test' ? restoreHyphens(command, args, io.printError) : args;
+    await program.parseAsync(words, { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT.badArguments;
