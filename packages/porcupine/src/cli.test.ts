@@ -145,7 +145,9 @@ describe('porcupine check', () => {
       ['check', 'a', '--model', 'queue', '--initial', '0'],
       'expected --initial with a model of registers or keys, found queue',
     ],
-    ['an unknown option', ['check', 'a', '--frobnicate'], "Unknown option '--frobnicate'"],
+    ['an unknown option', ['--hlep'], 'unknown option --hlep\nTry porcupine --help.\n'],
+    ['an unknown short option', ['check', 'a', '--json', '-x'], 'unknown option -x\n'],
+    ['an unknown option with a value', ['check', 'a', '--modle=kv'], 'unknown option --modle\n'],
     [
       'a bad time limit',
       ['check', 'a', '--model', 'kv', '--time-limit', 'soon'],

@@ -192,8 +192,17 @@ function parse(args: readonly string[]) {
       options: OPTIONS,
     });
   } catch (error) {
-    throw new UsageError((error as Error).message, { cause: error });
+    const unknown = findUnknownOption(args);
+    const message = unknown === undefined ? (error as Error).message : `unknown option ${unknown}`;
+    throw new UsageError(message, { cause: error });
   }
+}
+
+/** As the user typed it. Node's own message advises to pass it as a positional argument. */
+function findUnknownOption(args: readonly string[]): string | undefined {
+  const { tokens } = parseArgs({ args: [...args], options: OPTIONS, strict: false, tokens: true });
+  return tokens.filter((token) => token.kind === 'option').find(({ name }) => !Object.hasOwn(OPTIONS, name))
+    ?.rawName;
 }
 
 function readModel(name: string | undefined): string {
