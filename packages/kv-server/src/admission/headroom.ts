@@ -11,6 +11,8 @@ const RESIDENT_SHARE = 0.9;
 const SHORT_SHARE = 0.75;
 const ANSWERS_SHARE = 0.5;
 const BACKUPS_SHARE = 0.25;
+/** Above this share, answers that clients do not read are dropped. It keeps them from making memory short for the others. */
+const UNSENT_SHARE = 0.125;
 const FEW_WAITING = 16;
 const LONG_ANSWER_BYTES = 65_536;
 const GRACE_BYTES = 16 * 1_048_576;
@@ -68,7 +70,17 @@ export class Headroom {
 
   /** Whether memory is exhausted, and not because of `storeBytes` alone. */
   isExhaustedBeside(storeBytes: number): boolean {
-    return this.isExhausted && this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;
+    return this.isExhausted && this.isInUseBeside(storeBytes);
+  }
+
+  /** Whether a considerable part of the memory holds something other than `storeBytes`. */
+  isInUseBeside(storeBytes: number): boolean {
+    return this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;
+  }
+
+  /** The limit of `UnsentAnswers`. */
+  get maxUnsentBytes(): number {
+    return Math.max(GRACE_BYTES, this.#usableBytes * UNSENT_SHARE);
   }
 
   /**

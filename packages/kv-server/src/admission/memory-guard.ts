@@ -2,6 +2,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
 import { Headroom } from './headroom.ts';
+import { UnsentAnswers } from './unsent-answers.ts';
 
 /** Reading the memory of the process costs as much as several writes, so a reading counts for this long. */
 const SAMPLE_MS = 10;
@@ -25,6 +26,7 @@ export interface MemoryGuardOptions {
  * is short or a snapshot lags, and ends the oldest answers once memory is exhausted.
  */
 export class MemoryGuard {
+  readonly unsent: UnsentAnswers;
   readonly #clock: Clock;
   readonly #headroom: Headroom;
   readonly #machine: MemoryGuardOptions['stateMachine'];
@@ -39,6 +41,12 @@ export class MemoryGuard {
     this.#clock = clock;
     this.#headroom = headroom;
     this.#machine = stateMachine;
+    this.unsent = new UnsentAnswers(clock, headroom, stateMachine);
+  }
+
+  /** Whether there is memory for writes that copy so many stored bytes, into their answers or otherwise. */
+  admitsCopies(bytes: number): boolean {
+    return this.#headroom.admitsAnswer(bytes, this.#machine);
   }
 
   /** Whether writes should enter the log one batch at a time. They never stop, so that clients can still delete. */

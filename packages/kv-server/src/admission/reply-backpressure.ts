@@ -1,6 +1,8 @@
 /** Runs a query, or cancels it if `isWanted` is false because the client is gone. */
 export type RunQuery = (isWanted: boolean) => void;
 
+const DONE: RunQuery = () => undefined;
+
 /**
  * Backpressure for one client's queries, whose answers may be a thousand times as long as the requests. A
  * query runs only when the client has read most of the earlier answers, so unsent answers cannot fill the
@@ -35,8 +37,12 @@ export class ReplyBackpressure {
     // Sending an answer may re-enter this method.
     if (this.#isResuming || this.#waiting.length === 0) return;
     this.#isResuming = true;
-    while (this.#done < this.#waiting.length && this.#hasCapacity())
-      (this.#waiting[this.#done++] as RunQuery)(true);
+    while (this.#done < this.#waiting.length && this.#hasCapacity()) {
+      const run = this.#waiting[this.#done] as RunQuery;
+      // The closure may refer to its answer, and would keep it in memory.
+      this.#waiting[this.#done++] = DONE;
+      run(true);
+    }
     // A slow client releases one query at a time; copying the list for each would take quadratic time.
     if (2 * this.#done >= this.#waiting.length) this.#waiting = this.#takeWaiting();
     this.#isResuming = false;

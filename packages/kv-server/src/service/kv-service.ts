@@ -1,5 +1,13 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
-import type { ErrorCode, ErrorReply, Limits, Operation, Reply, WatchRequest } from '@seaworthy/client/wire';
+import type {
+  ErrorCode,
+  ErrorReply,
+  Limits,
+  Operation,
+  Reply,
+  Transaction,
+  WatchRequest,
+} from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
@@ -9,6 +17,7 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
+import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
@@ -24,6 +33,7 @@ import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
+import { NO_COST, sizeOf, type WriteCost } from './write-batch.ts';
 import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
 import { answerRead, type Read } from './read.ts';
 import {
@@ -118,7 +128,7 @@ export class KvService extends DeprecatedMethods {
       follows: () => !this.#leads && this.#leader !== null,
       write: (entry, respond, sender) => {
         const why = this.#whyClosed();
-        if (why === null) this.#write('open-session', entry, respond, TRUSTED, 0, sender);
+        if (why === null) this.#write('open-session', entry, respond, TRUSTED, NO_COST, sender);
         else this.#refuse(respond, why);
       },
     });
@@ -315,21 +325,29 @@ export class KvService extends DeprecatedMethods {
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
-      const write = (scanCost = 0): void => this.#takeWrite(op, encoded, respond, context, scanCost);
-      if (this.#whyNoWrites(forwardWrites) !== null) return write();
-      const measured = (): void => {
-        const { stateMachine } = this.#options;
-        const cost = scanCostOf(transaction, stateMachine);
-        const why = context.isWide === true ? null : whyUnwatchable(transaction, cost, stateMachine.store);
-        return why === null ? write(cost) : this.#refuse(respond, why);
-      };
-      return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
+      if (this.#whyNoWrites(forwardWrites) !== null) return this.#takeWrite(op, encoded, respond, context);
+      const take = (): void => this.#takeTransaction(transaction, encoded, respond, context);
+      return usesOrder ? this.#sortedIndex.whenAllReady(take) : take();
     }
     const whenDue: WhenWritable = usesOrder ? (run) => this.scans.take(whenWritable, run) : whenWritable;
     const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
     const go = (): void => (isSerializable ? this.#answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
+  }
+
+  #takeTransaction(
+    txn: Transaction,
+    encoded: Uint8Array,
+    respond: ReplyCallback,
+    context: RequestContext,
+  ): void {
+    const { stateMachine } = this.#options;
+    const { store } = stateMachine;
+    const cost = { scanCost: scanCostOf(txn, stateMachine), copiedBytes: copyCostOf(txn, store) };
+    const why = context.isWide === true ? null : whyUnwatchable(txn, cost.scanCost, store);
+    if (why !== null) return this.#refuse(respond, why);
+    this.#takeWrite('txn', encoded, respond, context, cost);
   }
 
   #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array, isWide = false): BodyRequest {
@@ -346,21 +364,21 @@ export class KvService extends DeprecatedMethods {
     encoded: Uint8Array,
     respond: ReplyCallback,
     context: RequestContext,
-    scanCost = 0,
+    cost: WriteCost = NO_COST,
   ): void {
     const { caller, forwardWrites = false, isLightClient = true } = context;
     const why =
       this.#whyNoWrites(forwardWrites) ??
-      this.#whyTooLate(encoded.length, isLightClient, scanCost) ??
+      this.#whyTooLate(sizeOf(encoded, cost), isLightClient, cost.scanCost) ??
       whyTooLong(encoded, this.#leaderTasks.isPending, this.#options);
     if (why !== null) return this.#refuse(respond, why);
     if (caller === 'trusted' || !(this.#guard.isOn || op === 'open-session'))
-      return this.#write(op, encoded, respond, context, scanCost);
+      return this.#write(op, encoded, respond, context, cost);
     const go = (denied: ErrorReply | null, sender?: Sender): void => {
       if (denied !== null) return this.#refuse(respond, denied);
       const redacted =
         sender === undefined || (op !== 'append' && op !== 'txn') ? respond : withoutLength(respond);
-      const write = (entry: Uint8Array): void => this.#write(op, entry, redacted, context, scanCost, sender);
+      const write = (entry: Uint8Array): void => this.#write(op, entry, redacted, context, cost, sender);
       if (op === 'open-session') this.#guard.ownSession(caller, encoded, write);
       else write(encoded);
     };
@@ -466,7 +484,7 @@ export class KvService extends DeprecatedMethods {
     encoded: Uint8Array,
     respond: ReplyCallback,
     { isLightClient = true }: RequestContext,
-    scanCost = 0,
+    cost: WriteCost = NO_COST,
     sender?: Sender,
   ): void {
     const { level } = this.#options.stateMachine;
@@ -475,7 +493,7 @@ export class KvService extends DeprecatedMethods {
     const entry = op === 'open-session' ? 'own' : 'shared';
     const trace = entry === 'shared' && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
     const named = level >= SENDER_LEVEL ? sender : undefined;
-    this.#batcher.write(encoded, respond, isLightClient, entry, scanCost, trace, named);
+    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {

@@ -10,8 +10,25 @@ const MAX_BYTES = 128 * 1024;
 const COMMAND_COST_BYTES = 1_024;
 /** Scanning this many keys takes as long as one write. */
 const KEYS_PER_WRITE = 8;
+/** Copied bytes reach neither the disk nor the peers, so this many count as one byte of a command. */
+const COPIES_PER_BYTE = 8;
 /** A single write of more than this is large. */
 export const LARGE_BYTES: number = 64 * 1024;
+
+/** What a write costs every replica, besides its own bytes. */
+export interface WriteCost {
+  /** The number of keys that its ranges scan. */
+  readonly scanCost: number;
+  /** The stored bytes that it returns or writes again. */
+  readonly copiedBytes: number;
+}
+
+export const NO_COST: WriteCost = { scanCost: 0, copiedBytes: 0 };
+
+/** The bytes with which a write counts in its batch and its lane. */
+export function sizeOf(command: Uint8Array, { copiedBytes }: WriteCost): number {
+  return command.length + Math.floor(copiedBytes / COPIES_PER_BYTE);
+}
 
 /** Writes that share one log entry, to amortise the cost of an entry. */
 export class WriteBatch {
@@ -25,6 +42,7 @@ export class WriteBatch {
   isLightClient = true;
   /** The number of keys that the writes' ranges scan. */
   scanCost = 0;
+  copiedBytes = 0;
   #bytes = 0;
   readonly #traces: Uint8Array[] = [];
 
@@ -37,7 +55,7 @@ export class WriteBatch {
     command: Uint8Array,
     respond: ReplyCallback,
     isLightClient: boolean,
-    scanCost: number,
+    cost: WriteCost,
     sender: Sender | null = null,
   ): void {
     if (sender !== this.#sender) {
@@ -48,9 +66,11 @@ export class WriteBatch {
     }
     this.#commands.push(command);
     this.responders.push(respond);
-    this.#bytes += command.length;
-    if (command.length > LARGE_BYTES) this.isLarge = true;
-    this.scanCost += scanCost;
+    const size = sizeOf(command, cost);
+    this.#bytes += size;
+    if (size > LARGE_BYTES) this.isLarge = true;
+    this.copiedBytes += cost.copiedBytes;
+    this.scanCost += cost.scanCost;
     if (!isLightClient) this.isLightClient = false;
   }
 

@@ -1,5 +1,5 @@
 import type { Reply, TraceContext } from '@seaworthy/client/wire';
-import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
+import { RaftError, type Clock, type ProposalOutcome, type ReadOutcome } from '@seaworthy/core';
 
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { ByteSemaphore } from '../admission/byte-semaphore.ts';
@@ -10,7 +10,7 @@ import type { Replies } from '../machine/kv-state-machine.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
-import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
+import { LARGE_BYTES, sizeOf, WriteBatch, type WriteCost } from './write-batch.ts';
 
 /** A queue longer than is needed to keep the disk and the peers busy only adds latency. */
 const WRITE_SHEDDING: LoadShedderOptions = { maxWaitMs: 500, initialLimit: 16_384, minLimit: 1_024 };
@@ -29,6 +29,7 @@ const MAX_SLOWED_LIGHT_BYTES = 262_144;
 const BUSY_BACKOFF_MS = 100;
 /** A transaction that scans more keys would delay other writes, and takes the lane for wide transactions. */
 const MAX_LIGHT_SCAN_COST = 512;
+const NO_MEMORY_FOR_COPIES = 'the server has too little memory for the answer; try again';
 
 /** The queue through which one class of writes enters the log. */
 interface Lane {
@@ -60,7 +61,7 @@ export interface Proposals {
 export interface WriteBatcherOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
-  readonly memoryGuard: Pick<MemoryGuard, 'slowsWrites'>;
+  readonly memoryGuard: Pick<MemoryGuard, 'slowsWrites' | 'admitsCopies'>;
   readonly gate: HandoverGate;
   /** Counters that the batcher updates. */
   readonly done: WritesDone;
@@ -155,26 +156,23 @@ export class WriteBatcher<Read> {
     if (this.#gathering === null) this.#submit();
   }
 
-  /**
-   * `entry`: whether other writes may share its log entry. `scanCost`: the number of keys that its ranges
-   * scan. `sender`: the user whose permissions the replicas check.
-   */
+  /** `entry`: whether other writes may share its log entry. `sender`: the user whose permissions the replicas check. */
   write(
     command: Uint8Array,
     respond: ReplyCallback,
     isLightClient: boolean,
     entry: 'shared' | 'own',
-    scanCost: number,
+    cost: WriteCost,
     trace?: TraceContext,
     sender: Sender | null = null,
   ): void {
-    const isSlow = command.length > LARGE_BYTES || scanCost > 0;
+    const isSlow = sizeOf(command, cost) > LARGE_BYTES || cost.scanCost > 0;
     const isAlone = entry === 'own' || (isSlow && this.#gathering === 'unordered');
     this.#inFlight++;
     this.proposals.pending++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
-    this.#batch.add(command, respond, isLightClient, scanCost, sender);
+    this.#batch.add(command, respond, isLightClient, cost, sender);
     if (trace !== undefined) this.#batch.trace(trace);
     if (this.#gathering === null) this.#submit();
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
@@ -232,7 +230,9 @@ export class WriteBatcher<Read> {
     const batch = this.#batch;
     this.#batch = null;
     if (batch === null) return;
-    const lane = this.#blockedLane ?? this.#laneOf(batch.isLarge, batch.isLightClient, batch.scanCost);
+    // The memory for requests bounds the other bytes in the lane without a semaphore, but not the copies.
+    const isLight = batch.isLightClient && (batch.copiedBytes === 0 || this.#lightBytes < MAX_COST_IN_FLIGHT);
+    const lane = this.#blockedLane ?? this.#laneOf(batch.isLarge, isLight, batch.scanCost);
     const { shedder, semaphore } = lane;
     const amount = lane === this.#large ? batch.bytes : batch.weight;
     const { clock, bulkThrottle } = this.#options;
@@ -254,7 +254,7 @@ export class WriteBatcher<Read> {
   }
 
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: (isBusy: boolean) => void): void {
-    const { clock, gate, done, logTime, onReply, onFailure } = this.#options;
+    const { clock, gate, done, logTime, onReply, onFailure, memoryGuard } = this.#options;
     const entry = batch.encode();
     // Stamp when proposing, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
     // paused leader may be deposed by then, and would forward a time far ahead of its successor's: leases
@@ -283,7 +283,9 @@ export class WriteBatcher<Read> {
     };
     gate.enter(() => {
       stamp();
-      this.node?.propose(entry, onOutcome, stamp);
+      // Checked this late because the answers of the batches before this one count. The outcome must not come within this call.
+      if (memoryGuard.admitsCopies(batch.copiedBytes)) this.node?.propose(entry, onOutcome, stamp);
+      else clock.defer(() => onOutcome({ ok: false, error: new RaftError('busy', NO_MEMORY_FOR_COPIES) }));
     });
   }
 

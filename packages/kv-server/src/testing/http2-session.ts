@@ -34,6 +34,7 @@ export function headersFrame(stream: number, headers: readonly Header[] = REQUES
 
 export interface TestConnection {
   readonly session: Http2Session;
+  readonly unsent: { bytes: number; isOverLimit: boolean };
   /** What the server has sent. */
   readonly frames: Frame[];
   readonly streams: Http2Stream[];
@@ -69,9 +70,11 @@ export function connect({
   const streams: Http2Stream[] = [];
   let aborted = 0;
   const heard: string[] = [];
+  const unsent = { bytes: 0, isOverLimit: false };
   const session = new Http2Session({
     socket,
     clock,
+    unsent,
     maxStreams: 100,
     onRequest: (stream) => {
       streams.push(stream);
@@ -99,6 +102,7 @@ export function connect({
   };
   return {
     session,
+    unsent,
     heard,
     frames,
     streams,

@@ -257,8 +257,19 @@ export async function txn(
   { isAnswerLarge = false } = {},
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
-  const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request);
+  const mayChange = isWriting(request);
+  const run = (): Promise<messages.TxnResponse> =>
+    runTxn(store, request, call, { plan, mayChange, isAnswerLarge });
+  return await (mayChange ? store.whenAnswerFits(plan.transaction, call, run) : run());
+}
+
+async function runTxn(
+  store: EtcdStore,
+  request: messages.TxnRequest,
+  call: CallContext,
+  { plan, mayChange, isAnswerLarge }: { plan: TxnPlan; mayChange: boolean; isAnswerLarge: boolean },
+): Promise<messages.TxnResponse> {
   // Pin the history first: the transaction may delete more than the history retains, and must still return
   // what it read before.
   let pin = mayChange ? store.history.pin() : null;

@@ -14,6 +14,7 @@ import { Headroom } from '../../admission/headroom.ts';
 import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { copyCostOf } from '../../machine/transactions/copy-cost.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import type { CallContext, Responder } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
@@ -179,7 +180,25 @@ export class EtcdStore {
 
   /** Executes a transaction that may write. */
   transact(transaction: Transaction, call: CallContext): Promise<Done> {
-    return transact((operation) => this.execute(operation, call), transaction);
+    return this.whenAnswerFits(transaction, call, () =>
+      transact((operation) => this.execute(operation, call), transaction),
+    );
+  }
+
+  /**
+   * Calls `write` once the connection can take the stored values that `transaction` returns. A thousand short requests fit
+   * into one frame, and each may ask for megabytes.
+   */
+  whenAnswerFits<Result>(
+    transaction: Transaction,
+    { reserveAnswer }: CallContext,
+    write: () => Promise<Result>,
+  ): Promise<Result> {
+    const bytes = reserveAnswer === undefined ? 0 : copyCostOf(transaction, this.machine.store);
+    if (bytes === 0) return write();
+    return new Promise((resolve, reject) =>
+      reserveAnswer?.(bytes, (release) => void write().finally(release).then(resolve, reject)),
+    );
   }
 
   /** Executes a read-only transaction. */

@@ -60,6 +60,7 @@ export class GrpcApi {
     const session = new Http2Session({
       socket,
       clock,
+      unsent: service.memoryGuard.unsent,
       maxStreams: service.limits.inFlight,
       postpones: (piece) => priority?.postpones(socket, piece) === true || throttle.postpones(piece),
       together: (read) => service.togetherUnordered(read),

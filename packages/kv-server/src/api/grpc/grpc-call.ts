@@ -1,3 +1,4 @@
+import type { WhenWritable } from '../../admission/when-writable.ts';
 import type { MethodMeter } from '../../health/grpc-meter.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
@@ -19,6 +20,8 @@ export interface GrpcCallOptions {
   readonly context: CallContext;
   /** Resolves once the client has read most of what the stream has written; null if it has already. */
   readonly untilDrained: (stream: Http2Stream) => Promise<void> | null;
+  /** Delays a long answer while the unsent answers of all connections take too much memory. */
+  readonly whenMemoryAllows: WhenWritable;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -28,6 +31,7 @@ export interface GrpcCallOptions {
 const MAX_CALL_MS = 7_000;
 /** A stream with more unsent bytes than this is reset. */
 const MAX_UNREAD_BYTES = 64 * 1_048_576;
+const SHORT_PIECES_BYTES = 4_096;
 
 const TYPE = { name: 'content-type', value: 'application/grpc' } as const;
 const HEAD = encodeHeaders([{ name: ':status', value: '200' }, TYPE]);
@@ -314,7 +318,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
 
   /** The connection starts no other query while this answer can advance, or none of many would finish until all did. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
-    const { api, context, method, stream, untilDrained } = this.#options;
+    const { api, context, method, stream, untilDrained, whenMemoryAllows } = this.#options;
     const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
     const unwatch = api.service.memoryGuard.watchAnswer(() => stream.reset('calm'));
     let release = context.hold?.();
@@ -326,12 +330,16 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
         await nextTick();
         if (this.#isOver) return;
       }
+      while (api.service.memoryGuard.unsent.isOverLimit) if (!(await new Promise(whenMemoryAllows))) return;
+      if (this.#isOver) return;
       this.#begin();
       this.#isMidMessage = true;
       // The client decides how fast it reads.
       this.#endsAt = this.#deadline;
       for (const piece of step.value) {
         this.#writePiece(piece);
+        // Short pieces share a tick. The answer thus counts as unsent before the next one is allowed to begin.
+        if (stream.unsentBytes < SHORT_PIECES_BYTES) continue;
         await nextTick();
         const drained = untilDrained(stream);
         if (drained !== null) {

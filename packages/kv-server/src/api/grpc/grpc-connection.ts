@@ -13,10 +13,13 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
+import type { CallContext } from './method.ts';
 import { GrpcError } from './status.ts';
 
 /** High-water mark: queries wait while this many bytes are unsent. */
 const FULL_BYTES = 1_048_576;
+/** Writes that return stored values wait while so many bytes are unsent or expected. They need several in flight. */
+const MAX_EXPECTED_BYTES = 4 * FULL_BYTES;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
@@ -45,6 +48,13 @@ export class GrpcConnection implements TrackedConnection {
   readonly #caller: Caller;
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: ReplyBackpressure;
+  /** Writes that return stored values. They have their own queue, so that they do not wait for long reads. */
+  readonly #writes: ReplyBackpressure;
+  /** The expected answers of those writes that are in flight. */
+  #expectedBytes = 0;
+  #haveWritesAdvanced = false;
+  /** Long answers that begin once the server has memory for them. */
+  readonly #longAnswers: ReplyBackpressure;
   /** Work that is postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, (() => void)[]>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
@@ -60,9 +70,15 @@ export class GrpcConnection implements TrackedConnection {
     this.#socket = socket;
     this.#caller = callerAt(socket, 'grpc');
     this.#lastCaller = this.#caller;
-    this.#backpressure = new ReplyBackpressure(
-      () => this.#holds === 0 && (this.#session?.unsentBytes ?? 0) < FULL_BYTES,
+    this.#backpressure = new ReplyBackpressure(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
+    this.#writes = new ReplyBackpressure(
+      () => !this.#longAnswers.isWaiting && this.#expectedBytes + this.#unsentBytes < MAX_EXPECTED_BYTES,
     );
+    this.#longAnswers = new ReplyBackpressure(() => !options.service.memoryGuard.unsent.isOverLimit);
+  }
+
+  get #unsentBytes(): number {
+    return this.#session?.outbox.unsentBytes ?? 0;
   }
 
   attach(session: Http2Session): void {
@@ -110,7 +126,8 @@ export class GrpcConnection implements TrackedConnection {
         ? (run: RunQuery) => this.#whenStreamWritable(stream, run)
         : this.#backpressure.take;
     const isCancelled = (): boolean => begun.isCancelled;
-    const context = { caller, needsLeader, whenWritable, hold: this.#hold, onProgress, isCancelled };
+    const [hold, reserveAnswer] = [this.#hold, this.#reserveAnswer];
+    const context = { caller, needsLeader, whenWritable, reserveAnswer, hold, onProgress, isCancelled };
     const begun: GrpcCall = new GrpcCall({
       api: this.#options,
       stream,
@@ -119,6 +136,7 @@ export class GrpcConnection implements TrackedConnection {
       headers: read,
       context,
       untilDrained: this.#untilDrained,
+      whenMemoryAllows: this.#longAnswers.take,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
@@ -136,6 +154,13 @@ export class GrpcConnection implements TrackedConnection {
     });
   }
 
+  readonly #reserveAnswer: NonNullable<CallContext['reserveAnswer']> = (bytes, run) =>
+    this.#writes.take(() => {
+      this.#expectedBytes += bytes;
+      this.#haveWritesAdvanced = true;
+      run(() => (this.#expectedBytes -= bytes));
+    });
+
   readonly #untilDrained = (stream: Http2Stream): Promise<void> | null =>
     isFull(stream) ? new Promise((resolve) => this.#postpone(stream, resolve)) : null;
 
@@ -147,8 +172,11 @@ export class GrpcConnection implements TrackedConnection {
 
   /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
-    if (this.#backpressure.isWaiting) this.#session?.resetStalled();
+    if (this.#backpressure.isWaiting || this.#writes.isWaiting || this.#session?.withholdsWindow === true)
+      this.#session?.outbox.resetStalled();
+    this.#longAnswers.resume();
     this.#backpressure.resume();
+    this.#writes.resume();
     for (const [stream, postponed] of this.#postponed) {
       if (isFull(stream)) continue;
       this.#postponed.delete(stream);
@@ -179,7 +207,7 @@ export class GrpcConnection implements TrackedConnection {
   /** The connection is over. */
   close(): void {
     this.#cancelCheck?.();
-    this.#backpressure.close();
+    for (const queue of [this.#backpressure, this.#writes, this.#longAnswers]) queue.close();
     this.onWritable();
   }
 
@@ -197,13 +225,20 @@ export class GrpcConnection implements TrackedConnection {
   readonly #onOver = (call: GrpcCall): void => {
     this.#calls.delete(call);
     this.#backpressure.resume();
+    this.#writes.resume();
   };
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
+    // The client decides how fast the queue of writes moves, so the server's timeout must not end them.
+    if (this.#writes.isWaiting && this.#haveWritesAdvanced)
+      for (const call of this.#calls) call.extendDeadline();
+    this.#haveWritesAdvanced = false;
     for (const call of [...this.#calls]) call.check(now);
+    this.#session?.outbox.dropUnread();
     this.onWritable();
-    this.#cancelCheck = this.#calls.size === 0 ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
+    const isIdle = this.#calls.size === 0 && this.#session?.outbox.holdsData !== true;
+    this.#cancelCheck = isIdle ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };
 
   /** Parses the headers. Returns an encoded HTTP error response if the request is not a gRPC call. */

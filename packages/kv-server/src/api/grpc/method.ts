@@ -13,6 +13,11 @@ export interface CallContext {
   /** Backpressure: delays a response until the client has read earlier ones. */
   readonly whenWritable: WhenWritable;
   /**
+   * Backpressure for a write whose response may have so many `bytes`. Calls `run` when the write may begin, or the client is
+   * gone. `run` calls `release` once the response is ready.
+   */
+  readonly reserveAnswer?: (bytes: number, run: (release: () => void) => void) => void;
+  /**
    * Blocks the connection's other queries until the returned function is called, for a response that takes
    * several ticks.
    */

@@ -29,7 +29,8 @@ export function scanCostOf(transaction: Transaction, state: State): number {
   return Math.min(most, keys);
 }
 
-function keysIn({ key, end }: KeyRange, { keys }: KeyValueStore, most: number): number {
+/** The number of keys in a range, up to `most`. A single key counts as none. */
+export function keysIn({ key, end }: KeyRange, { keys }: KeyValueStore, most: number): number {
   return end === null ? 0 : keys.order.count(key, end.length === 0 ? null : end, most);
 }
 

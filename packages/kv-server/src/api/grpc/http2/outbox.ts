@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
+import type { UnsentAnswers } from '../../../admission/unsent-answers.ts';
 import { FLAG, FRAME, MAX_FRAME_BYTES } from './frames.ts';
 import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
@@ -10,6 +11,12 @@ import type { Http2Stream } from './stream.ts';
 
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
 const HIGH_WATER_BYTES = 1_048_576;
+
+/** A connection that takes no data for this long is taken for unread. A slow link takes `HIGH_WATER_BYTES` sooner. */
+export const UNREAD_CONNECTION_MS = 5_000;
+
+/** The sum over all connections of the server. */
+export type AllUnsent = Pick<UnsentAnswers, 'bytes' | 'isOverLimit'>;
 
 const SENT = new Uint8Array(0);
 
@@ -37,9 +44,13 @@ export class Outbox {
   /** Unsent bytes of the streams in `#ready` and `#held`. */
   #heldBytes = 0;
   readonly #stalled: StalledStreams;
+  #all: AllUnsent;
+  /** Since when `dropUnread` has found the connection blocked, and the DATA frames at that time. */
+  #blocked: { readonly since: number; readonly dataFrames: number } | null = null;
 
   /** `onWritable` is called when the amount of unsent data may have dropped. */
-  constructor(socket: Socket, clock: Clock, onWritable: () => void) {
+  constructor(socket: Socket, clock: Clock, all: AllUnsent, onWritable: () => void) {
+    this.#all = all;
     this.#socket = socket;
     this.#clock = clock;
     this.#stalled = new StalledStreams(clock);
@@ -57,7 +68,12 @@ export class Outbox {
 
   /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
-    return this.unreadBytes + this.#heldBytes - this.#stalled.exemptBytes;
+    return this.unreadBytes + this.#heldBytes - (this.#all.isOverLimit ? 0 : this.#stalled.exemptBytes);
+  }
+
+  /** Whether any stream has data that waits for the client. */
+  get holdsData(): boolean {
+    return this.#heldBytes > 0;
   }
 
   /** Unsent bytes that are a reason to take no more requests. */
@@ -68,6 +84,17 @@ export class Outbox {
   /** A client that reads nothing at all holds up only itself, and keeps its streams. */
   resetStalled(): void {
     if (this.#hasCapacity) this.#stalled.resetExcess();
+  }
+
+  /** While all connections together hold too much, resets the unread streams, or closes a connection that is not read at all. */
+  dropUnread(): void {
+    this.#stalled.resetUnread(() => this.#all.isOverLimit);
+    const now = this.#clock.monotonicNow();
+    if (this.#hasCapacity || !this.holdsData) this.#blocked = null;
+    else if (this.#blocked?.dataFrames !== this.dataFrames)
+      this.#blocked = { since: now, dataFrames: this.dataFrames };
+    else if (now - this.#blocked.since >= UNREAD_CONNECTION_MS && this.#all.isOverLimit)
+      this.#socket.destroy();
   }
 
   send(type: number, flags: number, stream: number, payload: Uint8Array): void {
@@ -122,7 +149,7 @@ export class Outbox {
   forget(stream: Http2Stream): void {
     this.#ready.delete(stream);
     this.#held.delete(stream);
-    this.#heldBytes -= stream.heldBytes;
+    this.#addHeld(-stream.heldBytes);
     this.#stalled.update(stream, 0);
     stream.heldBytes = 0;
     // Other streams may have waited for the capacity that this frees.
@@ -133,10 +160,18 @@ export class Outbox {
     this.#bytes.take();
     this.#ready.clear();
     this.#held.clear();
+    this.#addHeld(-this.#heldBytes);
+    // Calls may still write while they are being ended, and nothing would subtract those bytes.
+    this.#all = { bytes: 0, isOverLimit: false };
+  }
+
+  #addHeld(bytes: number): void {
+    this.#heldBytes += bytes;
+    this.#all.bytes += bytes;
   }
 
   #count(stream: Http2Stream): void {
-    this.#heldBytes += stream.unsentBytes - stream.heldBytes;
+    this.#addHeld(stream.unsentBytes - stream.heldBytes);
     stream.heldBytes = stream.unsentBytes;
     this.#stalled.update(stream, stream.window <= 0 ? stream.unsentBytes : 0);
   }

@@ -84,9 +84,41 @@ it('resets as many unread streams as hold up the others, after two seconds', asy
   }
   const resetAfter = async (ms: number): Promise<unknown> => {
     await after(ms);
-    session.resetStalled();
-    return { aborted: aborted(), holdsUp: session.unsentBytes >= 1_048_576 };
+    session.outbox.resetStalled();
+    return { aborted: aborted(), holdsUp: session.outbox.unsentBytes >= 1_048_576 };
   };
   expect(await resetAfter(1_900)).toEqual({ aborted: 0, holdsUp: true });
   expect(await resetAfter(100)).toEqual({ aborted: 14, holdsUp: false });
+});
+
+it('resets unread streams below its own limit while the server holds too many answers', async () => {
+  const { session, unsent, streams, say, after, aborted } = connect();
+  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
+  streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
+  const dropAfter = async (ms: number): Promise<unknown> => {
+    await after(ms);
+    session.outbox.dropUnread();
+    return [aborted(), unsent.bytes, session.outbox.unsentBytes >= 1_048_576];
+  };
+  expect(await dropAfter(3_000)).toEqual([0, 1_048_576, false]);
+  unsent.isOverLimit = true;
+  expect(session.outbox.unsentBytes).toBeGreaterThanOrEqual(1_048_576);
+  expect(await dropAfter(0)).toEqual([1, 0, false]);
+});
+
+it('closes a connection that takes no data while the server holds too many answers', async () => {
+  const { session, unsent, streams, say, after, isOver } = connect();
+  // The stream has window left, and the connection has none.
+  say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(2 ** 30)));
+  streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576), Buffer.alloc(1));
+  unsent.isOverLimit = true;
+  const isOverAfter = async (ms: number): Promise<boolean> => {
+    await after(ms);
+    session.outbox.dropUnread();
+    await after(0);
+    return isOver();
+  };
+  expect([await isOverAfter(0), await isOverAfter(4_900)]).toEqual([false, false]);
+  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(1)));
+  expect([await isOverAfter(100), await isOverAfter(5_000), unsent.bytes]).toEqual([false, true, 0]);
 });

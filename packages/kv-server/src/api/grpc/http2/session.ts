@@ -17,13 +17,14 @@ import {
 } from './frames.ts';
 import { HeaderBlocks, MAX_HEADER_BYTES, type HeaderBlock } from './header-blocks.ts';
 import type { Header } from './hpack.ts';
-import { Outbox } from './outbox.ts';
+import { Outbox, type AllUnsent } from './outbox.ts';
 import { areTrailers, checkRequest } from './request-headers.ts';
 import { Http2Stream, type StreamLink, type StreamListener } from './stream.ts';
 
 export interface SessionOptions {
   readonly socket: Socket;
   readonly clock: Clock;
+  readonly unsent: AllUnsent;
   /** Maximum number of concurrent streams. */
   readonly maxStreams: number;
   /** Whether received bytes were put back into the socket, to be read later. Default: never. */
@@ -104,7 +105,7 @@ export class Http2Session implements StreamLink {
   constructor(options: SessionOptions) {
     const { socket, clock, maxStreams } = options;
     this.#options = options;
-    this.#outbox = new Outbox(socket, clock, () => this.#onWritable());
+    this.#outbox = new Outbox(socket, clock, options.unsent, () => this.#onWritable());
     socket.setNoDelay(true).setKeepAlive(true, 60_000);
     socket.on('data', (piece: Buffer) => this.#onBytes(piece));
     socket.on('error', () => socket.destroy());
@@ -127,9 +128,14 @@ export class Http2Session implements StreamLink {
     return this.#streams.size;
   }
 
-  /** Bytes that a new response would wait behind. */
-  get unsentBytes(): number {
-    return this.#outbox.unsentBytes;
+  /** The send side, for the connection's backpressure. */
+  get outbox(): Pick<Outbox, 'unsentBytes' | 'holdsData' | 'resetStalled' | 'dropUnread'> {
+    return this.#outbox;
+  }
+
+  /** Whether the client is running out of window for its requests, because it has not read its answers. */
+  get withholdsWindow(): boolean {
+    return this.#received > CONNECTION_WINDOW / 2 && this.#outbox.excessBytes > PAUSE_BYTES;
   }
 
   /** Whether the client may open further streams. */
@@ -152,11 +158,6 @@ export class Http2Session implements StreamLink {
     this.#isClosing = true;
     this.#sendGoAway('none', '');
     this.#endIfDone();
-  }
-
-  /** Resets streams that the client does not read, if they hold up the others. */
-  resetStalled(): void {
-    this.#outbox.resetStalled();
   }
 
   closeNow(): void {
@@ -292,7 +293,7 @@ export class Http2Session implements StreamLink {
   }
 
   #updateWindow(): void {
-    if (this.#received <= CONNECTION_WINDOW / 2 || this.#outbox.excessBytes > PAUSE_BYTES) return;
+    if (this.#received <= CONNECTION_WINDOW / 2 || this.withholdsWindow) return;
     this.#outbox.send(FRAME.windowUpdate, 0, 0, numbers(this.#received));
     this.#received = 0;
   }

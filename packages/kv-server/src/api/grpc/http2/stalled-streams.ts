@@ -50,6 +50,14 @@ export class StalledStreams {
     if (bytes > 0 && !this.#since.has(stream)) this.#since.set(stream, this.#clock.monotonicNow());
   }
 
+  /** Resets unread streams, the oldest first, for as long as `isNeeded`. */
+  resetUnread(isNeeded: () => boolean): void {
+    for (const [stream, since] of this.#since) {
+      if (this.#clock.monotonicNow() - since < UNREAD_MS || !isNeeded()) return;
+      stream.reset('calm');
+    }
+  }
+
   /**
    * Resets the unread streams that exceed the limit. Thousands more may be queued, so for a while it then does not wait for those
    * that were never read.

@@ -1,0 +1,32 @@
+import type { Clock } from '@seaworthy/core';
+
+import type { Headroom } from './headroom.ts';
+
+/** Reading the memory of the process costs as much as several requests, so a reading counts for this long. */
+const SAMPLE_MS = 10;
+
+/** The sum of the answers that wait for their clients on all connections, which limits for each connection do not bound. */
+export class UnsentAnswers {
+  /** Each connection adds and subtracts its part. */
+  bytes = 0;
+  readonly #clock: Clock;
+  readonly #headroom: Headroom;
+  readonly #store: { readonly heldBytes: number };
+  #sampledAt = -Infinity;
+  #isMemoryInUse = false;
+
+  constructor(clock: Clock, headroom: Headroom, store: { readonly heldBytes: number }) {
+    this.#clock = clock;
+    this.#headroom = headroom;
+    this.#store = store;
+  }
+
+  /** The sum alone does not decide, because a thousand watches may wait for the same bytes. */
+  get isOverLimit(): boolean {
+    if (this.bytes <= this.#headroom.maxUnsentBytes) return false;
+    const now = this.#clock.monotonicNow();
+    if (now >= this.#sampledAt + SAMPLE_MS)
+      [this.#sampledAt, this.#isMemoryInUse] = [now, this.#headroom.isInUseBeside(this.#store.heldBytes)];
+    return this.#isMemoryInUse;
+  }
+}

@@ -1,0 +1,68 @@
+import { expect, it, vi } from 'vitest';
+
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import type { CallContext, UnaryMethod } from '../grpc/method.ts';
+import { kvMethods } from './kv.ts';
+
+const VALUE_BYTES = 500_000;
+const key = Buffer.from('large');
+const get = { key };
+const WRITES: readonly (readonly [string, string, object])[] = [
+  ['a put with prev_kv', 'Put', { key, value: Buffer.alloc(1), prev_kv: true }],
+  ['a put that keeps the value', 'Put', { key, ignore_value: true }],
+  ['a deletion with prev_kv', 'DeleteRange', { key, range_end: Buffer.of(0), prev_kv: true }],
+  ['a transaction that reads', 'Txn', { success: [{ request_put: get }], failure: [{ request_range: get }] }],
+];
+
+async function setUp() {
+  const etcd = virtualEtcd();
+  const methods = kvMethods(etcd.store);
+  const call = (name: string, draft: object, context: CallContext = ANONYMOUS): Promise<unknown> => {
+    const { request, answer } = methods[name] as UnaryMethod;
+    return answer(request.decode(request.encode(draft)), context, () => undefined);
+  };
+  await etcd.done(call('Put', { key, value: Buffer.alloc(VALUE_BYTES) }));
+  return { ...etcd, call };
+}
+
+it.each(WRITES)(
+  '%s enters the log a few at a time, since each replica copies the value',
+  async (_, name, draft) => {
+    const { node, service, call, respond } = await setUp();
+    const propose = vi.spyOn(node, 'propose').mockImplementation(() => undefined);
+    service.togetherUnordered(() => {
+      for (let count = 0; count < 500; count++) void call(name, draft);
+    });
+    await respond();
+    expect(propose.mock.calls.length).toBeGreaterThan(0);
+    expect(propose.mock.calls.length).toBeLessThan(25);
+    for (const [entry] of propose.mock.calls) expect(entry.length).toBeLessThan(400);
+  },
+);
+
+it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', async (_, name, draft) => {
+  const { store, call, respond, done } = await setUp();
+  const reserveAnswer = vi.fn<NonNullable<CallContext['reserveAnswer']>>();
+  const answered = call(name, draft, { ...ANONYMOUS, reserveAnswer });
+  await respond();
+  const [bytes, run] = reserveAnswer.mock.calls[0] ?? [];
+  expect(bytes).toBeGreaterThanOrEqual(VALUE_BYTES);
+  expect([store.machine.revision, store.machine.store.heldFrom]).toEqual([1, Infinity]);
+  const release = vi.fn();
+  run?.(release);
+  await done(answered);
+  expect([store.machine.revision, release.mock.calls.length]).toEqual([2, 1]);
+});
+
+it('refuses a write that copies a value while memory is short, without carrying it out', async () => {
+  const { clock, store, service, call, respond, done } = await setUp();
+  vi.spyOn(service.memoryGuard, 'admitsCopies').mockImplementation((bytes) => bytes === 0);
+  const refused = call('Put', { key, prev_kv: true }).catch((error: unknown) => error);
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await respond();
+    clock.advance(25);
+  }
+  expect(await refused).toMatchObject({ message: 'etcdserver: too many requests' });
+  expect(await done(call('DeleteRange', { key }))).toMatchObject({ deleted: 1 });
+  expect(store.machine.revision).toBe(2);
+});

@@ -1,0 +1,104 @@
+import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
+
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { GrpcMeter } from '../../health/grpc-meter.ts';
+import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
+import { testClock } from '../../testing/test-clock.ts';
+import { GrpcApi } from './grpc-api.ts';
+import { bytes, MessageType } from './message-type.ts';
+import { unary, type Method } from './method.ts';
+
+const MIB = 1_048_576;
+const text = new MessageType({ text: bytes(1) });
+let apis: OpenApis;
+let client: ClientHttp2Session;
+/** Each finishes a write that has begun. */
+let writes: (() => void)[];
+let echoes: number;
+
+const methods = new Map<string, Method>([
+  [
+    '/test/Echo',
+    unary(text, text, (asked) => {
+      echoes++;
+      return Promise.resolve(asked);
+    }),
+  ],
+  [
+    '/test/Write',
+    unary(text, text, async (_, { reserveAnswer }) => {
+      const release = await new Promise<() => void>((run) => reserveAnswer?.(MIB, run));
+      await new Promise<void>((finish) => writes.push(finish));
+      release();
+      return {};
+    }),
+  ],
+]);
+
+beforeEach(async () => {
+  [writes, echoes] = [[], 0];
+  const grpc = {
+    take: (socket: Socket) => api.take(socket),
+    close: () => api.close(),
+    closeNow: () => api.closeNow(),
+  } as unknown as GrpcApi;
+  apis = await openApis({ grpc });
+  const api: GrpcApi = new GrpcApi({
+    meter: new GrpcMeter(),
+    service: apis.service,
+    clock: testClock(),
+    methods,
+    onViolation: (_, error) => expect.unreachable(String(error)),
+    onInternal: (error) => expect.unreachable(String(error)),
+  });
+  client = connect(`http://127.0.0.1:${apis.listener.address.port}`, { maxSessionMemory: 1_000 });
+});
+
+afterEach(async () => {
+  client.destroy();
+  await closeApis();
+});
+
+/** The answer stays unread. */
+function begin(path: string, length = 0): ClientHttp2Stream {
+  const stream = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
+  return stream.on('error', () => undefined).end(text.encodeFramed({ text: Buffer.alloc(length) }));
+}
+
+function statusOf(stream: ClientHttp2Stream): Promise<unknown> {
+  return new Promise((resolve) => stream.resume().on('trailers', (it) => resolve(it['grpc-status'])));
+}
+
+it('runs as many writes of a connection as their expected answers allow, and lets other calls pass', async () => {
+  const statuses = Array.from({ length: 10 }, () => statusOf(begin('/test/Write')));
+  expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  expect(writes).toHaveLength(4);
+  for (let at = 0; at < 10; at++) (await until('the next write', () => writes[at]))();
+  expect(await Promise.all(statuses)).toEqual(Array(10).fill('0'));
+});
+
+it('resets unread answers that keep the client from sending requests', async () => {
+  for (let count = 1; count <= 60; count++) {
+    begin('/test/Echo', MIB / 2 + 300_000);
+    await until(`request ${count} to arrive`, () => echoes === count);
+  }
+  expect(await statusOf(begin('/test/Echo'))).toBe('0');
+});
+
+it('begins no long answer while the server holds too many unsent ones', async () => {
+  const { unsent } = apis.service.memoryGuard;
+  const isOverLimit = vi.spyOn(unsent, 'isOverLimit', 'get').mockReturnValue(true);
+  const long = begin('/test/Echo', 1_200_000);
+  const onResponse = vi.fn();
+  long.on('response', onResponse);
+  await until('the request to arrive', () => echoes === 1);
+  // Each call takes a tick, as do the steps of a long answer.
+  for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  expect(onResponse).not.toHaveBeenCalled();
+  isOverLimit.mockRestore();
+  expect(await statusOf(long)).toBe('0');
+  expect(unsent.bytes).toBe(0);
+});
