@@ -1,13 +1,5 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
-import type {
-  ErrorCode,
-  ErrorReply,
-  Limits,
-  Operation,
-  Reply,
-  Transaction,
-  WatchRequest,
-} from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply, Limits, Operation, Reply, WatchRequest } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
@@ -17,9 +9,7 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
-import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
-import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import { admitCommand } from './admit-command.ts';
@@ -33,8 +23,8 @@ import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
-import { NO_COST, sizeOf, type WriteCost } from './write-batch.ts';
 import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
+import { costOf, NO_COST, sizeOf } from './write-cost.ts';
 import { answerRead, type Read } from './read.ts';
 import {
   NOT_CURRENT,
@@ -325,29 +315,21 @@ export class KvService extends DeprecatedMethods {
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
-      if (this.#whyNoWrites(forwardWrites) !== null) return this.#takeWrite(op, encoded, respond, context);
-      const take = (): void => this.#takeTransaction(transaction, encoded, respond, context);
-      return usesOrder ? this.#sortedIndex.whenAllReady(take) : take();
+      const write = (cost = NO_COST): void => this.#takeWrite(op, encoded, respond, context, cost);
+      if (this.#whyNoWrites(forwardWrites) !== null) return write();
+      const measured = (): void => {
+        const { stateMachine } = this.#options;
+        const cost = costOf(transaction, stateMachine);
+        const why = context.isWide ? null : whyUnwatchable(transaction, cost.scanCost, stateMachine.store);
+        return why === null ? write(cost) : this.#refuse(respond, why);
+      };
+      return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
     const whenDue: WhenWritable = usesOrder ? (run) => this.scans.take(whenWritable, run) : whenWritable;
     const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
     const go = (): void => (isSerializable ? this.#answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
-  }
-
-  #takeTransaction(
-    txn: Transaction,
-    encoded: Uint8Array,
-    respond: ReplyCallback,
-    context: RequestContext,
-  ): void {
-    const { stateMachine } = this.#options;
-    const { store } = stateMachine;
-    const cost = { scanCost: scanCostOf(txn, stateMachine), copiedBytes: copyCostOf(txn, store) };
-    const why = context.isWide === true ? null : whyUnwatchable(txn, cost.scanCost, store);
-    if (why !== null) return this.#refuse(respond, why);
-    this.#takeWrite('txn', encoded, respond, context, cost);
   }
 
   #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array, isWide = false): BodyRequest {
@@ -364,7 +346,7 @@ export class KvService extends DeprecatedMethods {
     encoded: Uint8Array,
     respond: ReplyCallback,
     context: RequestContext,
-    cost: WriteCost = NO_COST,
+    cost = NO_COST,
   ): void {
     const { caller, forwardWrites = false, isLightClient = true } = context;
     const why =
@@ -484,7 +466,7 @@ export class KvService extends DeprecatedMethods {
     encoded: Uint8Array,
     respond: ReplyCallback,
     { isLightClient = true }: RequestContext,
-    cost: WriteCost = NO_COST,
+    cost = NO_COST,
     sender?: Sender,
   ): void {
     const { level } = this.#options.stateMachine;

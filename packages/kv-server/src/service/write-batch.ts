@@ -4,31 +4,15 @@ import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts
 import { encodeBatch, LENGTH_BYTES } from '../machine/entries/batch.ts';
 import { encodeTraces } from '../machine/entries/traces.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
+import { sizeOf, type WriteCost } from './write-cost.ts';
 
 const MAX_COMMANDS = 1_024;
 const MAX_BYTES = 128 * 1024;
 const COMMAND_COST_BYTES = 1_024;
 /** Scanning this many keys takes as long as one write. */
 const KEYS_PER_WRITE = 8;
-/** Copied bytes reach neither the disk nor the peers, so this many count as one byte of a command. */
-const COPIES_PER_BYTE = 8;
 /** A single write of more than this is large. */
 export const LARGE_BYTES: number = 64 * 1024;
-
-/** What a write costs every replica, besides its own bytes. */
-export interface WriteCost {
-  /** The number of keys that its ranges scan. */
-  readonly scanCost: number;
-  /** The stored bytes that it returns or writes again. */
-  readonly copiedBytes: number;
-}
-
-export const NO_COST: WriteCost = { scanCost: 0, copiedBytes: 0 };
-
-/** The bytes with which a write counts in its batch and its lane. */
-export function sizeOf(command: Uint8Array, { copiedBytes }: WriteCost): number {
-  return command.length + Math.floor(copiedBytes / COPIES_PER_BYTE);
-}
 
 /** Writes that share one log entry, to amortise the cost of an entry. */
 export class WriteBatch {

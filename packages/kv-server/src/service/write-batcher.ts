@@ -10,7 +10,8 @@ import type { Replies } from '../machine/kv-state-machine.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
-import { LARGE_BYTES, sizeOf, WriteBatch, type WriteCost } from './write-batch.ts';
+import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
+import { sizeOf, type WriteCost } from './write-cost.ts';
 
 /** A queue longer than is needed to keep the disk and the peers busy only adds latency. */
 const WRITE_SHEDDING: LoadShedderOptions = { maxWaitMs: 500, initialLimit: 16_384, minLimit: 1_024 };

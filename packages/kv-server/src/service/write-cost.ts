@@ -1,0 +1,27 @@
+import type { Transaction } from '@seaworthy/client/wire';
+
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { copyCostOf } from '../machine/transactions/copy-cost.ts';
+import { scanCostOf } from '../machine/transactions/scan-cost.ts';
+
+/** Copied bytes reach neither the disk nor the peers, so this many count as one byte of a command. */
+const COPIES_PER_BYTE = 8;
+
+/** What a write costs every replica, besides its own bytes. */
+export interface WriteCost {
+  /** The number of keys that its ranges scan. */
+  readonly scanCost: number;
+  /** The stored bytes that it returns or writes again. */
+  readonly copiedBytes: number;
+}
+
+export const NO_COST: WriteCost = { scanCost: 0, copiedBytes: 0 };
+
+/** The bytes with which a write counts in its batch and its lane. */
+export function sizeOf(command: Uint8Array, { copiedBytes }: WriteCost): number {
+  return command.length + Math.floor(copiedBytes / COPIES_PER_BYTE);
+}
+
+export function costOf(transaction: Transaction, machine: KvStateMachine): WriteCost {
+  return { scanCost: scanCostOf(transaction, machine), copiedBytes: copyCostOf(transaction, machine.store) };
+}
