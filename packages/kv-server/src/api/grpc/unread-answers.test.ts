@@ -1,4 +1,9 @@
-import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import {
+  connect,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type IncomingHttpHeaders,
+} from 'node:http2';
 import type { Socket } from 'node:net';
 
 import { until } from '@seaworthy/test-support';
@@ -69,7 +74,9 @@ function begin(path: string, length = 0): ClientHttp2Stream {
 }
 
 function statusOf(stream: ClientHttp2Stream): Promise<unknown> {
-  return new Promise((resolve) => stream.resume().on('trailers', (it) => resolve(it['grpc-status'])));
+  return new Promise((resolve) =>
+    stream.resume().on('trailers', (it: IncomingHttpHeaders) => resolve(it['grpc-status'])),
+  );
 }
 
 it('runs as many writes of a connection as their expected answers allow, and lets other calls pass', async () => {
