@@ -70,17 +70,20 @@ export class Headroom {
 
   /** Whether memory is exhausted, and not because of `storeBytes` alone. */
   isExhaustedBeside(storeBytes: number): boolean {
-    return this.isExhausted && this.isInUseBeside(storeBytes);
+    return this.isExhausted && this.#isInUseBeside(storeBytes);
   }
 
-  /** Whether a considerable part of the memory holds something other than `storeBytes`. */
-  isInUseBeside(storeBytes: number): boolean {
+  #isInUseBeside(storeBytes: number): boolean {
     return this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;
   }
 
-  /** The limit of `UnsentAnswers`. */
-  get maxUnsentBytes(): number {
-    return Math.max(GRACE_BYTES, this.#usableBytes * UNSENT_SHARE);
+  /**
+   * The limit of `UnsentAnswers`. There is none while little memory is in use, because a thousand watches may wait for the
+   * same bytes. Near the limit it is 0, or unread answers could get those of other clients refused for good.
+   */
+  maxUnsentBytes(storeBytes: number): number {
+    if (!this.#isInUseBeside(storeBytes)) return Infinity;
+    return this.isNearLimit ? 0 : this.#usableBytes * UNSENT_SHARE;
   }
 
   /**

@@ -4,6 +4,8 @@ import type { Headroom } from './headroom.ts';
 
 /** Reading the memory of the process costs as much as several requests, so a reading counts for this long. */
 const SAMPLE_MS = 10;
+/** So much is always allowed, so that a node short of memory still answers. */
+const ASSURED_BYTES = 16 * 1_048_576;
 
 /** The sum of the answers that wait for their clients on all connections, which limits for each connection do not bound. */
 export class UnsentAnswers {
@@ -13,7 +15,7 @@ export class UnsentAnswers {
   readonly #headroom: Headroom;
   readonly #store: { readonly heldBytes: number };
   #sampledAt = -Infinity;
-  #isMemoryInUse = false;
+  #maxBytes = Infinity;
 
   constructor(clock: Clock, headroom: Headroom, store: { readonly heldBytes: number }) {
     this.#clock = clock;
@@ -21,12 +23,11 @@ export class UnsentAnswers {
     this.#store = store;
   }
 
-  /** The sum alone does not decide, because a thousand watches may wait for the same bytes. */
   get isOverLimit(): boolean {
-    if (this.bytes <= this.#headroom.maxUnsentBytes) return false;
+    if (this.bytes <= ASSURED_BYTES) return false;
     const now = this.#clock.monotonicNow();
     if (now >= this.#sampledAt + SAMPLE_MS)
-      [this.#sampledAt, this.#isMemoryInUse] = [now, this.#headroom.isInUseBeside(this.#store.heldBytes)];
-    return this.#isMemoryInUse;
+      [this.#sampledAt, this.#maxBytes] = [now, this.#headroom.maxUnsentBytes(this.#store.heldBytes)];
+    return this.bytes > this.#maxBytes;
   }
 }

@@ -257,19 +257,12 @@ export async function txn(
   { isAnswerLarge = false } = {},
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
-  const plan = new TxnPlan(store, request);
   const mayChange = isWriting(request);
-  const run = (): Promise<messages.TxnResponse> =>
-    runTxn(store, request, call, { plan, mayChange, isAnswerLarge });
-  return await (mayChange ? store.whenAnswerFits(plan.transaction, call, run) : run());
-}
-
-async function runTxn(
-  store: EtcdStore,
-  request: messages.TxnRequest,
-  call: CallContext,
-  { plan, mayChange, isAnswerLarge }: { plan: TxnPlan; mayChange: boolean; isAnswerLarge: boolean },
-): Promise<messages.TxnResponse> {
+  const plan = new TxnPlan(store, request);
+  const { transaction: planned } = plan;
+  const expectedBytes = mayChange ? store.expectedBytes(planned) : 0;
+  const waiting = call.expected?.reserve(expectedBytes) ?? null;
+  if (waiting !== null) await waiting;
   // Pin the history first: the transaction may delete more than the history retains, and must still return
   // what it read before.
   let pin = mayChange ? store.history.pin() : null;
@@ -281,14 +274,15 @@ async function runTxn(
     );
   };
   try {
-    const whole = isAnswerLarge ? null : await run(plan.transaction).catch(nullIfTooLarge);
-    const { succeeded, revision, outcomes } = doneOf(whole ?? (await run(withoutReads(plan.transaction))));
+    const whole = isAnswerLarge ? null : await run(planned).catch(nullIfTooLarge);
+    const { succeeded, revision, outcomes } = doneOf(whole ?? (await run(withoutReads(planned))));
     pin ??= store.history.pin();
     if (whole !== null) return await plan.respond(call, { succeeded, revision, outcomes });
-    const unread = withUnreadRanges(plan.transaction, succeeded, outcomes);
+    const unread = withUnreadRanges(planned, succeeded, outcomes);
     const response = await plan.respond(call, { succeeded, revision, outcomes: unread });
     return await new PreviousKeys(store, call, revision).addTo(response, request);
   } finally {
+    call.expected?.release(expectedBytes);
     if (pin !== null) store.history.unpin(pin);
   }
 }

@@ -42,16 +42,16 @@ it.each(WRITES)(
 
 it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', async (_, name, draft) => {
   const { store, call, respond, done } = await setUp();
-  const reserveAnswer = vi.fn<NonNullable<CallContext['reserveAnswer']>>();
-  const answered = call(name, draft, { ...ANONYMOUS, reserveAnswer });
-  await respond();
-  const [bytes, run] = reserveAnswer.mock.calls[0] ?? [];
-  expect(bytes).toBeGreaterThanOrEqual(VALUE_BYTES);
-  expect([store.machine.revision, store.machine.store.heldFrom]).toEqual([1, Infinity]);
+  let begin = (): void => undefined;
+  const reserve = vi.fn((_bytes: number) => new Promise<void>((resolve) => (begin = resolve)));
   const release = vi.fn();
-  run?.(release);
+  const answered = call(name, draft, { ...ANONYMOUS, expected: { reserve, release } });
+  await respond();
+  expect(reserve.mock.calls[0]?.[0]).toBeGreaterThanOrEqual(VALUE_BYTES);
+  expect([store.machine.revision, store.machine.store.heldFrom]).toEqual([1, Infinity]);
+  begin();
   await done(answered);
-  expect([store.machine.revision, release.mock.calls.length]).toEqual([2, 1]);
+  expect([store.machine.revision, release.mock.calls]).toEqual([2, reserve.mock.calls]);
 });
 
 it('refuses a write that copies a value while memory is short, without carrying it out', async () => {

@@ -179,26 +179,20 @@ export class EtcdStore {
   }
 
   /** Executes a transaction that may write. */
-  transact(transaction: Transaction, call: CallContext): Promise<Done> {
-    return this.whenAnswerFits(transaction, call, () =>
-      transact((operation) => this.execute(operation, call), transaction),
-    );
+  async transact(transaction: Transaction, call: CallContext): Promise<Done> {
+    const bytes = this.expectedBytes(transaction);
+    const waiting = call.expected?.reserve(bytes) ?? null;
+    if (waiting !== null) await waiting;
+    try {
+      return await transact((operation) => this.execute(operation, call), transaction);
+    } finally {
+      call.expected?.release(bytes);
+    }
   }
 
-  /**
-   * Calls `write` once the connection can take the stored values that `transaction` returns. A thousand short requests fit
-   * into one frame, and each may ask for megabytes.
-   */
-  whenAnswerFits<Result>(
-    transaction: Transaction,
-    { reserveAnswer }: CallContext,
-    write: () => Promise<Result>,
-  ): Promise<Result> {
-    const bytes = reserveAnswer === undefined ? 0 : copyCostOf(transaction, this.machine.store);
-    if (bytes === 0) return write();
-    return new Promise((resolve, reject) =>
-      reserveAnswer?.(bytes, (release) => void write().finally(release).then(resolve, reject)),
-    );
+  /** What a write reserves in {@link CallContext.expected}. */
+  expectedBytes(transaction: Transaction): number {
+    return copyCostOf(transaction, this.machine.store);
   }
 
   /** Executes a read-only transaction. */

@@ -1,4 +1,3 @@
-import type { WhenWritable } from '../../admission/when-writable.ts';
 import type { MethodMeter } from '../../health/grpc-meter.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
@@ -20,8 +19,8 @@ export interface GrpcCallOptions {
   readonly context: CallContext;
   /** Resolves once the client has read most of what the stream has written; null if it has already. */
   readonly untilDrained: (stream: Http2Stream) => Promise<void> | null;
-  /** Delays a long answer while the unsent answers of all connections take too much memory. */
-  readonly whenMemoryAllows: WhenWritable;
+  /** Resolves when a long answer that waits for memory should check again. */
+  readonly untilMemoryCheck: () => Promise<void>;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -318,7 +317,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
 
   /** The connection starts no other query while this answer can advance, or none of many would finish until all did. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
-    const { api, context, method, stream, untilDrained, whenMemoryAllows } = this.#options;
+    const { api, context, method, stream, untilDrained, untilMemoryCheck } = this.#options;
     const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
     const unwatch = api.service.memoryGuard.watchAnswer(() => stream.reset('calm'));
     let release = context.hold?.();
@@ -330,7 +329,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
         await nextTick();
         if (this.#isOver) return;
       }
-      while (api.service.memoryGuard.unsent.isOverLimit) if (!(await new Promise(whenMemoryAllows))) return;
+      while (!this.#isOver && api.service.memoryGuard.unsent.isOverLimit) await untilMemoryCheck();
       if (this.#isOver) return;
       this.#begin();
       this.#isMidMessage = true;

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Cancel } from '@seaworthy/core';
 
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { ExpectedAnswers } from '../../admission/expected-answers.ts';
 import { ReplyBackpressure, type RunQuery } from '../../admission/reply-backpressure.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import { rememberLast } from '../../util/remember-last.ts';
@@ -13,13 +14,10 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
-import type { CallContext } from './method.ts';
 import { GrpcError } from './status.ts';
 
 /** High-water mark: queries wait while this many bytes are unsent. */
 const FULL_BYTES = 1_048_576;
-/** Writes that return stored values wait while so many bytes are unsent or expected. They need several in flight. */
-const MAX_EXPECTED_BYTES = 4 * FULL_BYTES;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
@@ -48,13 +46,11 @@ export class GrpcConnection implements TrackedConnection {
   readonly #caller: Caller;
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: ReplyBackpressure;
-  /** Writes that return stored values. They have their own queue, so that they do not wait for long reads. */
-  readonly #writes: ReplyBackpressure;
-  /** The expected answers of those writes that are in flight. */
-  #expectedBytes = 0;
-  #haveWritesAdvanced = false;
-  /** Long answers that begin once the server has memory for them. */
-  readonly #longAnswers: ReplyBackpressure;
+  /** Writes have their own queue, so that they do not wait for long reads. */
+  readonly #writes: ExpectedAnswers;
+  #writesResumedAtCheck = 0;
+  /** Wake the long answers that wait for the server's memory. */
+  readonly #longAnswers: (() => void)[] = [];
   /** Work that is postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, (() => void)[]>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
@@ -71,10 +67,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#caller = callerAt(socket, 'grpc');
     this.#lastCaller = this.#caller;
     this.#backpressure = new ReplyBackpressure(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
-    this.#writes = new ReplyBackpressure(
-      () => !this.#longAnswers.isWaiting && this.#expectedBytes + this.#unsentBytes < MAX_EXPECTED_BYTES,
-    );
-    this.#longAnswers = new ReplyBackpressure(() => !options.service.memoryGuard.unsent.isOverLimit);
+    this.#writes = new ExpectedAnswers(() => (this.#longAnswers.length > 0 ? Infinity : this.#unsentBytes));
   }
 
   get #unsentBytes(): number {
@@ -126,8 +119,9 @@ export class GrpcConnection implements TrackedConnection {
         ? (run: RunQuery) => this.#whenStreamWritable(stream, run)
         : this.#backpressure.take;
     const isCancelled = (): boolean => begun.isCancelled;
-    const [hold, reserveAnswer] = [this.#hold, this.#reserveAnswer];
-    const context = { caller, needsLeader, whenWritable, reserveAnswer, hold, onProgress, isCancelled };
+    const hold = this.#hold;
+    const expected = this.#writes;
+    const context = { caller, needsLeader, whenWritable, expected, hold, onProgress, isCancelled };
     const begun: GrpcCall = new GrpcCall({
       api: this.#options,
       stream,
@@ -136,7 +130,7 @@ export class GrpcConnection implements TrackedConnection {
       headers: read,
       context,
       untilDrained: this.#untilDrained,
-      whenMemoryAllows: this.#longAnswers.take,
+      untilMemoryCheck: this.#untilMemoryCheck,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
@@ -154,12 +148,11 @@ export class GrpcConnection implements TrackedConnection {
     });
   }
 
-  readonly #reserveAnswer: NonNullable<CallContext['reserveAnswer']> = (bytes, run) =>
-    this.#writes.take(() => {
-      this.#expectedBytes += bytes;
-      this.#haveWritesAdvanced = true;
-      run(() => (this.#expectedBytes -= bytes));
-    });
+  readonly #untilMemoryCheck = (): Promise<void> => new Promise((wake) => this.#longAnswers.push(wake));
+
+  #wakeLongAnswers(): void {
+    for (const wake of this.#longAnswers.splice(0)) wake();
+  }
 
   readonly #untilDrained = (stream: Http2Stream): Promise<void> | null =>
     isFull(stream) ? new Promise((resolve) => this.#postpone(stream, resolve)) : null;
@@ -174,7 +167,8 @@ export class GrpcConnection implements TrackedConnection {
   onWritable(): void {
     if (this.#backpressure.isWaiting || this.#writes.isWaiting || this.#session?.withholdsWindow === true)
       this.#session?.outbox.resetStalled();
-    this.#longAnswers.resume();
+    if (this.#longAnswers.length > 0 && !this.#options.service.memoryGuard.unsent.isOverLimit)
+      this.#wakeLongAnswers();
     this.#backpressure.resume();
     this.#writes.resume();
     for (const [stream, postponed] of this.#postponed) {
@@ -207,7 +201,9 @@ export class GrpcConnection implements TrackedConnection {
   /** The connection is over. */
   close(): void {
     this.#cancelCheck?.();
-    for (const queue of [this.#backpressure, this.#writes, this.#longAnswers]) queue.close();
+    this.#backpressure.close();
+    this.#writes.close();
+    this.#wakeLongAnswers();
     this.onWritable();
   }
 
@@ -231,12 +227,14 @@ export class GrpcConnection implements TrackedConnection {
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
     // The client decides how fast the queue of writes moves, so the server's timeout must not end them.
-    if (this.#writes.isWaiting && this.#haveWritesAdvanced)
+    if (this.#writes.isWaiting && this.#writes.resumed > this.#writesResumedAtCheck)
       for (const call of this.#calls) call.extendDeadline();
-    this.#haveWritesAdvanced = false;
+    this.#writesResumedAtCheck = this.#writes.resumed;
     for (const call of [...this.#calls]) call.check(now);
     this.#session?.outbox.dropUnread();
     this.onWritable();
+    // An answer whose call has ended must give up its memory and its hold on the connection.
+    this.#wakeLongAnswers();
     const isIdle = this.#calls.size === 0 && this.#session?.outbox.holdsData !== true;
     this.#cancelCheck = isIdle ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };

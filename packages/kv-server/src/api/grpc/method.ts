@@ -1,3 +1,4 @@
+import type { ExpectedAnswers } from '../../admission/expected-answers.ts';
 import type { WhenWritable } from '../../admission/when-writable.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
@@ -12,11 +13,8 @@ export interface CallContext {
   readonly needsLeader: boolean;
   /** Backpressure: delays a response until the client has read earlier ones. */
   readonly whenWritable: WhenWritable;
-  /**
-   * Backpressure for a write whose response may have so many `bytes`. Calls `run` when the write may begin, or the client is
-   * gone. `run` calls `release` once the response is ready.
-   */
-  readonly reserveAnswer?: (bytes: number, run: (release: () => void) => void) => void;
+  /** Backpressure for writes that return stored values. */
+  readonly expected?: Pick<ExpectedAnswers, 'reserve' | 'release'>;
   /**
    * Blocks the connection's other queries until the returned function is called, for a response that takes
    * several ticks.

@@ -1,5 +1,6 @@
 import {
   connect,
+  constants,
   type ClientHttp2Session,
   type ClientHttp2Stream,
   type IncomingHttpHeaders,
@@ -33,11 +34,19 @@ const methods = new Map<string, Method>([
     }),
   ],
   [
+    '/test/Query',
+    unary(
+      text,
+      text,
+      (asked, { whenWritable }) => new Promise((resolve) => whenWritable(() => resolve(asked))),
+    ),
+  ],
+  [
     '/test/Write',
-    unary(text, text, async (_, { reserveAnswer }) => {
-      const release = await new Promise<() => void>((run) => reserveAnswer?.(MIB, run));
+    unary(text, text, async (_, { expected }) => {
+      await expected?.reserve(MIB);
       await new Promise<void>((finish) => writes.push(finish));
-      release();
+      expected?.release(MIB);
       return {};
     }),
   ],
@@ -108,4 +117,13 @@ it('begins no long answer while the server holds too many unsent ones', async ()
   isOverLimit.mockRestore();
   expect(await statusOf(long)).toBe('0');
   expect(unsent.bytes).toBe(0);
+});
+
+it('lets the queries of a connection go on when a long answer that waits for memory is cancelled', async () => {
+  vi.spyOn(apis.service.memoryGuard.unsent, 'isOverLimit', 'get').mockReturnValue(true);
+  const long = begin('/test/Echo', 1_200_000);
+  await until('the request to arrive', () => echoes === 1);
+  for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  long.close(constants.NGHTTP2_CANCEL);
+  expect(await statusOf(begin('/test/Query'))).toBe('0');
 });

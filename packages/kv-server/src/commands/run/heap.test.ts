@@ -74,6 +74,19 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
   expect(after(499, 300)).toBe(3);
 });
 
+it('collects under pressure once a second while requests are refused, although memory does not grow', () => {
+  const clock = new VirtualClock();
+  let [collections, refusals] = [0, 0];
+  const heap = { resident: () => 490 * MIB, used: () => 0, collect: () => void collections++ };
+  collectUnderPressure(clock, 500 * MIB, heap, () => refusals);
+  clock.advance(1_000);
+  expect(collections).toBe(0);
+  for (; refusals < 25; refusals++) clock.advance(100);
+  clock.advance(10_000);
+  expect(collections).toBeGreaterThanOrEqual(3);
+  expect(collections).toBeLessThanOrEqual(4);
+});
+
 it('looks at its memory the more rarely the further it is from pressure', () => {
   const checksInTenSeconds = (residentMib: number, limitMib: number, isBusy = true): number => {
     const clock = new VirtualClock();

@@ -94,6 +94,8 @@ const MAX_GROWTH_BYTES_PER_MS = 2 * MIB;
 /** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
+/** Refusals cause a collection no more often than this. */
+const REFUSING_MS = 1_000;
 
 /** After so long without work or growth, the process checks at the pace of its other periodic tasks. */
 const IDLE_AFTER_MS = 2_000;
@@ -110,9 +112,16 @@ const HEAP: Heap = { resident: residentBytes, used: usedBytes, collect: collectG
 
 /**
  * Collects garbage more often as the process nears `limitBytes`. V8 does not count buffers against a
- * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage.
+ * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage. It also collects while the count of
+ * `refusals` rises: garbage can get requests refused, and refused requests allocate too little to start a collection.
  */
-export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): PressureChecks {
+export function collectUnderPressure(
+  clock: Clock,
+  limitBytes: number,
+  heap: Heap = HEAP,
+  refusals: () => number = () => 0,
+): PressureChecks {
+  let last = { at: -Infinity, refusals: 0 };
   let [kept, before, activeAt] = [0, 0, 0];
   let isIdle = false;
   const check = (): void => {
@@ -131,9 +140,11 @@ export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Hea
     const used = heap.used();
     // Buffers are freed some time after a collection.
     kept = Math.min(kept, used);
-    if (used < kept + Math.max(MIN_GARBAGE_BYTES, left * GARBAGE_SHARE)) return;
+    const isRefusing = refusals() > last.refusals && clock.monotonicNow() >= last.at + REFUSING_MS;
+    if (!isRefusing && used < kept + Math.max(MIN_GARBAGE_BYTES, left * GARBAGE_SHARE)) return;
     heap.collect();
     kept = heap.used();
+    last = { at: clock.monotonicNow(), refusals: refusals() };
   };
   let cancel = clock.schedule(PRESSURE_CHECK_MS, check);
   return {

@@ -98,7 +98,13 @@ class Daemon {
     for (const warning of warnings) this.#logger.warn(warning);
     giveMemoryBack(systemClock, () => usedBytes() - (this.#server?.storeBytes ?? 0));
     shrinkYoungGeneration(systemClock);
-    this.#pressureChecks = collectUnderPressure(systemClock, configuration.memoryBytes ?? Infinity);
+    const refusals = (): number => this.#server?.service.refusals.get('busy') ?? 0;
+    this.#pressureChecks = collectUnderPressure(
+      systemClock,
+      configuration.memoryBytes ?? Infinity,
+      undefined,
+      refusals,
+    );
   }
 
   async run(): Promise<number> {
