@@ -2,17 +2,18 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
 import { FakeCluster } from '../run/fake-system.test.support.ts';
-import { place } from '../test-file/place.ts';
-import { startSystem, type RunningSystem } from './start-system.ts';
-
-vi.mock('../test-file/place.ts');
+import { ScriptedSystem, type RunningSystem } from './start-system.ts';
 
 async function startFake(members: Partial<Environment> = {}): Promise<RunningSystem> {
   const cluster = Object.assign(await FakeCluster.create(), members);
   onTestFinished(() => cluster.remove());
-  vi.mocked(place).mockReturnValue({ system: cluster.system, makeEnvironment: async () => cluster });
-  const system = await startSystem({ system: cluster.system });
+  const system = new ScriptedSystem(cluster, {
+    facilities: [],
+    startTimeoutMs: 30_000,
+    temporary: undefined,
+  });
   onTestFinished(() => system.stop());
+  await system.start();
   return system;
 }
 

@@ -102,7 +102,8 @@ interface Settings {
   readonly temporary: TemporaryFolder | undefined;
 }
 
-class ScriptedSystem implements RunningSystem {
+/** @internal */
+export class ScriptedSystem implements RunningSystem {
   readonly #settings: Settings;
   readonly #guard = new CallGuard();
   readonly #environment: Environment;
