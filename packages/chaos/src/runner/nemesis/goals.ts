@@ -21,11 +21,16 @@ const SLOW_ELECTION_MS = 12_000;
 /** Longer than the usual leases and timeouts. */
 const CLOCK_JUMP_MS = 120_000;
 
+/** If the system has a primary that the runner does not know of, that is usually the first node. */
+export function guessedLeader(nodes: readonly string[], leadership: Leadership): string | undefined {
+  return leadership === 'none' ? nodes[0] : undefined;
+}
+
 /** The goals of a run on these nodes, the most telling first. */
 export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[] {
   const each = nodes.map((node) => ({ node }));
-  // If the system has a primary that the runner does not know of, that is usually the first node.
-  const leader: Goal['on'] = leadership === 'none' ? (each[0] ?? 'any node') : 'the leader';
+  const guess = guessedLeader(nodes, leadership);
+  const leader: Goal['on'] = guess === undefined ? 'the leader' : { node: guess };
   const kill = { effect: 'stops', what: 'kill' } as const;
   const isolation = { effect: 'isolates', what: 'isolation' } as const;
   // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.

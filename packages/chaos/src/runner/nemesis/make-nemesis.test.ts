@@ -69,6 +69,18 @@ describe('nemesis()', () => {
     },
   );
 
+  it.each([60, 120])(
+    'isolates a guessed primary before another fault can depose it: %i s',
+    async (seconds) => {
+      for (let seed = 1; seed <= 20; seed++) {
+        const { faults } = await planOf({}, threeNodes('none'), seconds, seed);
+        const goals = faults.map(({ goal }) => goal);
+        expect(goals.find((goal) => goal?.endsWith(': n1'))).toBe('long isolation: n1');
+        expect(goals.indexOf('long isolation: n1')).toBeLessThan(2);
+      }
+    },
+  );
+
   it('goes from mild to harsh, and needs less than three minutes for three nodes', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(

@@ -9,7 +9,7 @@ import { reachesMajority, type Reach } from '../history/effects.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault, Target } from './fault.ts';
 import { lackingTime, type Planner } from './fit-plan.ts';
-import { goalsOf, nameOfGoal, type Goal } from './goals.ts';
+import { goalsOf, guessedLeader, nameOfGoal, type Goal } from './goals.ts';
 import { mayOverlap } from './occupancy.ts';
 import { shuffle } from './shuffle.ts';
 import {
@@ -61,7 +61,7 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
     costOf(draft, options),
   );
   while (round.length > 0) {
-    drafts.push(...fromMildToHarsh(round, random));
+    drafts.push(...fromMildToHarsh(round, options, random));
     leftMs -= sum(round.map(usualCost));
     round = choose(shuffle(faults, random).map(draftOf), leftMs, usualCost);
   }
@@ -153,8 +153,11 @@ function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft)
   return [...chosen.values()];
 }
 
-/** The least telling fault comes first, since replicas may not have caught up by then. */
-function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
+/**
+ * The least telling fault comes first, since replicas may not have caught up by then. A guessed leader is isolated next, because
+ * the guess holds only until the first failover.
+ */
+function fromMildToHarsh(drafts: readonly Draft[], options: PlannerOptions, random: Random): Draft[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
     // A goal may name a node that a change of members removes.
@@ -169,6 +172,13 @@ function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
     reachesMajority(fault) && fault.effects?.includes('loses-unsynced-data') === true;
   const stageOf = ({ fault }: Draft): number =>
     stages.findIndex((has) => has(fault)) + (losesPower(fault) ? stages.length : 0);
-  const first = drafts.filter((draft) => stageOf(draft) === 0).slice(-1);
-  return [...new Set([...first, ...shuffle(drafts, random)])].sort((a, b) => stageOf(a) - stageOf(b));
+  const mild = drafts.filter((draft) => stageOf(draft) === 0);
+  const guess = guessedLeader(options.nodes, options.leadership);
+  const onGuess = mild.filter(({ target }) => guess !== undefined && target?.node === guess);
+  const isolation = onGuess.filter(({ fault }) => fault.effects?.includes('isolates'));
+  const others = mild.filter((draft) => !isolation.includes(draft));
+  const first = others.findLast((draft) => !onGuess.includes(draft)) ?? others.at(-1);
+  return [...new Set([...(first ? [first] : []), ...isolation, ...shuffle(drafts, random)])].sort(
+    (a, b) => stageOf(a) - stageOf(b),
+  );
 }
