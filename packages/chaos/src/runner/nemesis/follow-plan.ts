@@ -100,6 +100,7 @@ export function followPlan(source: PlanSource): Nemesis {
         repeats,
         implied,
         feedback: context.feedback,
+        leader: () => context.leader(),
         spreads: reacts,
         awaitsRestart: reacts,
         failover: reacts ? new FailoverWatch(context) : undefined,

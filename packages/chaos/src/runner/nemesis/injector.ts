@@ -30,6 +30,8 @@ export interface InjectorOptions {
   readonly sink: FaultSink;
   /** Whether a fault prefers a node that no other fault holds. Default false. */
   readonly spreads?: boolean;
+  /** The node that claimed leadership last. */
+  readonly leader?: () => string | undefined;
   /** Holds faults until a failover was seen. Default: each lasts as planned. */
   readonly failover?: FailoverWatch | undefined;
   /** Whether the fault after a kill waits until the nodes answer again. Default false. */
@@ -198,7 +200,7 @@ export class Injector {
       environment: effects === undefined ? EnvironmentWrapper.of(environment).environment : environment,
       signal,
       begins,
-      choose: (target) => chooseNode(environment, target, busy()),
+      choose: (target) => chooseNode(environment, target, busy(), this.#options.leader?.()),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

@@ -1,5 +1,5 @@
 import { poll } from '../../util/retry.ts';
-import { askStatus } from '../environment/ask-status.ts';
+import { askStatus, hasStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import type { FaultContext, Target } from './fault.ts';
@@ -11,9 +11,12 @@ const POLL_MS = 250;
 
 /**
  * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
- * responded.
+ * responded. Without terms, a deposed leader ties with its successor, so `latestLeader` wins a tie.
  */
-export async function findRoles(environment: Pick<Environment, 'nodes' | 'system' | 'listens'>): Promise<{
+export async function findRoles(
+  environment: Pick<Environment, 'nodes' | 'system' | 'listens'>,
+  latestLeader?: string,
+): Promise<{
   leader: string | undefined;
   /** That of `leader`. */
   term: number;
@@ -31,7 +34,9 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   );
   let leader: { id: string; term: number } | undefined;
   for (const { id, status } of statuses) {
-    if (status?.role === 'leader' && status.term > (leader?.term ?? -1)) leader = { id, term: status.term };
+    if (status?.role !== 'leader') continue;
+    const { term } = status;
+    if (term > (leader?.term ?? -1) || (term === leader?.term && id === latestLeader)) leader = { id, term };
   }
   return {
     leader: leader?.id,
@@ -54,8 +59,9 @@ export async function chooseNode(
   environment: Environment,
   target: Target,
   busy: readonly string[] = [],
+  latestLeader?: string,
 ): Promise<{ node: string; note: string }> {
-  const roles = await findRoles(environment);
+  const roles = await findRoles(environment, latestLeader);
   const leader = environment.system.leadership === 'none' ? undefined : roles.leader;
   const nodes = targetsOf(environment);
   const alive = nodes.filter((node) => roles.answering.includes(node));
@@ -63,7 +69,13 @@ export async function chooseNode(
   const preferred = free.filter(
     (node) => target.prefer === 'anybody' || (node === leader) === (target.prefer === 'leader'),
   );
-  const candidates = [preferred, free, alive].find((some) => some.length > 0) ?? nodes;
+  // During an election, a fault for the leader at least stays in a role that can lead.
+  const electable = environment.nodes
+    .filter(
+      (node) => target.prefer === 'leader' && free.includes(node.id) && hasStatus(environment.system, node),
+    )
+    .map(({ id }) => id);
+  const candidates = [preferred, electable, free, alive].find((some) => some.length > 0) ?? nodes;
   const node =
     candidates.find((one) => one === target.node) ?? candidates[Math.floor(target.draw * candidates.length)];
   if (node === undefined) throw new RangeError('expected a cluster of at least one node, found none');
@@ -80,7 +92,10 @@ export async function refuseIfEnded(environment: Environment, node: string): Pro
 /** An election may be under way. Isolating a follower instead would be a different kind of fault. */
 export async function awaitLeader(context: FaultContext): Promise<string> {
   for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
-    const { leader } = await findRoles(context.environment);
+    const { leader, leaders } = await findRoles(context.environment);
+    // Only `choose` knows which of several claims is the latest.
+    const latest = leaders.length > 1 ? await context.choose({ prefer: 'leader', draw: 0 }) : undefined;
+    if (latest !== undefined && leaders.includes(latest.node)) return latest.node;
     if (leader !== undefined) return leader;
     await context.wait(POLL_MS);
   }

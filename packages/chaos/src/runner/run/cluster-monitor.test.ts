@@ -76,6 +76,29 @@ describe('ClusterMonitor', () => {
     await watcher.stop();
   });
 
+  it('notes no failover when the later of two claimants without terms misses a poll', async () => {
+    const roles = new Map([['n1', 'leader']]);
+    const { watcher, recorder } = setUp((node) => {
+      const role = roles.get(node);
+      return role === undefined
+        ? Promise.reject(new Error('late'))
+        : Promise.resolve({ node, role, term: 0 });
+    });
+    const untilLeads = (node: string) =>
+      untilInVirtualTime(`${node} to lead`, () => watcher.leader?.node === node);
+    const noted = () => recorder.events.map(({ value }) => (value as { node: string }).node);
+    watcher.start();
+    await untilLeads('n1');
+    roles.set('n2', 'leader');
+    await untilLeads('n2');
+    roles.delete('n2');
+    await untilLeads('n1');
+    expect(noted()).toEqual(['n1', 'n2']);
+    roles.set('n2', 'member');
+    await untilInVirtualTime('n1 to be noted again', () => noted().length === 3);
+    await watcher.stop();
+  });
+
   it('sees a node that comes later, and forgets one that left', async () => {
     const { watcher, nodes } = setUp((node) =>
       Promise.resolve({ node, role: node === 'n1' ? 'follower' : 'leader', term: Number(node.slice(1)) }),

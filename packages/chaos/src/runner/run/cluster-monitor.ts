@@ -148,7 +148,9 @@ export class ClusterMonitor {
     this.#waiting.clear();
     const known = this.#leader;
     if (known !== undefined && leader.term < known.term) return;
-    if (known?.node === leader.node && known.term === leader.term) return;
+    // Without terms, an older claim is no failover just because the latest claimant is silent.
+    const claims = [...this.#claimants];
+    if (known?.term === leader.term && claims.indexOf(leader.node) <= claims.indexOf(known.node)) return;
     this.#leader = leader;
     const description = `${leader.node} is the leader in term ${leader.term}`;
     this.#options.recorder.note({ kind: 'leader', ...leader, description });
