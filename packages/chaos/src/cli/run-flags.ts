@@ -80,7 +80,7 @@ export function addRun(program: Command): Command {
     )
     .option(
       '--interval <duration>',
-      `about how long a fault, and the gap after it, lasts (default: ${DEFAULTS.intervalMs / 1000})`,
+      `about how long a fault, and the gap after it, lasts (default: ${DEFAULTS.intervalMs / 1000} s, or three election timeouts if that is longer)`,
     )
     .option(
       '--overlap <number>',

@@ -9,12 +9,12 @@ export const COMMANDS = {
   inspect: { operands: 'DIR', summary: 'what a data directory holds, verified', example: 'data/n1' },
   recover: {
     operands: 'DIR…',
-    summary: 'a new cluster of what is left when a majority is lost for good',
+    summary: 'a new cluster from the remaining data when a majority is lost for good',
     example: 'data/n1 data/n2 --yes',
   },
   restore: {
     operands: 'FILE',
-    summary: 'a new cluster of a backup, or of a snapshot of etcd',
+    summary: 'a new cluster from a backup, or from a snapshot of etcd',
     example: 'monday.backup --node-id n1 --data-dir restored/n1',
   },
   certs: {

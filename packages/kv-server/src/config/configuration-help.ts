@@ -15,7 +15,7 @@ export function configurationHelp(): string {
   addOptions(command.optionsGroup('Configuration and help:'), {
     config: fileShape.config,
     'print-config': described(path(), {
-      description: 'Print all options with their values and sources, then exit',
+      description: 'Print the options that are set or have a fixed default, with their sources, then exit',
     }),
     version: described(path(), { description: 'Print the version and exit' }),
     help: described(path(), { description: 'Print this help and exit' }),

@@ -101,7 +101,7 @@ export const configurationSchema = z.strictObject({
   }),
   'restore-end-leases': described(truth(), {
     description:
-      'The leases of that snapshot of etcd cannot be renewed; use it if locks may have changed hands since',
+      'Let the leases in a restored snapshot of etcd expire, by refusing renewals; use it if locks may have changed hands since',
     default: false,
   }),
   'listen-clients': described(address(), {
@@ -133,12 +133,12 @@ export const configurationSchema = z.strictObject({
   'advertise-clients': described(serverUrl(), {
     description: 'URL that clients use to reach this node',
     placeholder: 'url',
-    defaultText: "from --listen-clients; for a wildcard address, with this node's host in --cluster",
+    defaultText: "--listen-clients, with this node's host from --cluster in place of 0.0.0.0",
   }),
   'advertise-peers': described(address(), {
     description: 'Address that the other nodes use to reach this one',
     placeholder: 'host:port',
-    defaultText: 'from --cluster, else --listen-peers; for a wildcard address, with the host name',
+    defaultText: 'from --cluster, else --listen-peers with the host name in place of 0.0.0.0',
   }),
   'data-dir': described(path(), {
     description: 'Data directory; each node needs its own',
@@ -158,7 +158,7 @@ export const configurationSchema = z.strictObject({
   }),
   'strict-access': described(truth(), {
     description:
-      'When --root-password-file turns access control on, use the strict rules. A cluster that has users keeps its rules',
+      'When --root-password-file turns access control on, also stop users from compacting, and from listing or renewing the leases of others. A cluster that has users keeps its rules',
     default: false,
   }),
   'tls-dir': described(path(), {
@@ -213,7 +213,8 @@ export const configurationSchema = z.strictObject({
     default: 100,
   }),
   'election-timeout-ms': described(wholeNumber(30, 600_000), {
-    description: 'Time without a leader before a node starts an election, randomized up to twice the value',
+    description:
+      'Time without a leader before a node starts an election, randomized up to twice the value. At least twice --heartbeat-ms',
     placeholder: 'ms',
     default: 500,
   }),
@@ -277,7 +278,7 @@ export const configurationSchema = z.strictObject({
   }),
   'max-transaction-keys': described(wholeNumber(10_000, 10_000_000), {
     description:
-      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Twice the default also doubles the related limits. Replicated',
+      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Each further 50000 also allows more leases and larger etcd requests. Replicated',
     placeholder: 'n',
     default: DEFAULT_SETTINGS.maxTransactionKeys,
   }),
@@ -385,7 +386,7 @@ export const configurationSchema = z.strictObject({
     default: 0.001,
   }),
   'log-level': described(oneOf('trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'), {
-    description: 'Minimum severity of log lines',
+    description: 'Minimum severity of log lines: trace, debug, info, warn, error, fatal or silent',
     placeholder: 'level',
     default: 'info',
   }),

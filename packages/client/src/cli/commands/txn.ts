@@ -20,7 +20,8 @@ Actions: {"get": KEYS} {"put": KEY, "value": TEXT} {"append": KEY, "value": TEXT
 KEYS: a key, {"prefix": TEXT} or {"from": KEY, "to": KEY}
 With "encoding": "base64" beside "then", all values are base64; with "keyEncoding": "base64", all keys.
 
-Exit codes: 0 done; 1 failed, nothing was done; 2 invalid transaction; 3 the conditions did not hold.`;
+Exit codes: 0 done; 1 failed; 2 invalid transaction; 3 the conditions did not hold.
+After the error outcome_unknown, the transaction may have been applied, so check before you repeat it.`;
 
 /** Adds `txn`. */
 export function addTransactionCommand(program: Command, context: CommandContext): void {

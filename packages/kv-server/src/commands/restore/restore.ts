@@ -68,13 +68,13 @@ const OPTIONS = {
     type: 'boolean',
     default: false,
     description:
-      "The leases of etcd's snapshot cannot be renewed; use it if locks may have changed hands since",
+      "Let the leases in etcd's snapshot expire, by refusing renewals; use it if locks may have changed hands since",
   },
 } as const;
 
 const USAGE = helpOf(
   'restore',
-  `Makes a new cluster of a backup, or of a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
+  `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
 Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
 from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
 after etcd's snapshot, their watches and leases go on.`,

@@ -12,7 +12,7 @@ import type { Http2Stream } from './stream.ts';
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
 const HIGH_WATER_BYTES = 1_048_576;
 
-/** A connection that takes no data for this long is taken for unread. A slow link takes `HIGH_WATER_BYTES` sooner. */
+/** A connection counts as unread if it needs longer to drain `HIGH_WATER_BYTES`, as does a link below about 200 kB/s. */
 export const UNREAD_CONNECTION_MS = 5_000;
 
 /** The sum over all connections of the server. */
