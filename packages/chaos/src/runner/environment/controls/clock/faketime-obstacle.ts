@@ -39,6 +39,17 @@ for pid; do
     grep -q OSError && lacks_module && echo "$pid"
 done; true`;
 
+/** Prints the processes that wait for a lock, and have no other thread that could release it. */
+const WAITS_ALONE = `for pid; do
+  grep -qs '^Threads:.1$' "/proc/$pid/status" && grep -qs futex "/proc/$pid/wchan" && echo "$pid"
+done; true`;
+
+/** A program that reads the clock while it holds a lock of its allocator, as mongod does, deadlocks in libfaketime's start. */
+export async function seemsDeadlocked(host: NodeHost): Promise<boolean> {
+  const pids = (await host.pids()).map(String);
+  return (await runIn(host.machine, ['sh', '-c', WAITS_ALONE, 'sh', ...pids])).trim() !== '';
+}
+
 /** Whether libfaketime would crash a running Python node. `folder` holds the module that prevents that. */
 export async function breaksPythonSleep(host: NodeHost, folder: string): Promise<boolean> {
   const pids = (await host.pids()).map(String);

@@ -205,6 +205,12 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       behind('[ -z "$LD_PRELOAD" ] && exec "$@"'),
       /started again without/,
     ],
+    [
+      'a program that deadlocks with it',
+      'python3',
+      behind('[ -z "$LD_PRELOAD" ] && exec "$@"; python3 -c "import threading; threading.Event().wait()"'),
+      /n\d deadlocked with libfaketime/,
+    ],
   ] as const)(
     'is left alone for %s, which runs all the same',
     async ([, program, system, reason], { skip }) => {

@@ -7,7 +7,7 @@ import { runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
 import { checkClockSetting } from './clock-control.ts';
 import { FaketimeFile } from './faketime-file.ts';
-import { breaksPythonSleep, processObstacle, programObstacle } from './faketime-obstacle.ts';
+import { breaksPythonSleep, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
 import { FAKETIME_CACHE_MS, faketimeVariables, LIBFAKETIME_PATTERNS } from './faketime.ts';
 import { runtimeCaveat, type RuntimeClockReading } from './runtime-caveat.ts';
 
@@ -37,6 +37,8 @@ const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && 
 /** A node that does not listen in the time for its start, by default this, is taken to hang in libfaketime. */
 const START_MS = 15_000;
 const POLL_MS = 100;
+/** A node counts as deadlocked once it seemed so twice in a row, this far apart. */
+const DEADLOCK_CHECK_MS = 2000;
 /** libfaketime cannot change the rate of a running program without a jump, so a drift is a series of offsets. */
 const DRIFT_STEP_MS = 250;
 
@@ -83,8 +85,9 @@ export class NativeClocks {
   /** Finds out whether the library reaches the nodes, and starts those without it that cannot run with it. */
   async verify(): Promise<void> {
     const verifyNode = async ([node, clock]: [string, NodeClock]): Promise<void> => {
-      if (!(await this.#comesUp(node)))
-        this.#obstacle ??= `${node} did not start with libfaketime, and was started again without it`;
+      const failure = await this.#startFailure(node);
+      if (failure !== undefined)
+        this.#obstacle ??= `${node} ${failure} with libfaketime, and was started again without it`;
       else if (await breaksPythonSleep(this.#access.host(node), clock.file.folder))
         this.#obstacle ??= `libfaketime breaks time.sleep on ${node}, whose Python did not load the runner's module: leave out -E, -I and -S, and keep PYTHONPATH`;
       else {
@@ -162,15 +165,22 @@ export class NativeClocks {
     return undefined;
   }
 
-  async #comesUp(node: string): Promise<boolean> {
-    const look = async (): Promise<'listens' | 'ended' | undefined> => {
+  /** Resolves with undefined once the node listens. */
+  async #startFailure(node: string): Promise<'did not start' | 'deadlocked' | undefined> {
+    const host = this.#access.host(node);
+    let last = { at: performance.now(), isSuspect: false };
+    const look = async (): Promise<'listens' | 'did not start' | 'deadlocked' | undefined> => {
       if (await this.#access.listens(node)) return 'listens';
-      return (await this.#access.host(node).pids()).length === 0 ? 'ended' : undefined;
+      if ((await host.pids()).length === 0) return 'did not start';
+      if (performance.now() < last.at + DEADLOCK_CHECK_MS) return undefined;
+      const isSuspect = await seemsDeadlocked(host);
+      if (isSuspect && last.isSuspect) return 'deadlocked';
+      last = { at: performance.now(), isSuspect };
+      return undefined;
     };
-    return (
-      (await poll(look, { timeoutMs: this.#options.startTimeoutMs ?? START_MS, intervalMs: POLL_MS })) ===
-      'listens'
-    );
+    const timeoutMs = this.#options.startTimeoutMs ?? START_MS;
+    const outcome = (await poll(look, { timeoutMs, intervalMs: POLL_MS })) ?? 'did not start';
+    return outcome === 'listens' ? undefined : outcome;
   }
 
   #clock(node: string): NodeClock {
