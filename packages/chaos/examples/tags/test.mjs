@@ -37,7 +37,10 @@ export default defineTest({
       const found = new Set(Array.isArray(read?.result) ? read.result : []);
       return operations
         .filter(({ f, type, value }) => f === 'add' && type === 'ok' && !found.has(value))
-        .map((add) => ({ sentence: `${add.value} was acknowledged, and lost.`, operations: [add] }));
+        .map((add) => ({
+          sentence: `${add.value} was acknowledged, and lost.`,
+          operations: [add, read ?? add],
+        }));
     },
   },
   nemesis: ['partition-halves', 'kill'],

@@ -32,7 +32,7 @@ it.concurrent(
     const run = await node(folder, CLI, 'run', 'chaos/test.mjs', ...flags);
     expect(run).toMatchObject({
       code: 1,
-      output: expect.stringMatching(/tag\d+ was acknowledged, and lost/) as unknown,
+      output: expect.stringMatching(/tag\d+ was acknowledged, and lost\. Seen on n\d after: /) as unknown,
     });
     expect(await readFile(join(folder, 'junit.xml'), 'utf8')).toContain('<failure');
 

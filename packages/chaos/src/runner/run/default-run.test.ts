@@ -103,7 +103,9 @@ it('finds a store that forgets, and suggests the waiver that spares it', async (
   const { results } = await run(forgets);
   expect(results.verdict).toBe('invalid');
   expect(results.reasons.join()).toMatch(/Seen on n\d after: .*all nodes killed at once/);
-  expect(results.remarks?.join()).toContain("waive: ['durability']");
+  expect(results.remarks?.join()).toMatch(
+    /need not survive: \w.*Only if it promises no durability.*waive: \['durability'\]/,
+  );
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });
 

@@ -150,7 +150,10 @@ function firstViolation(
   const when = (seconds: number): string =>
     seconds - firstViolationSeconds < 10 ? 'there' : `at ${formatDuration(seconds * 1000)}`;
   const stopped = stoppedAtSeconds === undefined ? '' : `, which was stopped ${when(stoppedAtSeconds)}`;
-  return [`Violation:  the first one ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`];
+  return labelled('Violation', [
+    `the first one concerns an event ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`,
+    ...(stopped === '' ? [] : ['the checks cover only what was read until the stop, so more may be wrong']),
+  ]);
 }
 
 function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
@@ -177,7 +180,9 @@ function survival({ survival: classes = [] }: Results): string[] {
 function exposure({ leftOut = [] }: ExperimentRecord, results: Results): string[] {
   const { exercised = [], notExercised = [] } = results.exposure ?? {};
   const kinds =
-    leftOut.length > MAX_ITEMS ? [`${leftOut.length} kinds of faults`] : leftOut.map(({ kind }) => kind);
+    leftOut.length > MAX_ITEMS
+      ? [`${leftOut.length} kinds of faults, which the report lists`]
+      : leftOut.map(({ kind }) => kind);
   const untested = [...notExercised, ...(kinds.length === 0 ? [] : [`left out ${kinds.join(', ')}`])];
   if (results.exposure === undefined && untested.length === 0) return [];
   return [

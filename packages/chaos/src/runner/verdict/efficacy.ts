@@ -57,8 +57,12 @@ function findLackingOperations(
   for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
     if (ok > 0) continue;
     const error = mostCommonError(f);
+    const advice =
+      f === 'cas' && succeeded > 0
+        ? '; for a store without compare-and-set, give the workload `cas: false`'
+        : '';
     reasons.push(
-      `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}`,
+      `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}${advice}`,
     );
   }
   return reasons;

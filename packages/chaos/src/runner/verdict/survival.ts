@@ -1,6 +1,7 @@
 // What the system survived, for the summary and the report. None of it changes the verdict.
 import { formatDuration } from '../../util/temporal.ts';
 import { hasEffect } from '../compat/stored/fault-names.ts';
+import { displayText } from '../history/display-text.ts';
 import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { HistoryTally } from './history-tally.ts';
@@ -83,7 +84,7 @@ export function remarkOnDurability(
     return [];
   if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
   return [
-    "No read showed the violation before the restarts without a running majority, so these may be its cause. If the system promises no durability, give the test `waive: ['durability']`. If it must only survive single faults, `nemesis: ['single']`.",
+    `No read showed the violation before a fault that a system without durable storage need not survive: ${displayText(outage.description)}. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
   ];
 }
 

@@ -85,7 +85,8 @@ export async function createLocalEnvironment(
     const preloads =
       user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
     const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
-    const description = `local: ${options.nodes.length} processes of this computer ${kind}, ${reasons}`;
+    const processes = options.nodes.length === 1 ? '1 process' : `${options.nodes.length} processes`;
+    const description = `local: ${processes} of this computer ${kind}, ${reasons}`;
     return new LocalEnvironment(options, { description, network, folders, user, preloads, nodes });
   } catch (error) {
     await network?.stop();
