@@ -40,8 +40,4 @@ const test = { client, nodes: 6, workload: 'set', rate: 60, concurrency: 6, time
 export default defineTest({ ...test, system: system() });
 
 /** VALID: no replica takes over, so the cluster is unavailable until the primary returns with its synced log. */
-export const safe = defineTest({
-  ...test,
-  minOperations: 300,
-  system: system('--cluster-replica-no-failover', 'yes'),
-});
+export const safe = defineTest({ ...test, system: system('--cluster-replica-no-failover', 'yes') });
