@@ -9,6 +9,7 @@ import { isOfKeys } from '../history/event.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { parseHistory } from '../history/reader.ts';
 import { judge, runWorkload } from '../run/run-workload.test.support.ts';
+import type { Completion, Invocation } from '../history/recorder.ts';
 import { makeStoreGenerator } from './single-key/make-store-generator.ts';
 import { WORKLOAD_NAMES } from './workload-names.ts';
 import type { Workload } from './workload.ts';
@@ -267,9 +268,15 @@ describe('a built-in workload', () => {
   it('register gives the operations of its generator class for a seed', async () => {
     const client = clientOf(new MemorySystem('register'), 0);
     const { events } = await runWorkload(workloads.register(), client, 20);
-    const expected = makeStoreGenerator('register', { seed: 3, repeatChance: 0.85 });
-    for (const event of events.filter(({ type, final }) => type === 'invoke' && final !== true))
-      if (!event.key.startsWith('r8.')) expect(event).toMatchObject(expected.next(event.process));
+    const expected = makeStoreGenerator('register', { seed: 3, repeatChance: 0.85, matchChance: 0.8 });
+    const invocations = new Map<number, Invocation>();
+    for (const event of events.filter(({ key, final }) => !key.startsWith('r8.') && final !== true)) {
+      const { process, type } = event;
+      if (type === 'invoke') {
+        invocations.set(process, expected.next(process));
+        expect(event).toMatchObject(invocations.get(process) as Invocation);
+      } else expected.observe(process, invocations.get(process) as Invocation, event as Completion);
+    }
   });
 
   it('has a name for the command line, and refuses an invalid option', () => {

@@ -16,6 +16,9 @@ const VALUES = 5;
 export class RegisterWorkload implements StoreGenerator {
   readonly #pool: KeyPool;
   readonly #randoms: ProcessRandoms;
+  readonly #matchChance: number | undefined;
+  /** By key: the value of the write that was acknowledged last. */
+  readonly #written = new Map<string, number>();
 
   constructor({
     seed,
@@ -24,7 +27,9 @@ export class RegisterWorkload implements StoreGenerator {
     operationsPerKey = 100,
     indeterminatePerKey,
     repeatChance,
+    matchChance,
   }: StoreGeneratorOptions) {
+    this.#matchChance = matchChance;
     this.#randoms = new ProcessRandoms(seed);
     this.#pool = new KeyPool({ prefix, keys, operationsPerKey, indeterminatePerKey, repeatChance });
   }
@@ -38,13 +43,20 @@ export class RegisterWorkload implements StoreGenerator {
         return { f, key, value: null };
       case 'write':
         return { f, key, value: random.below(VALUES) };
-      case 'cas':
-        return { f, key, value: [random.below(VALUES), random.below(VALUES)] };
+      case 'cas': {
+        const matches = this.#matchChance !== undefined && random.chance(this.#matchChance);
+        const expected = matches ? this.#written.get(key) : undefined;
+        return { f, key, value: [expected ?? random.below(VALUES), random.below(VALUES)] };
+      }
     }
   }
 
-  observe(_process: number, { key }: Invocation, { type }: Completion): void {
-    if (type === 'info') this.#pool.noteIndeterminate(key);
+  observe(_process: number, { f, key, value }: Invocation, completion: Completion): void {
+    if (completion.type === 'info') this.#pool.noteIndeterminate(key);
+    if (completion.type !== 'ok') return;
+    if (f === 'write') this.#written.set(key, value as number);
+    else if (f === 'cas' && completion.value === true)
+      this.#written.set(key, (value as readonly [number, number])[1]);
   }
 
   finalReads(): Invocation[] {

@@ -1,14 +1,16 @@
 import { SeededRandom } from '@seaworthy/core';
 import { expect, it } from 'vitest';
 
-import type { GeneratorContext } from '../../generators/generator.ts';
+import { startGenerator, type GeneratorContext } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
 import { reserveReaders } from './reserve-readers.ts';
+import { kvWorkload, registerWorkload } from './store-workload.ts';
 
 const WRITE = { f: 'write', key: 'r', value: 1 };
 
 function writers(faults: { begun: number; ended: number }, processes = 3) {
-  const source = reserveReaders({ next: () => WRITE }, processes);
+  const source = reserveReaders({ next: () => WRITE }, processes, 'read');
   const random = new SeededRandom(1);
   const next = (process: number) => source.next({ process, faults, random } as unknown as GeneratorContext);
   return { source, next };
@@ -26,6 +28,27 @@ it('a node whose writes stall keeps a reader', () => {
   for (let process = 0; process < 9; process++)
     source.observe?.({ process, node: `n${process % 3}` } as CompletedOperation);
   expect([0, 3, 6, 1].map(next)).toEqual([WRITE, WRITE, { f: 'read', key: 'r' }, WRITE]);
+});
+
+it('the readers also read the key that was written last, which a deposed leader has not heard of', () => {
+  const { source, next } = writers({ begun: 1, ended: 0 });
+  next(2);
+  source.observe?.({ process: 2, type: 'ok', key: 'last' } as CompletedOperation);
+  [0, 1].forEach(next);
+  const keys = Array.from({ length: 20 }, () => (next(2) as Operation).key);
+  expect(new Set(keys)).toEqual(new Set(['r', 'last']));
+});
+
+it.each([
+  ['kv', kvWorkload, 'get'],
+  ['register', registerWorkload, 'read'],
+])('%s keeps a reader', (_, workload, read) => {
+  const source = startGenerator(workload().generator, { seed: 1, processes: [0, 1, 2] });
+  const [faults, random] = [{ begun: 1, ended: 0 }, new SeededRandom(1)];
+  const next = (process: number): string =>
+    (source.next({ process, faults, random, unique: () => 1 } as unknown as GeneratorContext) as Operation).f;
+  for (const process of [0, 1]) while (next(process) === read);
+  expect(new Set(Array.from({ length: 50 }, () => next(2)))).toEqual(new Set([read]));
 });
 
 it('all processes may write between faults', () => {

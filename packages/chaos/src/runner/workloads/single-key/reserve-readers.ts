@@ -2,13 +2,15 @@ import { isWait, type OperationSource } from '../../generators/generator.ts';
 
 /**
  * Keeps a third of the processes reading while a fault stalls the writes of the others. Otherwise all of them soon wait
- * for a leader that is cut off, and nobody sees its dirty and stale reads. They read the keys of the pending writes.
- * The same holds among the processes of one node, which may be a follower that is cut off.
+ * for a leader that is cut off, and nobody sees its dirty and stale reads. The same holds among the processes of one node,
+ * which may be a follower that is cut off. A read of a pending write's key may be dirty, and one of the key that was written
+ * last may be stale, so the readers draw from both. `read` is the name of the source's reading function.
  */
-export function reserveReaders(source: OperationSource, processes: number): OperationSource {
+export function reserveReaders(source: OperationSource, processes: number, read: string): OperationSource {
   /** By process: the key of its pending write. */
   const pending = new Map<number, string>();
   const nodes = new Map<number, string>();
+  let lastWritten: string | undefined;
   const isNeeded = (process: number): boolean => {
     const peers = [...nodes.keys()].filter((other) => nodes.get(other) === nodes.get(process));
     const waiting = peers.filter((peer) => pending.has(peer)).length;
@@ -20,15 +22,18 @@ export function reserveReaders(source: OperationSource, processes: number): Oper
       pending.delete(process);
       const next = source.next(context);
       // The source's own reads stay, since they find the writes that other keys have lost.
-      if (next === null || isWait(next) || next.f === 'read') return next;
-      if (faults !== undefined && faults.begun > faults.ended && isNeeded(process))
-        return { f: 'read', key: [...pending.values()][random.below(pending.size)] as string };
+      if (next === null || isWait(next) || next.f === read) return next;
+      if (faults !== undefined && faults.begun > faults.ended && isNeeded(process)) {
+        const keys = lastWritten !== undefined && random.chance(0.5) ? [lastWritten] : [...pending.values()];
+        return { f: read, key: keys[random.below(keys.length)] as string };
+      }
       pending.set(process, next.key ?? '');
       return next;
     },
     observe(operation) {
-      pending.delete(operation.process);
-      if (operation.node !== undefined) nodes.set(operation.process, operation.node);
+      const { process, node, type, key, result } = operation;
+      if (pending.delete(process) && type === 'ok' && result !== false) lastWritten = key;
+      if (node !== undefined) nodes.set(process, node);
       source.observe?.(operation);
     },
   };

@@ -12,6 +12,8 @@ export interface StoreGeneratorOptions {
   readonly indeterminatePerKey?: number;
   /** Of `register`: the chance that an operation gets the key of the one before. Default 0. */
   readonly repeatChance?: number;
+  /** Of `register`: the chance that a compare-and-set expects the value that was written last. Default 0. */
+  readonly matchChance?: number;
 }
 
 /** The generator of `kv` or `register`, which the simulator calls directly. A run reaches it through `storeSource`. */

@@ -20,6 +20,8 @@ import type { SingleKeyWorkloadName, Workload } from '../workload.ts';
 const INDETERMINATE_PER_KEY = 3;
 /** A register shows a lost update only if a compare-and-set races with a write, which is rare on keys drawn evenly. */
 const REPEAT_CHANCE = 0.85;
+/** That compare-and-set must also match, which one with a random expectation seldom does. */
+const MATCH_CHANCE = 0.8;
 
 type StoreOptions = KeyOptions & {
   /** False for a store without compare-and-set, which gets a plain write in the place of each. */
@@ -37,6 +39,7 @@ export function registerWorkload(given?: StoreOptions): Workload {
 /** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
 function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workload {
   const options = parseOptions(name, z.strictObject({ ...KEY_OPTIONS, cas: z.boolean().optional() }), given);
+  const read = name === 'kv' ? 'get' : 'read';
   return {
     name,
     options,
@@ -46,10 +49,10 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
         const settings = { seed, keys: keys ?? 8, ...options };
         const all = storeSource(name, settings);
         const source = keepEvidence(options.cas === false ? withoutCas(all, name) : all, name, settings.keys);
-        return name === 'register' ? reserveReaders(source, processes.length) : source;
+        return reserveReaders(source, processes.length, read);
       },
     },
-    final: ({ keys }) => keys.map((key) => ({ f: name === 'kv' ? 'get' : 'read', key })),
+    final: ({ keys }) => keys.map((key) => ({ f: read, key })),
     checker: name === 'kv' ? linearizable(kv) : linearizable(register),
   };
 }
@@ -58,6 +61,7 @@ export function storeSource(name: SingleKeyWorkloadName, options: StoreGenerator
   const generator = makeStoreGenerator(name, {
     indeterminatePerKey: INDETERMINATE_PER_KEY,
     repeatChance: REPEAT_CHANCE,
+    matchChance: MATCH_CHANCE,
     ...options,
   });
   return {
