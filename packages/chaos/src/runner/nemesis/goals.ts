@@ -11,6 +11,8 @@ export interface Goal {
   readonly what: string;
   /** How long the fault must last, if longer than usual. */
   readonly leastMs?: number;
+  /** Set if the fault must come as soon as the replicas have caught up. */
+  readonly isEarly?: boolean;
   /** The plan has one fault for each of these. */
   readonly presets?: readonly PlanContext['preset'][];
 }
@@ -21,15 +23,12 @@ const SLOW_ELECTION_MS = 12_000;
 /** Longer than the usual leases and timeouts. */
 const CLOCK_JUMP_MS = 120_000;
 
-/** If the system has a primary that the runner does not know of, that is usually the first node. */
-export function guessedLeader(nodes: readonly string[], leadership: Leadership): string | undefined {
-  return leadership === 'none' ? nodes[0] : undefined;
-}
-
 /** The goals of a run on these nodes, the most telling first. */
 export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[] {
   const each = nodes.map((node) => ({ node }));
-  const guess = guessedLeader(nodes, leadership);
+  // If the system has a primary that the runner does not know of, that is usually the first node, until the first failover.
+  const guess = leadership === 'none' ? nodes[0] : undefined;
+  const isEarly = guess !== undefined;
   const leader: Goal['on'] = guess === undefined ? 'the leader' : { node: guess };
   const kill = { effect: 'stops', what: 'kill' } as const;
   const isolation = { effect: 'isolates', what: 'isolation' } as const;
@@ -38,9 +37,9 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
   const powerLoss = { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' } as const;
   const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
   return [
-    { ...isolation, on: leader },
+    { ...isolation, on: leader, isEarly },
     { ...kill, on: leader },
-    ...(leadership === 'none' ? [{ ...longIsolation, on: leader }] : []),
+    ...(leadership === 'none' ? [{ ...longIsolation, on: leader, isEarly }] : []),
     powerLoss,
     { ...kill, on: 'all nodes' },
     { effect: 'pauses', what: 'pause', on: leader },

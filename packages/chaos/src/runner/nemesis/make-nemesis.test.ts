@@ -81,6 +81,13 @@ describe('nemesis()', () => {
     },
   );
 
+  it('isolates a guessed primary second if a short plan has no fault for another node', async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const { faults } = await planOf({}, threeNodes('none'), 45, seed);
+      expect(faults[1]?.goal).toBe('long isolation: n1');
+    }
+  });
+
   it('goes from mild to harsh, and needs less than three minutes for three nodes', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(

@@ -9,7 +9,7 @@ import { reachesMajority, type Reach } from '../history/effects.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault, Target } from './fault.ts';
 import { lackingTime, type Planner } from './fit-plan.ts';
-import { goalsOf, guessedLeader, nameOfGoal, type Goal } from './goals.ts';
+import { goalsOf, nameOfGoal, type Goal } from './goals.ts';
 import { mayOverlap } from './occupancy.ts';
 import { shuffle } from './shuffle.ts';
 import {
@@ -61,7 +61,7 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
     costOf(draft, options),
   );
   while (round.length > 0) {
-    drafts.push(...fromMildToHarsh(round, options, random));
+    drafts.push(...fromMildToHarsh(round, random));
     leftMs -= sum(round.map(usualCost));
     round = choose(shuffle(faults, random).map(draftOf), leftMs, usualCost);
   }
@@ -124,7 +124,7 @@ function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, ran
 }
 
 function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[] {
-  const { on, effect, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
+  const { on, effect, isEarly = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
   const extraMs = leastMs - SHORTEST_MS;
   const able = faults.filter(({ effects = [] }) => effects.includes(effect));
   if (on === 'any node') {
@@ -138,7 +138,7 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   if (fault === undefined) return [];
   const target: Target =
     typeof on === 'string' ? { prefer: 'leader', draw: 0 } : { prefer: 'anybody', draw: 0, ...on };
-  return presets.map((preset) => ({ fault, preset, target, extraMs, goal: nameOfGoal(goal) }));
+  return presets.map((preset) => ({ fault, preset, target, extraMs, isEarly, goal: nameOfGoal(goal) }));
 }
 
 /** The first drafts that fit into the time. Of two that differ only in their length, the longer one stays. */
@@ -146,7 +146,8 @@ function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft)
   let chosen = new Map<string, Draft>();
   for (const draft of drafts) {
     const key = JSON.stringify([draft.fault.name, draft.target, draft.preset]);
-    if (cost(chosen.get(key) ?? draft) > cost(draft)) continue;
+    const same = chosen.get(key);
+    if (same !== undefined && cost(same) >= cost(draft)) continue;
     const more = new Map(chosen).set(key, draft);
     if (sum([...more.values()].map(cost)) <= withinMs) chosen = more;
   }
@@ -154,10 +155,10 @@ function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft)
 }
 
 /**
- * The least telling fault comes first, since replicas may not have caught up by then. A guessed leader is isolated next, because
- * the guess holds only until the first failover.
+ * The least telling fault comes first, since replicas may not have caught up by then, and no failover can be expected. The early
+ * faults follow it.
  */
-function fromMildToHarsh(drafts: readonly Draft[], options: PlannerOptions, random: Random): Draft[] {
+function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
     // A goal may name a node that a change of members removes.
@@ -173,12 +174,12 @@ function fromMildToHarsh(drafts: readonly Draft[], options: PlannerOptions, rand
   const stageOf = ({ fault }: Draft): number =>
     stages.findIndex((has) => has(fault)) + (losesPower(fault) ? stages.length : 0);
   const mild = drafts.filter((draft) => stageOf(draft) === 0);
-  const guess = guessedLeader(options.nodes, options.leadership);
-  const onGuess = mild.filter(({ target }) => guess !== undefined && target?.node === guess);
-  const isolation = onGuess.filter(({ fault }) => fault.effects?.includes('isolates'));
-  const others = mild.filter((draft) => !isolation.includes(draft));
-  const first = others.findLast((draft) => !onGuess.includes(draft)) ?? others.at(-1);
-  return [...new Set([...(first ? [first] : []), ...isolation, ...shuffle(drafts, random)])].sort(
+  const early = mild.filter(({ isEarly }) => isEarly);
+  const others = mild.filter((draft) => !early.includes(draft));
+  const sparesTheirNodes = ({ target }: Draft): boolean =>
+    early.every((draft) => draft.target?.node !== target?.node);
+  const first = others.findLast(sparesTheirNodes) ?? others.at(-1);
+  return [...new Set([...(first ? [first] : []), ...early, ...shuffle(drafts, random)])].sort(
     (a, b) => stageOf(a) - stageOf(b),
   );
 }

@@ -33,6 +33,8 @@ export interface Draft {
   readonly extraMs?: number;
   /** The name of the goal that it serves. */
   readonly goal?: string;
+  /** As its goal says. */
+  readonly isEarly?: boolean;
 }
 
 /** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
