@@ -233,8 +233,13 @@ function withoutEffect(windows: Windows): string[] {
   return [...new Set(lines)];
 }
 
-/** How soon after each fault a write was taken. */
-function recoveries({ recoveries: all }: Results): string[] {
+/** How soon after each fault a write was taken. A system has not recovered from a fault that it may not have felt. */
+function recoveries(results: Results): string[] {
+  const isFelt = (faultId: string): boolean =>
+    results.faults.windows.some(({ id, status }) => id === faultId && status === 'installed');
+  const all = results.recoveries.filter(
+    ({ faultId, milliseconds }) => milliseconds === null || isFelt(faultId),
+  );
   if (all.length === 0) return [];
   const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
     `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;

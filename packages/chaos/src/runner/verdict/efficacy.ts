@@ -59,7 +59,7 @@ function findLackingOperations(
     const error = mostCommonError(f);
     const advice =
       f === 'cas' && succeeded > 0
-        ? '; for a store without compare-and-set, give the workload `cas: false`'
+        ? '; for a store without compare-and-set, the workloads kv and register take `cas: false`'
         : '';
     reasons.push(
       `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}${advice}`,

@@ -84,10 +84,10 @@ export class HistoryTally {
     return [...(this.#errors.get(f) ?? [])].sort(([, a], [, b]) => b - a)[0]?.[0];
   }
 
-  /** From the heal of each fault that took effect to the first write that was taken and was invoked after it. */
+  /** From each heal to the first write that was taken and was invoked after it. */
   recoveries(windows: Results['faults']['windows']): Results['recoveries'] {
     return windows
-      .filter(({ status, to }) => status === 'installed' && to !== null)
+      .filter(({ status, to }) => status !== 'skipped' && to !== null)
       .map(({ id, kind }) => ({ faultId: id, kind, milliseconds: this.#recoveryMs.get(id) ?? null }));
   }
 
