@@ -133,12 +133,12 @@ export const configurationSchema = z.strictObject({
   'advertise-clients': described(serverUrl(), {
     description: 'URL that clients use to reach this node',
     placeholder: 'url',
-    defaultText: "--listen-clients, with this node's host from --cluster in place of 0.0.0.0",
+    defaultText: "--listen-clients, with this node's host from --cluster in place of a wildcard",
   }),
   'advertise-peers': described(address(), {
     description: 'Address that the other nodes use to reach this one',
     placeholder: 'host:port',
-    defaultText: 'from --cluster, else --listen-peers with the host name in place of 0.0.0.0',
+    defaultText: 'from --cluster, else --listen-peers with the host name in place of a wildcard',
   }),
   'data-dir': described(path(), {
     description: 'Data directory; each node needs its own',
