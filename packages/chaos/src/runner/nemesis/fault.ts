@@ -31,6 +31,10 @@ export interface FaultContext {
   readonly signal: AbortSignal;
   /** The node that a target means now. `note` is ` (the leader)`, ` (the primary)` or empty. */
   choose(target: Target): Promise<{ readonly node: string; readonly note: string }>;
+  /** @internal The node that the run last saw become the leader, which decides between claims without terms. */
+  latestLeader?(): string | undefined;
+  /** @internal Resolves as soon as the system answers a write, and at the latest after `timeoutMs`. Missing outside a run. */
+  readonly awaitWrite?: ((timeoutMs: number) => Promise<void>) | undefined;
   /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
   begins(): void;
   /** Whether another fault has been in force together with this one so far. */

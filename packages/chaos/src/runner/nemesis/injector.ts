@@ -190,7 +190,8 @@ export class Injector {
   }
 
   #contextOf(id: string, { effects }: Fault, begins: () => void): FaultContext {
-    const { environment, signal, wait = pauseFor, spreads = false } = this.#options;
+    const { environment, signal, feedback, wait = pauseFor, spreads = false } = this.#options;
+    const latestLeader = (): string | undefined => this.#options.leader?.();
     const busy = (): string[] =>
       [...this.#active.values()].flatMap(({ fault, head }) =>
         spreads && head.id !== id && !isOfNetwork(fault) ? head.nodes : [],
@@ -200,7 +201,9 @@ export class Injector {
       environment: effects === undefined ? EnvironmentWrapper.of(environment).environment : environment,
       signal,
       begins,
-      choose: (target) => chooseNode(environment, target, busy(), this.#options.leader?.()),
+      choose: (target) => chooseNode(environment, target, busy(), latestLeader()),
+      latestLeader,
+      awaitWrite: feedback && ((timeoutMs) => feedback.awaitWrite(timeoutMs)),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

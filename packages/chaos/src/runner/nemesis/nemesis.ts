@@ -31,6 +31,8 @@ export interface RunFeedback {
   readonly tolerates: number;
   /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
   awaitService(): Promise<boolean>;
+  /** Resolves as soon as a write is answered, and at the latest after `timeoutMs`. */
+  awaitWrite(timeoutMs: number): Promise<void>;
   /** The names of the goals for which the run is to go on. A run with a time limit has none. */
   unmetGoals(): readonly string[];
   /** Whether the run is to go on because too few operations have succeeded. */

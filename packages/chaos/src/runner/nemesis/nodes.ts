@@ -92,10 +92,7 @@ export async function refuseIfEnded(environment: Environment, node: string): Pro
 /** An election may be under way. Isolating a follower instead would be a different kind of fault. */
 export async function awaitLeader(context: FaultContext): Promise<string> {
   for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
-    const { leader, leaders } = await findRoles(context.environment);
-    // Only `choose` knows which of several claims is the latest.
-    const latest = leaders.length > 1 ? await context.choose({ prefer: 'leader', draw: 0 }) : undefined;
-    if (latest !== undefined && leaders.includes(latest.node)) return latest.node;
+    const { leader } = await findRoles(context.environment, context.latestLeader?.());
     if (leader !== undefined) return leader;
     await context.wait(POLL_MS);
   }

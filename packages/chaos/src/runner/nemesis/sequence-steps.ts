@@ -72,15 +72,33 @@ export class SequenceSteps {
     this.#context.signal.throwIfAborted();
   }
 
+  /** Waits until the system has acknowledged a write, and so has something to lose. Clients may need a while to find a new leader. */
+  async awaitWrite(): Promise<void> {
+    const { awaitWrite, environment, signal } = this.#context;
+    await awaitWrite?.(2 * environment.system.electionTimeoutMs);
+    signal.throwIfAborted();
+  }
+
   /** Isolates each of these nodes, and in the same step reconnects all others. */
   async isolate(nodes: readonly string[]): Promise<void> {
-    await this.#cut(nodes.flatMap((node) => isolate(idsOf(this.#context.environment), [node])));
+    await this.#cut(this.#linksOf(nodes));
     this.#note(nodes.length === 0 ? 'all reconnected' : `only ${nodes.join(', ')} cut off`);
   }
 
-  async mute(node: string): Promise<void> {
-    await this.#cut(oneWay(idsOf(this.#context.environment), node, 'mute'));
+  async mute(node: string, absent: readonly string[] = []): Promise<void> {
+    await this.#cut([...oneWay(idsOf(this.#context.environment), node, 'mute'), ...this.#linksOf(absent)]);
     this.#note(`${node} cannot send`);
+  }
+
+  /**
+   * For a third of an election timeout, the leader receives requests but cannot send, where such a cut is possible. It then has
+   * unreplicated entries from the clients of all nodes, and not only from its own. `absent` stay cut off.
+   */
+  async withholdEntries(absent: readonly string[]): Promise<void> {
+    const { environment } = this.#context;
+    if (lacking(environment, 'one-way-partition') !== undefined) return;
+    await this.mute(this.leader, absent);
+    await this.wait(environment.system.electionTimeoutMs / 3);
   }
 
   /**
@@ -161,7 +179,10 @@ export class SequenceSteps {
     }
     const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
     const isFound = async (): Promise<boolean> => {
-      const { leader, term } = await findRoles({ system: environment.system, nodes: present });
+      const { leader, term } = await findRoles(
+        { system: environment.system, nodes: present },
+        this.#context.latestLeader?.(),
+      );
       // A former leader that has just been reconnected may not know yet that it was replaced.
       if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
       [this.leader, this.#term] = [leader, term];
@@ -194,6 +215,10 @@ export class SequenceSteps {
       [...new Set([...this.#stopped.keys(), ...this.#down])].map((node) => environment.restart(node)),
     );
     await settleAll([...this.#skewed].map((node) => environment.resetClock(node)));
+  }
+
+  #linksOf(nodes: readonly string[]): Link[] {
+    return nodes.flatMap((node) => isolate(idsOf(this.#context.environment), [node]));
   }
 
   async #cut(links: readonly Link[]): Promise<void> {

@@ -9,6 +9,7 @@ import { workloads } from '../workloads/workloads.ts';
 import type { Experiment } from './experiment.ts';
 import { clientOf, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 import type { RunOutcome } from './run-experiment.ts';
+import { summarize } from './summary.ts';
 
 useVirtualTime();
 
@@ -98,6 +99,21 @@ it('meets its goals, and says what the system survived', async () => {
   ]);
 });
 
+it('cuts a new leader off in two steps, and lets a deposed one return to a restarted node', async () => {
+  const { results } = await run(
+    {},
+    { nemesis: nemesis({ faults: ['sequence-leaders', 'sequence-lagging'] }) },
+  );
+  const stepsOf = (name: string): string | undefined =>
+    results.faults.windows.find(({ kind }) => kind === name)?.evidence?.replace(/at [\d.]+ m?s /g, '');
+  expect(stepsOf('sequence-leaders')).toMatch(
+    /; n1 cannot send; only n1 cut off; n2 cannot send; only n2 cut off/,
+  );
+  expect(stepsOf('sequence-lagging')).toMatch(
+    /restarted; only n1 cut off; only n2 cut off; only n2, (n[13]) cut off; n[13] killed and restarted; only \1 cut off/,
+  );
+});
+
 it('finds a store that forgets, and suggests the waiver that spares it', async () => {
   const forgets: Traits = { setUp: (cluster) => (cluster.onOutage = () => cluster.store.forget()) };
   const { results } = await run(forgets);
@@ -180,6 +196,37 @@ it('tests a store without compare-and-set', async () => {
   ]);
 });
 
+it('points to `cas: false` if only compare-and-set never succeeds', async () => {
+  const store = new MemoryStore('register');
+  const client = clientOf((_, operation) =>
+    operation.f === 'cas' ? { type: 'fail' } : store.apply(operation),
+  );
+  const { results } = await run({}, { client, nemesis: nemesis({ faults: [] }) });
+  expect(results.reasons).toEqual([expect.stringMatching(/^cas never succeeded .*`cas: false`$/)]);
+});
+
+it('gives a register compare-and-sets of which most match, since only those can lose an update', async () => {
+  const store = new MemoryStore('register');
+  const matches: unknown[] = [];
+  const client = clientOf((_, operation) => {
+    const outcome = store.apply(operation);
+    if (operation.f === 'cas') matches.push((outcome as { value?: unknown }).value);
+    return outcome;
+  });
+  await run({}, { client, nemesis: nemesis({ faults: [] }), ratePerSecond: 50 });
+  expect(matches.filter((value) => value === true).length).toBeGreaterThan(matches.length / 2);
+});
+
+it('claims no recovery from a fault that had no effect', async () => {
+  const { experiment, results } = await run(
+    { setUp: (cluster) => (cluster.leaky = true) },
+    { nemesis: nemesis({ faults: ['partition-one'] }) },
+  );
+  expect(results.faults).toMatchObject({ installed: 0, skipped: 0 });
+  expect(results.recoveries).not.toEqual([]);
+  expect(summarize(experiment, results, '')).not.toContain('Recovery:');
+});
+
 it('ends within seconds of a violation if it is asked to', async () => {
   let lostAt = 0;
   const setUp = ({ store }: Cluster): unknown =>
@@ -187,9 +234,10 @@ it('ends within seconds of a violation if it is asked to', async () => {
       lostAt = performance.now();
       store.forget();
     }, 20_000);
-  const { results } = await run({ setUp, stopAtFirstViolation: true });
+  const { experiment, results } = await run({ setUp, stopAtFirstViolation: true });
   expect(results.verdict).toBe('invalid');
   expect(performance.now() - lostAt).toBeLessThan(10_000);
+  expect(summarize(experiment, results, '')).toContain('the checks cover only what was read until the stop');
 });
 
 it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {

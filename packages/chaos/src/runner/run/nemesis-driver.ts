@@ -2,6 +2,7 @@ import { once } from 'node:events';
 
 import { messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
@@ -22,6 +23,8 @@ import type { Progress } from './progress.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 
 const POLL_MS = 100;
+/** A sequence acts on the first write of a leader, before many more follow. */
+const WRITE_POLL_MS = 5;
 
 interface DriverParts {
   readonly environment: Environment;
@@ -139,11 +142,16 @@ export class NemesisDriver {
 
   #feedback(end: AbortSignal): RunFeedback {
     const { tolerates = 0, isOpenEnded = false } = this.#experiment;
-    const { tally, recoveryMs } = this.#parts;
+    const { tally, recorder, recoveryMs } = this.#parts;
     return {
       tolerates,
       // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
       awaitService: () => (this.#service = this.#awaitService(end)),
+      awaitWrite: async (timeoutMs) => {
+        const since = recorder.now();
+        const isAnswered = (): boolean => tally.availability.servedAt >= since;
+        await poll(isAnswered, { timeoutMs, intervalMs: WRITE_POLL_MS, signal: end });
+      },
       lacksOperations: () => this.#lacksOperations(),
       unmetGoals: () => {
         const { run, nemesisEvents: events, last } = tally;

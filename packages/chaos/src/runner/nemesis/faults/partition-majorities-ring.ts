@@ -17,9 +17,14 @@ export const partitionMajoritiesRing: Fault<RingPlan, PartitionState> = {
   minNodes: 3,
   plan: ({ nodes, random }) => ({ order: shuffle(nodes, random) }),
   adapt: (plan) => ({ ...plan, hitsLeader: true }),
-  prepare: async (plan, { environment }) => {
+  prepare: async (plan, context) => {
+    const { environment } = context;
     const order = orderNodes(plan.order, environment);
-    if (plan.hitsLeader === true && order.length === 3 && (await findRoles(environment)).leader === order[1])
+    if (
+      plan.hitsLeader === true &&
+      order.length === 3 &&
+      (await findRoles(environment, context.latestLeader?.())).leader === order[1]
+    )
       order.push(...order.splice(0, 1));
     const description = `every node sees a different majority: ${order.join(' – ')}`;
     return { nodes: order, description, links: majoritiesRing(order) };

@@ -10,7 +10,10 @@ import type { SequenceSteps } from '../sequence-steps.ts';
 /** Clients get this long to write, and to read what was lost. */
 const WORK_MS = 700;
 
-/** Each leader is left with entries that no other node has, and comes back while its successor is cut off. */
+/**
+ * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Most are cut off at
+ * their first acknowledged write, when their predecessor's log may still be the longer one, and the others before it.
+ */
 export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
   description: 'each new leader cut off as it appears',
@@ -22,8 +25,9 @@ export const sequenceLeaders: Fault = sequenceFault({
   async play(steps, rounds) {
     let absent: string[] = [];
     await steps.delayLinks();
-    for (const { delayMs } of rounds) {
-      await steps.wait(delayMs);
+    for (const { draw } of rounds) {
+      if (draw > 1 / 4) await steps.awaitWrite();
+      await steps.withholdEntries(absent);
       absent = [...absent, steps.leader].slice(-steps.minority);
       await steps.isolate(absent);
       await steps.awaitLeader(absent);
@@ -31,29 +35,41 @@ export const sequenceLeaders: Fault = sequenceFault({
   },
 });
 
-/** In the majority that remains, only a node that has just restarted has the latest writes. */
+/**
+ * In the majority that remains, only a node that has just restarted has the latest writes. In every second round the node that
+ * falls behind is the leader, so that only the restarted node can tell it of the latest term.
+ */
 export const sequenceLagging: Fault = sequenceFault({
   name: 'sequence-lagging',
   description: 'a node falls behind, another restarts, and the leader is cut off',
+  leastRounds: 2,
   effects: ['cuts-links', 'restarts'],
   reach: 'majority',
   minNodes: 3,
   unsupported: (environment) => lacking(environment, 'partition', 'kill'),
   async play(steps, rounds) {
-    for (const round of rounds) await restartWhileOthersLag(steps, round, false);
+    let leaderLags = false;
+    for (const round of rounds) {
+      await restartWhileOthersLag(steps, round, { leaderLags });
+      leaderLags = !leaderLags;
+    }
   },
 });
 
 async function restartWhileOthersLag(
   steps: SequenceSteps,
   { draw, delayMs }: Round,
-  losesPower: boolean,
+  { losesPower = false, leaderLags = false },
 ): Promise<void> {
-  const [restarted = '', ...others] = steps.followers(draw);
-  const lagging = others.slice(0, steps.minority);
-  const ahead = [steps.leader, ...others.slice(steps.minority)].slice(0, steps.minority);
+  const lagging = [...(leaderLags ? [steps.leader] : []), ...steps.followers(draw)].slice(0, steps.minority);
   await steps.isolate(lagging);
-  await steps.wait(WORK_MS + delayMs);
+  if (leaderLags) await steps.awaitLeader(lagging);
+  // A deposed leader should return before it steps down by itself.
+  await (leaderLags ? steps.awaitWrite() : steps.wait(WORK_MS + delayMs));
+  const others = [steps.leader, ...steps.followers(draw)].filter((node) => !lagging.includes(node));
+  // The successor of a deposed leader has learned its term in another way than the voters, so both kinds are restarted.
+  const [restarted = '', ...rest] = leaderLags && draw < 0.5 ? others : others.toReversed();
+  const ahead = rest.slice(-steps.minority);
   if (losesPower) await steps.stopAt(restarted, 'write');
   await steps.isolate([...lagging, ...ahead]);
   await steps.restart(restarted, losesPower);
@@ -98,7 +114,7 @@ export const sequencePowerLosses: Fault = sequenceFault({
       losesPower = !losesPower;
       await steps.awaitLeader();
       const former = steps.leader;
-      if (steps.canIsolateMinority) await restartWhileOthersLag(steps, round, true);
+      if (steps.canIsolateMinority) await restartWhileOthersLag(steps, round, { losesPower: true });
       // The former leader is reconnected now, and may get a snapshot.
       const victims = [...new Set([former, steps.leader, ...steps.followers(round.draw)])].slice(0, 2);
       const crashes = victims.map(async (node) => {
