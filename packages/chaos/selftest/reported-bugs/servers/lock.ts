@@ -21,8 +21,19 @@ export function startLock({ dataDir, bug }: Config): Handlers {
     else locks.delete(key);
   }
 
+  function store(operation: Operation<string>): void {
+    journal.append([operation]);
+    apply(operation);
+  }
+
+  function revokeExpired(): void {
+    for (const [key, { owner, expiresAt }] of locks)
+      if (expiresAt < now()) setTimeout(store, TICK_MS, { f: 'release', key, value: owner });
+  }
+
   // No clock tells reliably how long the node was down, so each lease starts again.
   if (bug !== 'log-not-replayed') journal.recovered.forEach(apply);
+  if (bug === 'revocation-not-rechecked') setInterval(revokeExpired, TICK_MS);
 
   return {
     invoke(operation: Operation<string>): Answer {
@@ -30,11 +41,8 @@ export function startLock({ dataDir, bug }: Config): Handlers {
       const acquires = operation.f === 'acquire';
       const isAllowed = acquires
         ? lock === undefined || lock.expiresAt < now()
-        : lock?.owner === operation.value;
-      if (isAllowed) {
-        journal.append([operation]);
-        apply(operation);
-      }
+        : lock?.owner === operation.value || bug === 'release-ignores-owner';
+      if (isAllowed) store(operation);
       return acquires ? ok(isAllowed) : ok();
     },
   };

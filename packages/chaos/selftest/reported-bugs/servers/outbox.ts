@@ -48,7 +48,8 @@ function startBroker({ dataDir, bug }: Config): Handlers {
 
   return {
     deliver(messages: Message[]): boolean {
-      store(messages.filter(({ sender, sequence }) => sequence > (received.get(sender) ?? 0)));
+      const fresh = messages.filter(({ sender, sequence }) => sequence > (received.get(sender) ?? 0));
+      if (bug !== 'batch-dropped-as-duplicate' || fresh[0] === messages[0]) store(fresh);
       return true;
     },
     invoke({ f, key, value }: Operation<number>): Answer {
@@ -86,7 +87,9 @@ function startSender({ index, addresses, dataDir, bug }: Config): Handlers {
     for (;;) {
       if (!(await changed.until(() => pending.length > 0))) continue;
       const last = sequence;
-      if (!(await broker.call<boolean>('deliver', [...pending]))) {
+      const batch = [...pending];
+      if (bug === 'removed-before-confirmation') apply(last);
+      if (!(await broker.call<boolean>('deliver', batch))) {
         await sleep(100);
         continue;
       }

@@ -7,6 +7,7 @@ import { Peer } from './rpc.ts';
 
 const GROUP_COMMIT_MS = 10;
 const FULL_COPY_LAG = 200;
+const BATCH_QUEUE_MS = 50;
 
 type Item = Operation<number>;
 
@@ -65,28 +66,40 @@ function startPrimary({ bug }: Config, journal: Journal<Item>): Handlers {
   };
 }
 
-function startBackup({ addresses, bug }: Config, journal: Journal<Item>): Handlers {
+function startBackup({ addresses, dataDir, bug }: Config, journal: Journal<Item>): Handlers {
   const primary = new Peer(addresses[0]!, 1800);
+  const offsets = bug === 'offset-advanced-early' ? new Journal<number>(dataDir, 'offsets') : undefined;
+  const queuesBatches = bug === 'resume-ignores-queued-batch';
   let items = journal.recovered;
 
+  function store(batch: Batch): void {
+    if (batch.items.length > 0) offsets?.append([batch.end]);
+    if (batch.isFullCopy) {
+      journal.replace(batch.items);
+      items = batch.items;
+    } else {
+      journal.append(batch.items);
+      items.push(...batch.items);
+    }
+    if (items.length !== batch.end) throw new Error('the replication offsets differ');
+  }
+
   async function follow(): Promise<void> {
+    let offset = offsets?.recovered.at(-1) ?? items.length;
     let wasStreaming = false;
     for (;;) {
-      const batch = await primary.call<Batch>('pull', items.length);
+      const batch = await primary.call<Batch>('pull', offset);
       if (batch === undefined) {
         if (wasStreaming && bug === 'replication-not-resumed') return;
+        if (wasStreaming && queuesBatches) offset = items.length;
+        wasStreaming = false;
         await sleep(100);
         continue;
       }
       wasStreaming = true;
-      if (batch.isFullCopy) {
-        journal.replace(batch.items);
-        items = batch.items;
-      } else {
-        journal.append(batch.items);
-        items.push(...batch.items);
-      }
-      if (items.length !== batch.end) throw new Error('the replication offsets differ');
+      offset = batch.end;
+      if (queuesBatches) setTimeout(store, BATCH_QUEUE_MS, batch);
+      else store(batch);
     }
   }
 

@@ -48,14 +48,18 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
     return { ...register, granted: true };
   }
 
-  async function ask(request: Request): Promise<Reply[]> {
+  /** `late` collects the grants that arrive after the result, and supplies one from an earlier call. */
+  async function ask(request: Request, late: Reply[] = []): Promise<Reply[]> {
     // The own promise is durable first, so that no ballot is used again after a restart.
     const replies = [vote(request)];
     if (!allGranted(replies)) return replies;
+    replies.push(...late.splice(0).slice(-1));
     let open = peers.length;
     return await new Promise((resolve) => {
+      if (replies.length > size / 2) resolve([...replies]);
       for (const peer of peers)
         void peer.call<Reply>('vote', request).then((reply) => {
+          if (reply?.granted && replies.length > size / 2) late.push(reply);
           if (reply) replies.push(reply);
           if (--open === 0 || replies.length > size / 2) resolve([...replies]);
         });
@@ -64,21 +68,25 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
 
   async function invoke({ f, key, value }: Operation): Promise<Answer> {
     const deadline = performance.now() + 900;
+    const late = bug === 'late-promise-counted' ? [] : undefined;
     let seen = 0;
     for (let attempt = 0; attempt < 6 && performance.now() < deadline; attempt++) {
       if (attempt > 0) await sleep(Math.random() * 10 * 2 ** attempt);
       const ballot = (Math.floor(Math.max(seen, get(key).promised) / size) + 1) * size + index;
-      const promises = await ask({ key, ballot });
+      const promises = await ask({ key, ballot }, late);
       seen = Math.max(...promises.map(({ promised }) => promised));
       if (!succeeded(promises)) continue;
-      const current = promises.map(({ version }) => version).reduce(newer);
+      const versions = promises.map(({ version }) => version);
+      const current = bug === 'replies-not-compared' ? versions[0]! : versions.reduce(newer);
       const [expected, next] = (f === 'cas' ? value : [current.value, value]) as [number | null, number];
       const writes = f !== 'read' && expected === current.value;
+      const answer = f === 'write' ? ok() : ok(f === 'cas' ? writes : current.value);
+      if (!writes && bug === 'read-skips-accept') return answer;
       const version: Version = { order: ballot, value: writes ? next : current.value };
       if (usesClock) version.order = writes ? Date.now() : current.order;
       const accepts = await ask({ key, ballot, version });
       if (succeeded(accepts) || (bug === 'success-without-quorum' && writes && allGranted(accepts)))
-        return f === 'write' ? ok() : ok(f === 'cas' ? writes : current.value);
+        return answer;
       // Another round may adopt the value, so a retry could apply it twice.
       if (writes && accepts.some(({ granted }) => granted)) return info('accepted by a minority');
     }

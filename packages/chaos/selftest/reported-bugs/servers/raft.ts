@@ -18,6 +18,8 @@ import { Peer } from './rpc.ts';
 const HEARTBEAT_MS = 100;
 const ELECTION_MS = 600;
 const SNAPSHOT_ENTRIES = 200;
+const RETAINED_ENTRIES = 10;
+const PROPOSAL_QUEUE_MS = 5;
 
 /** The log position is the candidate's last, or the one before the leader's entries. */
 interface Request {
@@ -75,6 +77,7 @@ class Raft {
   private applied: number;
   /** Counts reads, so that each is confirmed by a heartbeat sent after it began. */
   private round = 0;
+  private pendingRead: Promise<number | undefined> | undefined;
   private heardAt = performance.now();
   private deadline = 0;
 
@@ -153,7 +156,11 @@ class Raft {
     for (const peer of this.others)
       void peer.call<Reply>('vote', request).then((reply) => {
         this.observe(reply?.term ?? 0);
-        if (reply?.success && this.term === term && --missing === 0) this.lead();
+        const isOpen =
+          this.bug === 'late-vote-counted'
+            ? this.votedFor === this.id && this.leader === undefined
+            : this.term === term;
+        if (reply?.success && isOpen && --missing === 0) this.lead();
       });
   }
 
@@ -210,7 +217,7 @@ class Raft {
       };
       if (previous < logIndex && this.bug !== 'snapshot-never-sent') request.snapshot = log.snapshot;
       const reply = await follower.peer.call<Reply>('append', request);
-      this.observe(reply?.term ?? 0);
+      if (this.bug !== 'term-in-reply-ignored') this.observe(reply?.term ?? 0);
       if (!this.leads(term)) return;
       probing = !reply?.success;
       if (reply) {
@@ -239,7 +246,8 @@ class Raft {
     this.heardAt = performance.now();
     if (snapshot && snapshot.index > this.applied) {
       log.compact(snapshot);
-      this.data = new Map(snapshot.data);
+      const kept = this.bug === 'snapshot-merged-into-state' ? this.data : [];
+      this.data = new Map([...kept, ...snapshot.data]);
       this.applied = snapshot.index;
       this.abandon((index) => log.at(index) === undefined);
     }
@@ -278,17 +286,19 @@ class Raft {
       const operation = this.log.at(++this.applied)?.operation;
       if (operation) this.settle(this.applied, execute(this.data, operation));
     }
-    const term = this.log.termAt(this.applied);
+    const last = this.applied - (this.bug === 'snapshot-index-behind-data' ? RETAINED_ENTRIES : 0);
+    const term = this.log.termAt(last);
     if (term === undefined || this.applied - this.log.snapshot.index < SNAPSHOT_ENTRIES) return;
     // A follower that is only a moment behind should not need a snapshot.
     const isCatchingUp = ({ match, contactAt }: Follower): boolean =>
       match < this.applied && this.now() - contactAt < ELECTION_MS;
     if (this.leads() && this.followers.some(isCatchingUp)) return;
-    this.log.compact({ index: this.applied, term, data: [...this.data] });
+    this.log.compact({ index: last, term, data: [...this.data] });
   }
 
   private async propose(operation: Operation): Promise<Answer> {
     if (!this.leads()) return fail('not the leader');
+    if (this.bug === 'append-after-stepping-down') await sleep(PROPOSAL_QUEUE_MS);
     const index = this.log.lastIndex + 1;
     const proposal: { answer?: Answer } = {};
     this.log.append([{ index, term: this.term, operation }]);
@@ -312,7 +322,12 @@ class Raft {
     return second.type === 'ok' ? second : answer;
   }
 
-  private async readIndex(): Promise<number | undefined> {
+  private readIndex(): Promise<number | undefined> {
+    if (this.bug !== 'read-index-shared') return this.confirmCommit();
+    return (this.pendingRead ??= this.confirmCommit().finally(() => (this.pendingRead = undefined)));
+  }
+
+  private async confirmCommit(): Promise<number | undefined> {
     const { term, bug } = this;
     const knowsCommit = (): boolean =>
       this.log.termAt(this.applied) === term || bug === 'no-entry-at-start-of-term';
