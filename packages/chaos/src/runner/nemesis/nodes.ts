@@ -1,5 +1,5 @@
 import { poll } from '../../util/retry.ts';
-import { askStatus, hasStatus } from '../environment/ask-status.ts';
+import { askStatus, hasStatus, SLOW_STATUS_MS } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import type { FaultContext, Target } from './fault.ts';
@@ -16,6 +16,7 @@ const POLL_MS = 250;
 export async function findRoles(
   environment: Pick<Environment, 'nodes' | 'system' | 'listens'>,
   latestLeader?: string,
+  timeoutMs = RESPONSE_TIMEOUT_MS,
 ): Promise<{
   leader: string | undefined;
   /** That of `leader`. */
@@ -28,7 +29,7 @@ export async function findRoles(
 }> {
   const statuses = await Promise.all(
     environment.nodes.map(async (node) => {
-      const status = askStatus(environment, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+      const status = askStatus(environment, node, AbortSignal.timeout(timeoutMs));
       return { id: node.id, status: await status.catch(() => undefined) };
     }),
   );
@@ -47,6 +48,11 @@ export async function findRoles(
     ),
     answering: statuses.filter(({ status }) => status !== undefined).map(({ id }) => id),
   };
+}
+
+/** The deadline of an attempt, counted from 1, to find a leader. Every fourth one allows for a leader that is slow. */
+export function timeoutOfAttempt(attempt: number): number {
+  return attempt % 4 === 0 ? SLOW_STATUS_MS : RESPONSE_TIMEOUT_MS;
 }
 
 /** What descriptions call the node that leads. */
@@ -91,8 +97,12 @@ export async function refuseIfEnded(environment: Environment, node: string): Pro
 
 /** An election may be under way. Isolating a follower instead would be a different kind of fault. */
 export async function awaitLeader(context: FaultContext): Promise<string> {
-  for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
-    const { leader } = await findRoles(context.environment, context.latestLeader?.());
+  for (let attempt = 1; attempt <= LEADER_POLLS && !context.signal.aborted; attempt++) {
+    const { leader } = await findRoles(
+      context.environment,
+      context.latestLeader?.(),
+      timeoutOfAttempt(attempt),
+    );
     if (leader !== undefined) return leader;
     await context.wait(POLL_MS);
   }

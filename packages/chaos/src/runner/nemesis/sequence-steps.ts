@@ -10,7 +10,7 @@ import type { FaultContext } from './fault.ts';
 import { isolate, oneWay } from './grudge.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 import { lacking } from './lacking.ts';
-import { findRoles, idsOf, refuseIfEnded } from './nodes.ts';
+import { findRoles, idsOf, refuseIfEnded, timeoutOfAttempt } from './nodes.ts';
 import type { Traffic } from './partition-evidence.ts';
 import { ProcessWatch } from './process-fault.ts';
 
@@ -178,10 +178,11 @@ export class SequenceSteps {
       return;
     }
     const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
-    const isFound = async (): Promise<boolean> => {
+    const isFound = async (attempt: number): Promise<boolean> => {
       const { leader, term } = await findRoles(
         { system: environment.system, nodes: present },
         this.#context.latestLeader?.(),
+        timeoutOfAttempt(attempt),
       );
       // A former leader that has just been reconnected may not know yet that it was replaced.
       if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
@@ -226,7 +227,7 @@ export class SequenceSteps {
     this.#trafficBefore ??= this.#cuts.past.before;
   }
 
-  async #poll(elections: number, isDone: () => Promise<boolean>): Promise<boolean> {
+  async #poll(elections: number, isDone: (attempt: number) => Promise<boolean>): Promise<boolean> {
     const { environment, signal } = this.#context;
     const timeoutMs = Math.min(elections * environment.system.electionTimeoutMs, PATIENCE.mostMs);
     const result = await poll(isDone, { timeoutMs, intervalMs: POLL_MS, signal });

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 
 import { addClockSample } from '../verdict/clock-samples.ts';
 import type { ClockSample } from '../verdict/results.ts';
-import { askStatus, hasStatus } from '../environment/ask-status.ts';
+import { askStatus, hasStatus, SLOW_STATUS_MS } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Recorder } from '../history/recorder.ts';
@@ -42,6 +42,8 @@ export class ClusterMonitor {
   readonly #claimants = new Set<string>();
   /** Each node's last reported role, or the error of its last poll. */
   readonly #answers = new Map<string, string>();
+  /** The nodes whose last poll was slow, and whose next one therefore gets more time. */
+  readonly #slow = new Set<string>();
   readonly #end = new AbortController();
   readonly #waiting = new Set<(leader: Leader) => void>();
   #leader: Leader | undefined;
@@ -125,8 +127,10 @@ export class ClusterMonitor {
 
   async #pollStatus(node: NodeAddress): Promise<void> {
     let status: RoleAndTerm | undefined;
+    const begin = performance.now();
     try {
-      status = await withDeadline(STATUS_TIMEOUT_MS, this.#end.signal, (signal) =>
+      const timeoutMs = this.#slow.has(node.id) ? SLOW_STATUS_MS : STATUS_TIMEOUT_MS;
+      status = await withDeadline(timeoutMs, this.#end.signal, (signal) =>
         askStatus(this.#options.environment, node, signal),
       );
       this.#answers.set(node.id, `its role is ${JSON.stringify(status.role)}`);
@@ -135,6 +139,8 @@ export class ClusterMonitor {
       this.#answers.set(node.id, messageOf(error));
     }
     if (this.#end.signal.aborted) return;
+    if (performance.now() - begin > STATUS_TIMEOUT_MS / 2) this.#slow.add(node.id);
+    else this.#slow.delete(node.id);
     this.#statuses.set(node.id, status);
     if (status?.role === 'leader') this.#claimants.add(node.id);
     else if (status !== undefined) this.#claimants.delete(node.id);

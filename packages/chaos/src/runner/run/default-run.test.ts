@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Link } from '../environment/environment.ts';
 import { defineFault } from '../nemesis/define-fault.ts';
@@ -112,6 +113,23 @@ it('cuts a new leader off in two steps, and lets a deposed one return to a resta
   expect(stepsOf('sequence-lagging')).toMatch(
     /restarted; only n1 cut off; only n2 cut off; only n2, (n[13]) cut off; n[13] killed and restarted; only \1 cut off/,
   );
+});
+
+it('finds the leader of a system whose status takes a second', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const { system } = cluster;
+    cluster.system = {
+      ...system,
+      status: async (url, signal, node) => {
+        await pauseFor(1000, signal);
+        signal.throwIfAborted();
+        return await system.status(url, signal, node);
+      },
+    };
+  };
+  const faults = ['partition-leader', 'sequence-leaders'];
+  const { results } = await run({ setUp }, { nemesis: nemesis({ faults }) });
+  expect(results.reasons).toEqual([]);
 });
 
 it('finds a store that forgets, and suggests the waiver that spares it', async () => {
