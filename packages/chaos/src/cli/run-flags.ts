@@ -72,7 +72,7 @@ export function addRun(program: Command): Command {
     .optionsGroup('Faults:')
     .option(
       '--nemesis <list>',
-      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: those that the goals need)`,
+      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: those that the goals need, and some others)`,
     )
     .option(
       '--time-limit <duration>',

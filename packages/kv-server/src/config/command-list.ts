@@ -18,7 +18,7 @@ export const COMMANDS = {
     example: 'monday.backup --node-id n1 --data-dir restored/n1',
   },
   certs: {
-    operands: 'DIR NODE…',
+    operands: 'DIR [NODE]…',
     summary: 'certificates for servers and clients',
     example: 'certs n1=host-1 n2=host-2 n3=host-3 --client shop',
   },
