@@ -214,6 +214,30 @@ it('tests a store without compare-and-set', async () => {
   ]);
 });
 
+it.each([
+  ['checks the owner', 2000, 'valid'],
+  ['checks the owner', 60_000, 'valid'],
+  ['ignores the owner', 2000, 'invalid'],
+  ['ignores the owner', 60_000, 'invalid'],
+  ['ignores the owner after an expiry', 2000, 'invalid'],
+])('judges a lock whose release %s, with a lease of %i ms, %s', async (release, leaseMs, verdict) => {
+  const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
+  const client = clientOf((_, { f, key = '', value }) => {
+    const [lock, nowMs] = [locks.get(key), performance.now()];
+    if (f === 'release') {
+      const ignores = release === 'ignores the owner' || (release.endsWith('expiry') && lock?.hasExpired);
+      if (lock?.owner === value || ignores === true) locks.delete(key);
+      return { type: 'ok' };
+    }
+    if (lock !== undefined && nowMs <= lock.untilMs) return { type: 'ok', value: false };
+    locks.set(key, { owner: value, untilMs: nowMs + leaseMs, hasExpired: lock !== undefined });
+    return { type: 'ok', value: true };
+  });
+  const fields = { client, workload: workloads.lock({ leaseMs }), concurrency: 3, ratePerSecond: 100 };
+  const { results } = await run({}, { ...fields, nemesis: nemesis({ faults: ['pause'] }) });
+  expect(results.verdict).toBe(verdict);
+});
+
 it('points to `cas: false` if only compare-and-set never succeeds', async () => {
   const store = new MemoryStore('register');
   const client = clientOf((_, operation) =>

@@ -2,6 +2,7 @@ import type { GeneratorContext, OperationSource, Wait } from '../../generators/g
 import type { KeyPool } from '../../generators/key-pool.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Operation } from '../../history/operation.ts';
+import { LateReleases } from './late-releases.ts';
 
 /** A lock that its process keeps for a while. */
 interface Hold {
@@ -22,6 +23,8 @@ const POLL_MS = 50;
 const HOLD_MS = { least: 100, spread: 300 };
 /** After a fault, a lock is held until this many requests for it were answered, and for this long, but no longer than `mostMs`. */
 const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
+/** A process holds a lock that it has taken over, and is then missing among those that ask for locks. */
+const TAKEOVER_CHANCE = 0.1;
 
 /**
  * A third of the processes hold locks of their own into the next fault and through it; until there was a kill, the
@@ -38,16 +41,22 @@ export class LockGenerator implements OperationSource {
   readonly #askedMs = new Map<number, number>();
   /** The processes whose pending `acquire` is for a lock to hold. */
   readonly #keepers = new Set<number>();
+  readonly #late: LateReleases | undefined;
   #ownKeys = 0;
 
   constructor(pool: KeyPool, processes: readonly number[], leaseMs: number) {
     this.#pool = pool;
     this.#processes = processes;
     this.#leaseMs = leaseMs;
+    // With fewer processes, the one that takes a lock over would be missing.
+    const last = leaseMs < Infinity && processes.length >= 3 ? processes.at(-1) : undefined;
+    this.#late = last === undefined ? undefined : new LateReleases(last, leaseMs);
   }
 
   next(context: GeneratorContext): Operation | Wait {
     const { process, previous, timeMs, unique } = context;
+    const late = this.#late?.next(context);
+    if (late !== undefined) return late;
     if (previous?.f === 'acquire' && previous.result === true) {
       if (this.#keepers.delete(process)) this.#holds.set(process, this.#beginHold(previous.key, context));
       if (this.#goesOnHolding(context)) return { waitMs: POLL_MS };
@@ -58,13 +67,16 @@ export class LockGenerator implements OperationSource {
     return { f: 'acquire', key: this.#chooseKey(context), value: `owner${unique()}` };
   }
 
-  observe({ f, key, type }: CompletedOperation): void {
+  observe(operation: CompletedOperation): void {
+    const { f, key, type } = operation;
+    this.#late?.observe(operation);
     if (type === 'info' || (type === 'fail' && f === 'release')) this.#pool.retire(key);
     if (f !== 'acquire' || type !== 'ok') return;
     for (const hold of this.#holds.values()) if (hold.key === key) hold.answers++;
   }
 
-  #chooseKey({ process, random, faults }: GeneratorContext): string {
+  #chooseKey(context: GeneratorContext): string {
+    const { process, random, faults } = context;
     const { length } = this.#processes;
     const third = length === 1 ? 2 : Math.floor((3 * this.#processes.indexOf(process)) / Math.max(3, length));
     const isInFault = faults !== undefined && faults.begun > faults.ended;
@@ -74,6 +86,11 @@ export class LockGenerator implements OperationSource {
     if (keeps) {
       this.#keepers.add(process);
       return `held_${this.#ownKeys++}`;
+    }
+    const free = this.#late?.free(context) ?? [];
+    if (free.length > 0 && random.chance(TAKEOVER_CHANCE)) {
+      this.#keepers.add(process);
+      return random.pick(free);
     }
     const held = [...this.#holds.values()];
     // After a fault, the locks that were held through it come first, so that fresh ones meet the next fault.
@@ -90,7 +107,7 @@ export class LockGenerator implements OperationSource {
     return {
       key,
       dueMs: isFirst ? Infinity : timeMs + HOLD_MS.least + HOLD_MS.spread * random.fraction(),
-      // A release after the end of the lease could free the lock of the next owner.
+      // Only within its lease does a hold show anything.
       expiresMs: (this.#askedMs.get(process) ?? timeMs) + 0.8 * this.#leaseMs - POLL_MS,
       faultsBefore: ended,
       faultsAsked: ended,

@@ -17,7 +17,7 @@ const schema = z.strictObject({ ...KEY_OPTIONS, leaseMs: z.number().positive().o
 
 /**
  * `acquire` of a lock by a new owner, and then its `release`, at once or after a fault. A lock is retired once its holder
- * is in doubt: a delayed acquire could block it for good, and a second release could free it under the next holder.
+ * is in doubt: a delayed acquire could block it for good, and without leases a second release may free it under the next holder.
  */
 export function lockWorkload(given?: LockOptions): Workload {
   const options = parseOptions('lock', schema, given);
