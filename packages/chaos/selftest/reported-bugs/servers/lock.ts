@@ -1,9 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import { Journal } from './journal.ts';
 import { LEASE_MS, ok, type Answer, type Config, type Handlers, type Operation } from './protocol.ts';
 
 /** Allows for a clock that runs faster than the client's. */
 const EXPIRY_MS = LEASE_MS * 2;
 const TICK_MS = 100;
+const WRITE_QUEUE_MS = 2;
 
 /** Locks with leases, on one node. */
 export function startLock({ dataDir, bug }: Config): Handlers {
@@ -26,6 +29,12 @@ export function startLock({ dataDir, bug }: Config): Handlers {
     apply(operation);
   }
 
+  async function grantLater(operation: Operation<string>): Promise<Answer> {
+    await sleep(WRITE_QUEUE_MS);
+    store(operation);
+    return ok(true);
+  }
+
   function revokeExpired(): void {
     for (const [key, { owner, expiresAt }] of locks)
       if (expiresAt < now()) setTimeout(store, TICK_MS, { f: 'release', key, value: owner });
@@ -36,12 +45,13 @@ export function startLock({ dataDir, bug }: Config): Handlers {
   if (bug === 'revocation-not-rechecked') setInterval(revokeExpired, TICK_MS);
 
   return {
-    invoke(operation: Operation<string>): Answer {
+    invoke(operation: Operation<string>): Answer | Promise<Answer> {
       const lock = locks.get(operation.key);
       const acquires = operation.f === 'acquire';
       const isAllowed = acquires
-        ? lock === undefined || lock.expiresAt < now()
+        ? lock === undefined || (lock.expiresAt < now() && bug !== 'expired-lease-kept')
         : lock?.owner === operation.value || bug === 'release-ignores-owner';
+      if (isAllowed && acquires && bug === 'acquire-not-atomic') return grantLater(operation);
       if (isAllowed) store(operation);
       return acquires ? ok(isAllowed) : ok();
     },

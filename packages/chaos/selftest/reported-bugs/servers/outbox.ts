@@ -23,6 +23,8 @@ function startBroker({ dataDir, bug }: Config): Handlers {
   const queues = new Map<string, number[]>();
   const received = new Map<number, number>();
   const unsaved: BrokerRecord[] = [];
+  const sequences =
+    bug === 'marked-received-before-stored' ? new Journal<[number, number]>(dataDir, 'sequences') : undefined;
 
   function apply(record: BrokerRecord): void {
     if ('dequeued' in record) queues.get(record.dequeued)?.shift();
@@ -39,6 +41,9 @@ function startBroker({ dataDir, bug }: Config): Handlers {
   }
 
   journal.recovered.forEach(apply);
+  for (const [sender, sequence] of sequences?.recovered ?? []) received.set(sender, sequence);
+  const unrouted = new Set(bug === 'routes-not-restored' ? queues.keys() : []);
+  const hasRoute = ({ key }: Message): boolean => !unrouted.has(key);
   if (bug === 'deduplication-in-memory') received.clear();
   if (bug === 'saved-only-at-shutdown')
     process.once('SIGTERM', () => {
@@ -49,12 +54,13 @@ function startBroker({ dataDir, bug }: Config): Handlers {
   return {
     deliver(messages: Message[]): boolean {
       const fresh = messages.filter(({ sender, sequence }) => sequence > (received.get(sender) ?? 0));
-      if (bug !== 'batch-dropped-as-duplicate' || fresh[0] === messages[0]) store(fresh);
+      sequences?.append(fresh.map(({ sender, sequence }) => [sender, sequence]));
+      if (bug !== 'batch-dropped-as-duplicate' || fresh[0] === messages[0]) store(fresh.filter(hasRoute));
       return true;
     },
     invoke({ f, key, value }: Operation<number>): Answer {
       if (f === 'enqueue') {
-        store([{ sender: 0, sequence: 0, key, value }]);
+        store([{ sender: 0, sequence: 0, key, value }].filter(hasRoute));
         return ok();
       }
       const head = queues.get(key)?.[0];

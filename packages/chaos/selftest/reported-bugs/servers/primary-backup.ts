@@ -20,8 +20,14 @@ interface Batch {
 const read = (items: readonly Item[], key: string): Answer =>
   ok(items.filter((item) => item.key === key).map(({ value }) => value));
 
-function startPrimary({ bug }: Config, journal: Journal<Item>): Handlers {
+function startPrimary({ dataDir, bug }: Config, journal: Journal<Item>): Handlers {
   const items = journal.recovered;
+  const confirmations =
+    bug === 'unconfirmed-tail-truncated' ? new Journal<number>(dataDir, 'confirmations') : undefined;
+  if (confirmations) {
+    items.splice(confirmations.recovered.at(-1) ?? 0);
+    journal.replace(items);
+  }
   const changed = new Condition();
   let durable = items.length;
   let replicated = 0;
@@ -50,11 +56,14 @@ function startPrimary({ bug }: Config, journal: Journal<Item>): Handlers {
     },
     /** The offset also confirms that the backup has stored everything before it. */
     async pull(offset: number): Promise<Batch> {
+      if (offset > replicated) confirmations?.append([offset]);
       replicated = Math.max(replicated, offset);
       changed.notify();
       await changed.until(() => available() > offset, 300);
       const end = Math.max(offset, available());
       if (end - offset < FULL_COPY_LAG) return { items: items.slice(offset, end), isFullCopy: false, end };
+      if (bug === 'backlog-gap-ignored')
+        return { items: items.slice(end - FULL_COPY_LAG, end), isFullCopy: false, end };
       // A full copy is expensive, so it should include the open group commit.
       await changed.until(() => durable === items.length, 300);
       return {
@@ -75,7 +84,8 @@ function startBackup({ addresses, dataDir, bug }: Config, journal: Journal<Item>
   function store(batch: Batch): void {
     if (batch.items.length > 0) offsets?.append([batch.end]);
     if (batch.isFullCopy) {
-      journal.replace(batch.items);
+      if (bug === 'full-copy-appended') journal.append(batch.items);
+      else journal.replace(batch.items);
       items = batch.items;
     } else {
       journal.append(batch.items);

@@ -4,6 +4,8 @@ import { Journal } from './journal.ts';
 import { fail, info, ok, type Answer, type Config, type Handlers, type Operation } from './protocol.ts';
 import { Peer } from './rpc.ts';
 
+const RESEND_MS = 300;
+
 interface Version {
   order: number;
   value: number | null;
@@ -37,7 +39,14 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
     registers.get(key) ?? { key, promised: 0, version: { order: 0, value: null } };
   const newer = (a: Version, b: Version): Version => (b.order >= a.order ? b : a);
   const allGranted = (replies: Reply[]): boolean => replies.every(({ granted }) => granted);
+  const anyGranted = (replies: Reply[]): boolean => replies.some(({ granted }) => granted);
   const succeeded = (replies: Reply[]): boolean => replies.length > size / 2 && allGranted(replies);
+
+  function isAccepted(replies: Reply[], writes: boolean): boolean {
+    if (bug === 'success-without-quorum' && writes) return allGranted(replies);
+    if (bug === 'write-back-to-one-replica' && !writes) return anyGranted(replies);
+    return succeeded(replies);
+  }
 
   function vote({ key, ballot, version }: Request): Reply {
     const old = get(key);
@@ -57,12 +66,22 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
     let open = peers.length;
     return await new Promise((resolve) => {
       if (replies.length > size / 2) resolve([...replies]);
-      for (const peer of peers)
-        void peer.call<Reply>('vote', request).then((reply) => {
-          if (reply?.granted && replies.length > size / 2) late.push(reply);
-          if (reply) replies.push(reply);
-          if (--open === 0 || replies.length > size / 2) resolve([...replies]);
-        });
+      const collect = (reply: Reply | undefined): void => {
+        if (reply?.granted && replies.length > size / 2) late.push(reply);
+        if (reply) replies.push(reply);
+        if (--open === 0 || replies.length > size / 2) resolve([...replies]);
+      };
+      const send = (): void => {
+        for (const peer of peers) void peer.call<Reply>('vote', request).then(collect);
+      };
+      const resend = (): void => {
+        if (open === 0 || replies.length > size / 2) return;
+        open += size;
+        collect(vote(request));
+        send();
+      };
+      send();
+      if (bug === 'reply-counted-twice') setTimeout(resend, RESEND_MS);
     });
   }
 
@@ -70,6 +89,7 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
     const deadline = performance.now() + 900;
     const late = bug === 'late-promise-counted' ? [] : undefined;
     let seen = 0;
+    let mayBeApplied = false;
     for (let attempt = 0; attempt < 6 && performance.now() < deadline; attempt++) {
       if (attempt > 0) await sleep(Math.random() * 10 * 2 ** attempt);
       const ballot = (Math.floor(Math.max(seen, get(key).promised) / size) + 1) * size + index;
@@ -85,12 +105,12 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
       const version: Version = { order: ballot, value: writes ? next : current.value };
       if (usesClock) version.order = writes ? Date.now() : current.order;
       const accepts = await ask({ key, ballot, version });
-      if (succeeded(accepts) || (bug === 'success-without-quorum' && writes && allGranted(accepts)))
-        return answer;
+      if (isAccepted(accepts, writes)) return answer;
       // Another round may adopt the value, so a retry could apply it twice.
-      if (writes && accepts.some(({ granted }) => granted)) return info('accepted by a minority');
+      mayBeApplied ||= writes && anyGranted(accepts);
+      if (mayBeApplied && bug !== 'uncertain-write-retried') break;
     }
-    return fail('no quorum');
+    return mayBeApplied ? info('accepted by a minority') : fail('no quorum');
   }
 
   return { vote, invoke };

@@ -23,7 +23,7 @@ export class RaftLog {
 
   constructor({ dataDir, bug }: Config) {
     this.bug = bug;
-    this.snapshotFile = new Journal(dataDir, 'snapshot');
+    this.snapshotFile = new Journal(dataDir, 'snapshot', { skipReplaceSync: bug === 'snapshot-not-synced' });
     this.snapshot = this.snapshotFile.recovered[0] ?? { index: 0, term: 0, data: [] };
     this.file = new Journal(dataDir, 'log', {
       skipAppendSync: bug === 'log-not-synced',

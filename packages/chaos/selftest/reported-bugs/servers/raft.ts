@@ -20,6 +20,7 @@ const ELECTION_MS = 600;
 const SNAPSHOT_ENTRIES = 200;
 const RETAINED_ENTRIES = 10;
 const PROPOSAL_QUEUE_MS = 5;
+const BATCH_ENTRIES = 10;
 
 /** The log position is the candidate's last, or the one before the leader's entries. */
 interface Request {
@@ -32,6 +33,7 @@ interface Append extends Request {
   entries: Entry[];
   commit: number;
   snapshot?: Snapshot;
+  round?: number;
 }
 
 /** `index` is the last that matches, or after a rejection the one to try next. */
@@ -39,6 +41,7 @@ interface Reply {
   term: number;
   success: boolean;
   index: number;
+  round?: number;
 }
 interface Follower {
   peer: Peer;
@@ -77,6 +80,9 @@ class Raft {
   private applied: number;
   /** Counts reads, so that each is confirmed by a heartbeat sent after it began. */
   private round = 0;
+  private highestRoundSeen = 0;
+  /** The term of the latest leader that this node knew. */
+  private leaderTerm: number;
   private pendingRead: Promise<number | undefined> | undefined;
   private heardAt = performance.now();
   private deadline = 0;
@@ -89,6 +95,7 @@ class Raft {
     this.log = new RaftLog(config);
     this.votes = new Journal(config.dataDir, 'votes', { skipAppendSync: this.bug === 'log-not-synced' });
     [this.term, this.votedFor] = this.votes.recovered.at(-1) ?? [0, null];
+    this.leaderTerm = this.term;
     this.data = new Map(this.log.snapshot.data);
     this.applied = this.log.snapshot.index;
     this.resetDeadline();
@@ -175,7 +182,9 @@ class Raft {
       logTerm === lastTerm || this.bug === 'vote-ignores-log-term'
         ? logIndex >= lastIndex
         : logTerm > lastTerm;
-    if (term < this.term || !isCurrent || (this.votedFor ?? from) !== from) return this.reply(false);
+    const mayVote =
+      this.bug === 'second-vote-in-term' ? this.votedFor !== this.id : (this.votedFor ?? from) === from;
+    if (term < this.term || !isCurrent || !mayVote) return this.reply(false);
     this.votedFor = from;
     this.votes.append([[term, from]]);
     this.resetDeadline();
@@ -189,6 +198,7 @@ class Raft {
   private lead(): void {
     const { lastIndex } = this.log;
     this.leader = this.id;
+    this.leaderTerm = this.term;
     this.followers = this.others.map((peer) => ({ peer, match: 0, round: 0, contactAt: -Infinity }));
     if (this.bug !== 'no-entry-at-start-of-term')
       this.log.append([{ index: lastIndex + 1, term: this.term }]);
@@ -207,6 +217,7 @@ class Raft {
       const sentAt = this.now();
       const logIndex = Math.max(previous, log.snapshot.index);
       const entries = probing ? [] : log.after(logIndex);
+      if (this.bug === 'known-batch-not-confirmed') entries.splice(BATCH_ENTRIES);
       const request: Append = {
         term,
         from: this.id,
@@ -216,13 +227,14 @@ class Raft {
         commit,
       };
       if (previous < logIndex && this.bug !== 'snapshot-never-sent') request.snapshot = log.snapshot;
+      if (this.bug === 'read-round-kept-across-terms') request.round = round;
       const reply = await follower.peer.call<Reply>('append', request);
       if (this.bug !== 'term-in-reply-ignored') this.observe(reply?.term ?? 0);
       if (!this.leads(term)) return;
       probing = !reply?.success;
       if (reply) {
         previous = Math.min(reply.index, log.lastIndex);
-        follower.round = round;
+        follower.round = reply.round ?? round;
         follower.contactAt = sentAt;
         if (reply.success) follower.match = previous;
         if (log.termAt(previous) === term && this.hasMajority(({ match }) => match >= previous))
@@ -238,11 +250,13 @@ class Raft {
     }
   }
 
-  private append({ term, from, logIndex, logTerm, entries, commit, snapshot }: Append): Reply {
+  private append({ term, from, logIndex, logTerm, entries, commit, snapshot, round }: Append): Reply {
     const { log } = this;
-    if (term < this.term) return this.reply(false);
+    if (term < (this.bug === 'old-leader-still-followed' ? this.leaderTerm : this.term))
+      return this.reply(false);
     this.observe(term);
     this.leader = from;
+    this.leaderTerm = term;
     this.heardAt = performance.now();
     if (snapshot && snapshot.index > this.applied) {
       log.compact(snapshot);
@@ -252,7 +266,7 @@ class Raft {
       this.abandon((index) => log.at(index) === undefined);
     }
     const matches = logIndex < log.snapshot.index || log.termAt(logIndex) === logTerm;
-    const matched = logIndex + entries.length;
+    let matched = logIndex + entries.length;
     if (matches) {
       const first = entries.find(
         (entry) => entry.index > log.snapshot.index && log.termAt(entry.index) !== entry.term,
@@ -262,10 +276,17 @@ class Raft {
         log.append(entries.slice(entries.indexOf(first)));
       }
       this.commit(Math.min(commit, this.bug === 'commit-beyond-match' ? log.lastIndex : matched));
+      if (!first && this.bug === 'known-batch-not-confirmed') matched = logIndex;
     }
     this.resetDeadline();
     this.changed.notify();
-    return this.reply(matches, matches ? matched : Math.min(this.applied, logIndex - 1));
+    const reply: Reply = {
+      term,
+      success: matches,
+      index: matches ? matched : Math.min(this.applied, logIndex - 1),
+    };
+    if (round !== undefined) reply.round = this.highestRoundSeen = Math.max(this.highestRoundSeen, round);
+    return reply;
   }
 
   /** An entry that leaves this log may still be committed elsewhere. */
