@@ -39,6 +39,8 @@ export interface RunFeedback {
   lacksOperations(): boolean;
   /** These kinds turned out not to fit the system. */
   leaveOut(faults: FaultPlan['leftOut']): void;
+  /** False once the system has shown that it needs no operator after an outage. */
+  mayNeedOperator(): boolean;
   /** The system has not come back by itself from the fault with this description. */
   needsOperator(description: string): void;
 }

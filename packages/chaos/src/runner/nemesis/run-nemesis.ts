@@ -143,7 +143,7 @@ class PlanPlayer {
     const { feedback } = this.#options;
     if (feedback === undefined || !this.#serves || !reachesMajority(this.#faultOf(fault) ?? {})) return;
     this.#serves = await feedback.awaitService();
-    this.#isAbandoned = !this.#serves && fault.isOptional === true;
+    this.#isAbandoned = !this.#serves && fault.isOptional === true && feedback.mayNeedOperator();
   }
 
   async #end(fault: ScheduledFault): Promise<void> {

@@ -4,6 +4,7 @@ import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Link } from '../environment/environment.ts';
 import { defineFault } from '../nemesis/define-fault.ts';
+import type { ScheduledFault } from '../nemesis/fault-plan.ts';
 import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import { workloads } from '../workloads/workloads.ts';
@@ -19,15 +20,16 @@ class Cluster extends ScriptedEnvironment {
   override nodes = ['n1', 'n2', 'n3'].map(addressOf);
   override bypasses = (): Promise<[]> => Promise.resolve([]);
   readonly store = new MemoryStore('register');
-  /** Whether all nodes have been down at once. */
-  hadOutage = false;
+  /** How often all nodes have been down at once. */
+  outages = 0;
   onOutage = (): void => undefined;
 
   override async kill(node: string): Promise<void> {
+    const isLast = this.down.size === 2 && !this.down.has(node);
     await super.kill(node);
     this.#elect();
-    if (this.down.size < 3) return;
-    this.hadOutage = true;
+    if (!isLast) return;
+    this.outages++;
     this.onOutage();
   }
 
@@ -144,7 +146,7 @@ it('finds a store that forgets, and suggests the waiver that spares it', async (
 });
 
 it('judges a system that waits for an operator by the milder faults, unless the test names the outage', async () => {
-  const waits: Traits = { refuses: ({ hadOutage }) => hadOutage };
+  const waits: Traits = { refuses: ({ outages }) => outages > 0 };
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
   expect(results.remarks?.join()).toContain('all nodes killed at once');
@@ -152,6 +154,17 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
   expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');
   expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
+});
+
+it('expects a system that has come back from a kill of all nodes to recover from later outages too', async () => {
+  const fails: Traits = { refuses: ({ outages }) => outages >= 2 };
+  const outage = (id: string, startMs: number): ScheduledFault => {
+    return { id, startMs, stopMs: startMs + 3000, action: { kind: 'kill-all' }, isOptional: true };
+  };
+  const faults = [outage('f1', 5000), outage('f2', 15_000)];
+  const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
+  const { results } = await run(fails, { nemesis: nemesis({ plan }) });
+  expect([results.verdict, results.reasons[0]]).toEqual(['invalid', expect.stringMatching(/^liveness: /)]);
 });
 
 it('remarks on an outage while one node is down, which is invalid if the test tolerates that failure', async () => {

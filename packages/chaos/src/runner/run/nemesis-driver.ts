@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 
 import { messageOf } from '../../errors.ts';
+import { mayWaitForOperator } from '../verdict/rules/judge-rules.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
@@ -164,6 +165,8 @@ export class NemesisDriver {
         this.leftOut = [...this.leftOut, ...faults];
         this.required = this.required.filter((name) => !faults.some(({ kind }) => kind === name));
       },
+      mayNeedOperator: () =>
+        mayWaitForOperator(findFaults(tally.nemesisEvents).windows, this.#experiment.nodes),
       needsOperator: (description) => {
         const message = `the system took no write in the ${formatDuration(recoveryMs)} after "${description}"`;
         this.#problems.push({ code: 'needs_operator', message });

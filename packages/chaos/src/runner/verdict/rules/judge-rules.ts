@@ -23,7 +23,10 @@ export function judgeRules(
   if (run === undefined) return {};
   const crashes = findCrashes(tally.nemesisEvents);
   const mistakes = findCrashes(tally.nemesisEvents, 'protocol');
-  const excusedFrom = mayNeedOperator ? startOfExcuse(facts.faults.windows, run.nodes) : Infinity;
+  const { windows } = facts.faults;
+  // A server that waits for an operator may refuse to start.
+  const excusedFrom =
+    mayNeedOperator && mayWaitForOperator(windows, run.nodes) ? startOfLatestOutage(windows) : Infinity;
   const general: Partial<Record<Rule | 'availability', CheckerResult | false>> = {
     convergence: comparison.nodes.asked.length > 0 && comparison.result(tally.readers()),
     // A run that ended early has not waited for the recovery.
@@ -83,14 +86,18 @@ export function remarkOnStricterRules({ run }: HistoryTally, reports: readonly C
   ];
 }
 
-/** A server that waits for an operator may refuse to start. One that has come back from a total outage before does not wait. */
-function startOfExcuse(windows: Results['faults']['windows'], nodes: readonly string[]): number {
-  const { from = Infinity } = windows.findLast(reachesMajority) ?? {};
+/** Whether the latest outage may be one after which the system waits for an operator. One that has come back from a total outage before does not wait. */
+export function mayWaitForOperator(windows: Results['faults']['windows'], nodes: readonly string[]): boolean {
+  const from = startOfLatestOutage(windows);
   const hasComeBack = windows.some(
     (fault) =>
       fault.from < from && fault.status === 'installed' && hasEffect(fault, 'stops') && fault.reach === 'all',
   );
-  return hasComeBack || nodes.length === 1 ? Infinity : from;
+  return !hasComeBack && nodes.length > 1;
+}
+
+function startOfLatestOutage(windows: Results['faults']['windows']): number {
+  return windows.findLast(reachesMajority)?.from ?? Infinity;
 }
 
 /** Whether the history so far violates a rule, whatever follows. */
