@@ -17,6 +17,8 @@ export class CommitCheck {
   readonly #held = new Map<string, number>();
   /** The states of nodes before their disks lost data: acknowledgements from then may still be in flight. */
   readonly #beforeLoss = new Map<string, ObservedNode[]>();
+  /** The last durable entry of each node that has taken part since it was last observed. */
+  readonly #unobserved = new Map<string, { readonly index: number; readonly term: number }>();
   readonly #onCommitted: (index: number, term: number, id: string) => void;
 
   /** `onCommitted` is called for each entry when the first node is seen to commit it. */
@@ -30,13 +32,29 @@ export class CommitCheck {
   }
 
   check(node: Observation, last: ObservedNode | null, log: ObservedLog, seen: ObservedNodes): void {
+    this.#unobserved.delete(node.id);
     this.#stateMachineSafety(node, last, seen);
     if (node.role === 'leader') this.#leaderCompleteness(node, last);
     if (staysLeader(last, node) && node.commit > last.observation.commit) {
       ofOwnTerm(node, log);
-      onQuorum(node, last, log, (voter) => [seen.get(voter), ...(this.#beforeLoss.get(voter) ?? [])]);
+      onQuorum(node, last, log, (voter) => this.#hasDurable(voter, node, seen));
     }
     this.staysDurable(node, log);
+  }
+
+  /** A server acknowledges entries while it replays its log, and can be observed only after that. */
+  storedWhileStarting(id: string, index: number, term: number): void {
+    this.#unobserved.set(id, { index, term });
+  }
+
+  /** Whether a voter has, or had before its disk lost data, the entry that the leader commits. */
+  #hasDurable(voter: string, leader: Observation, seen: ObservedNodes): boolean {
+    const stored = this.#unobserved.get(voter);
+    // A log that ends with an entry of the leader's term matches the leader's up to there (Raft §5.3).
+    if (stored?.term === leader.term && stored.index >= leader.commit) return true;
+    return [seen.get(voter), ...(this.#beforeLoss.get(voter) ?? [])].some((state) =>
+      hasCommit(state, leader),
+    );
   }
 
   /** All nodes commit the same entry at an index (Raft figure 3, state machine safety). */
@@ -150,24 +168,25 @@ function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
   );
 }
 
+/** A node that is down keeps its durable entries; one whose log begins later has the entry in its snapshot. */
+function hasCommit(found: ObservedNode | undefined, { commit, term }: Observation): boolean {
+  if (found === undefined) return false;
+  return found.log.first > commit || (found.observation.durable >= commit && found.log.at(commit) === term);
+}
+
 /**
  * An entry that a leader commits is durable on a quorum of the current configuration. Each of those voters
  * acknowledged it to this leader, and every later leader has it too, so none has truncated it (Raft §5.4.3).
- * A node that is down keeps its durable entries; one whose log begins later has the entry in its snapshot.
  */
 function onQuorum(
   node: Observation,
   last: ObservedNode,
   log: ObservedLog,
-  statesOf: (voter: string) => readonly (ObservedNode | undefined)[],
+  hasDurable: (voter: string) => boolean,
 ): void {
   const { id, commit, configuration, term } = node;
-  const has = (found: ObservedNode | undefined): boolean => {
-    if (found === undefined) return false;
-    return found.log.first > commit || (found.observation.durable >= commit && found.log.at(commit) === term);
-  };
   const holds = (voter: string): boolean =>
-    voter === id ? has({ observation: node, log }) : statesOf(voter).some(has);
+    voter === id ? hasCommit({ observation: node, log }, node) : hasDurable(voter);
   // This very commit may have activated the newest configuration; then the previous one was the quorum.
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),

@@ -355,6 +355,17 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
+  it.each([
+    [2, 1, null],
+    [1, 1, 'committed-on-quorum'],
+    [2, 0, 'committed-on-quorum'],
+  ])('judges by what a voter has stored while it starts: entry %i of term %i', (index, term, violation) => {
+    cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
+    cluster.lead('n1', { term: 1, log, durable: 2 });
+    cluster.watch.storedWhileStarting('n2', index, term);
+    expect(cluster.see('n1', { commit: 2 })).toBe(violation);
+  });
+
   it('counts a voter that has compacted the entry into a snapshot', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log, durable: 2 });

@@ -70,6 +70,10 @@ export class SafetyChecker implements InvariantChecker {
     this.#elections.voted(id, term, candidate);
   }
 
+  storedWhileStarting(id: string, index: number, term: number): void {
+    this.#commits.storedWhileStarting(id, index, term);
+  }
+
   /**
    * Excuses the data that a damaged disk lost: the node has detected the loss and does not rely on that data.
    */

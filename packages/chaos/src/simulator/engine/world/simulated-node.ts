@@ -48,6 +48,8 @@ export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
   readonly onViolation: (property: string, message: string) => void;
   /** Called after everything that happened to the node. */
   readonly onStep: () => void;
+  /** Called with the last durable entry of a server that takes part in Raft although its start has not finished. */
+  readonly onStoredWhileStarting: (index: number, term: number) => void;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called with the server's warnings. */
   readonly onWarning: (message: string) => void;
@@ -305,9 +307,10 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
 
   /** Checks every step of the Raft core against a model of the allowed transitions. */
   #follow(begin: NodeInspection): StepWatch {
-    const { plan, onViolation } = this.#options;
+    const { plan, onViolation, onStoredWhileStarting } = this.#options;
     const model = new StepModel({ ...begin, hasLeases: plan.leaseDrift !== null });
     return (input, effects, view) => {
+      if (this.#state === 'starting') onStoredWhileStarting(view.durable, Number(begin.termAt(view.durable)));
       try {
         model.look(input, effects, view);
       } catch (error) {
