@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import type { NodeCommand } from '../system.ts';
 import { stateOf } from '../testing/process-state.test.support.ts';
 import { NodeProcess } from './node-process.ts';
+import { ProcessTree } from './process-tree.ts';
 
 /** Adds its id to the file `$PIDS`, and waits. */
 const SERVER = `sh -c 'echo $$ >> "$PIDS"; exec sleep 600'`;
@@ -65,6 +66,18 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     expect(stateOf(server)).toBe('gone');
     expect(node.count()).toEqual({ running: 0, stopped: 0 });
     expect(other.pids().map(stateOf)).toEqual([expect.stringMatching(/^[RSD]$/)]);
+  });
+
+  it('of two nodes that are paused together are all signalled before any is listed again', async () => {
+    const both = [await start(SERVER), await start(SERVER)];
+    for (const { node } of both) node.pids();
+    const [signals, listings] = [vi.spyOn(process, 'kill'), vi.spyOn(ProcessTree.prototype, 'members')];
+    onTestFinished(() => void vi.restoreAllMocks());
+    const paused = both.map(({ node }) => node.pause());
+    const stopped = signals.mock.calls.filter(([, signal]) => signal === 'SIGSTOP').map(([pid]) => pid);
+    expect(stopped).toEqual(expect.arrayContaining(both.flatMap(({ pids }) => pids())));
+    expect(listings).not.toHaveBeenCalled();
+    await Promise.all(paused);
   });
 
   it('include those that are forked while the signal is sent', async () => {

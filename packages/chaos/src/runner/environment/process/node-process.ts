@@ -20,6 +20,8 @@ const KILL_MS = 60_000;
 const PAUSE_MS = 5000;
 /** The time that clients get to resume their writes before a crash. */
 const WORK_MS = 100;
+/** Calls for several nodes reach their processes within this time. Peers see a reset only after it. */
+const TOGETHER_MS = 10;
 /** A launcher has started its daemon within this time. */
 const LAUNCH_MS = 5000;
 
@@ -154,9 +156,7 @@ export class NodeProcess {
     const started = this.#started;
     if (started === undefined) return;
     await delay(WORK_MS);
-    started.tree.stopKnown();
-    // Nodes that are killed together all stop before the next listing.
-    await delay(WORK_MS);
+    await stopAtOnce(started);
     await this.#kill(started);
   }
 
@@ -180,8 +180,11 @@ export class NodeProcess {
 
   /** Resolves when all are stopped, or after a while: {@link NodeProcess.count} tells which. */
   async pause(): Promise<void> {
+    const started = this.#started;
+    if (started === undefined) return;
     this.#paused = this.running;
-    await this.#started?.tree.pause(PAUSE_MS);
+    await stopAtOnce(started);
+    await started.tree.pause(PAUSE_MS);
   }
 
   resume(): void {
@@ -268,6 +271,12 @@ export class NodeProcess {
     this.#started = this.#cancelRemoval = undefined;
     this.#paused = false;
   }
+}
+
+/** Nodes that are hit together all stop before the next listing, during which the others would save their data. */
+async function stopAtOnce({ tree }: Started): Promise<void> {
+  tree.stopKnown();
+  await delay(TOGETHER_MS);
 }
 
 /** The kernel is asked, since the command may have ended before this process has been told so. */

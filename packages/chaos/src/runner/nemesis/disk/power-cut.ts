@@ -4,6 +4,9 @@ import type { Evidence } from '../injection.ts';
 import { diskFault, disksOf } from './disks-of.ts';
 import { isRunning } from './node-state.ts';
 
+/** How long a power loss waits for a write that it can destroy. */
+const WRITE_MS = 1000;
+
 export interface PowerCutState extends FaultState {
   /** Set by `start`, for each of `nodes`. */
   losses?: readonly (PowerLoss & { readonly ran: boolean })[];
@@ -36,6 +39,8 @@ async function start(state: PowerCutState, context: FaultContext): Promise<void>
     return await Promise.all(results);
   };
   const ran = await onAll((node) => isRunning(context, node));
+  // Listing processes blocks the clients, and a server that syncs a few times a second has nothing to lose after that.
+  await context.awaitWrite?.(WRITE_MS);
   // Where a pause fails, the kill alone is still a power loss.
   await onAll((node) => environment.pause(node).catch(() => undefined));
   context.begins();
