@@ -8,6 +8,7 @@ export const HELD_THROUGH_FAULTS = 'locks held through a fault';
 
 interface Hold {
   readonly owner: Json;
+  readonly since: number;
   readonly expiresAt: number;
   /** The kills that began during the hold. */
   readonly kills: string[];
@@ -24,6 +25,9 @@ export class LockExposureCheck extends OperationCheck {
   readonly #injected = new Set<'fault' | 'kill'>();
   readonly #tested = new Set<'fault' | 'kill'>();
 
+  /** The faults in force that kill nodes and start them again at once. */
+  readonly #restarting = new Set<string>();
+
   constructor(leaseMs: number) {
     super(HELD_THROUGH_FAULTS);
     this.#leaseNs = leaseMs * 1e6;
@@ -34,6 +38,8 @@ export class LockExposureCheck extends OperationCheck {
     if (event.process !== 'nemesis' || event.f === 'note') return;
     const { id, status } = event.value as FaultRecord;
     const isKill = hasEffect(event.value, 'stops');
+    if (event.f === 'stop') this.#restarting.delete(id);
+    else if (status !== 'skipped' && hasEffect(event.value, 'restarts')) this.#restarting.add(id);
     const hasBegun = event.f === 'start' && status !== 'skipped';
     const hasEnded = event.f === 'stop' && status === 'installed';
     if (hasEnded) this.#injected.add('fault').add(isKill ? 'kill' : 'fault');
@@ -51,6 +57,11 @@ export class LockExposureCheck extends OperationCheck {
   }
 
   protected completed({ f, type, key, value, result, time, endTime }: CompletedOperation): void {
+    // A short lease on a single node outlasts only an immediate restart, and only the clients see when that comes.
+    if (type !== 'ok' && this.#restarting.size > 0)
+      for (const { testedAt, since } of this.#holds.values())
+        if (since < time)
+          [testedAt.fault, testedAt.kill] = [testedAt.fault ?? endTime, testedAt.kill ?? endTime];
     if (f !== 'acquire' || type !== 'ok') return;
     const hold = this.#holds.get(key);
     if (hold !== undefined && endTime < hold.expiresAt && time >= (hold.testedAt.fault ?? Infinity)) {
@@ -60,7 +71,13 @@ export class LockExposureCheck extends OperationCheck {
       hold.isCounted = true;
     }
     if (result === true)
-      this.#holds.set(key, { owner: value, expiresAt: time + this.#leaseNs, kills: [], testedAt: {} });
+      this.#holds.set(key, {
+        owner: value,
+        since: endTime,
+        expiresAt: time + this.#leaseNs,
+        kills: [],
+        testedAt: {},
+      });
   }
 
   protected doubt(): string | undefined {
