@@ -6,14 +6,14 @@ const POLL_MS = 250;
 /** After a late recovery the clients go on for this long, so that they see what the faults have left. */
 const AFTER_RECOVERY_MS = 1000;
 
-/** Lets the clients go on until the system takes writes again, their `work` ends, or `withinMs` are over. */
+/** Lets the clients go on until the system takes writes and serves reads again, their `work` ends, or `withinMs` are over. */
 export async function awaitWrites(
   tally: HistoryTally,
   work: Promise<void>,
   withinMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const isRecovered = (): boolean => tally.liveness.isRecovered(tally.writers());
+  const isRecovered = (): boolean => tally.liveness.isRecovered(tally.writers(), tally.silentReaders());
   if (isRecovered()) return;
   const clients = { haveEnded: false };
   void Promise.allSettled([work]).then(() => (clients.haveEnded = true));

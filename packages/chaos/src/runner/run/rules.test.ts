@@ -57,18 +57,22 @@ describe('the rule convergence', () => {
     expect(results.exposure?.notExercised).toContain('no final read on n3');
   });
 
-  it('is inconclusive if a node that served reads does so no more', async () => {
+  it.each([
+    [[], 'invalid', 'liveness: n3, which served reads like every other node, served no read'],
+    [['liveness'], 'unknown', 'n3 served reads before'],
+    [['convergence'], 'valid', ''],
+  ] as const)('a node that serves reads no more, with %j waived, is %s', async (waive, verdict, reason) => {
     let isBroken = false;
     const client = setWith('n3', (value) => (isBroken ? READ_ONLY : { type: 'ok', value }));
     const { results } = await runInMemory({
       workload: set(),
       client,
+      waive,
+      startTimeoutMs: 2000,
       nemesis: faultAfter(400, () => (isBroken = true)),
     });
-    expect(results).toMatchObject({
-      verdict: 'unknown',
-      reasons: [expect.stringContaining('n3 served reads before')],
-    });
+    expect(results.verdict).toBe(verdict);
+    expect(results.reasons.join()).toContain(reason);
   });
 
   const own = (checker: Workload['checker']): Workload => ({

@@ -98,7 +98,15 @@ export class HistoryTally {
 
   /** The nodes that must take writes in the end. */
   writers(): string[] {
-    return this.service.writers().filter((node) => this.#finalNodes?.includes(node) ?? true);
+    return this.service.alike('write').filter((node) => this.#finalNodes?.includes(node) ?? true);
+  }
+
+  /** The nodes that must serve reads again after the faults, and that have answered no comparison of the final reads. */
+  silentReaders(): string[] {
+    if (this.run?.waived.includes('convergence') === true) return [];
+    const { answered } = this.comparison.nodes;
+    const readers = this.readers();
+    return this.service.alike('read').filter((node) => readers.includes(node) && !answered.includes(node));
   }
 
   #observeNemesis(event: NemesisEvent): void {
@@ -133,6 +141,7 @@ export class HistoryTally {
       this.service.add(invocation.node, writes ? 'write' : 'read', event.type === 'ok');
     // The final dequeues of a queue say nothing of whether it takes new elements.
     if (writes && event.final !== true) this.liveness.add(invocation, outcome, event.error);
+    if (!writes && event.final !== true) this.liveness.addRead(invocation, event);
     if (writes && invocation.node !== undefined) this.liveness.triedAt = event.time;
     if (writes && outcome === 'taken') this.firstWriteAt ??= event.time;
     // A workload that only reads has nothing else to show a recovery by.

@@ -27,10 +27,14 @@ export function judgeRules(
   // A server that waits for an operator may refuse to start.
   const excusedFrom =
     mayNeedOperator && mayWaitForOperator(windows, run.nodes) ? startOfLatestOutage(windows) : Infinity;
+  // A node that is slow to catch up may still answer the final reads.
+  const isCompared = tally.phases.has('last look') && comparison.nodes.asked.length > 0;
   const general: Partial<Record<Rule | 'availability', CheckerResult | false>> = {
     convergence: comparison.nodes.asked.length > 0 && comparison.result(tally.readers()),
     // A run that ended early has not waited for the recovery.
-    liveness: liveness.quietUntil !== undefined && liveness.result(tally.writers()),
+    liveness:
+      liveness.quietUntil !== undefined &&
+      liveness.result(tally.writers(), isCompared ? tally.silentReaders() : []),
     availability: judgeAvailability(run, tally, facts.faults),
     protocol:
       mistakes.length > 0 && resultOf(mistakes.map(({ description }) => ({ sentence: `${description}.` }))),

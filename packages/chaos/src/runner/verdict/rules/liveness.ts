@@ -5,7 +5,7 @@ import { formatDuration } from '../../../util/temporal.ts';
 /** So many attempts in a row must fail before a system is said to refuse writes. */
 const ENOUGH_FAILURES = 3;
 
-/** The latest outcomes of some writes. Times are those of the invocations. */
+/** The latest outcomes of some operations. Times are those of the invocations. */
 class Streak {
   takenAt = -1;
   /** Of the attempts since `takenAt`: their number, the first and the last. */
@@ -30,11 +30,12 @@ class Streak {
 /** How a write ended. `refused`: the system answered and changed nothing, as with a compare-and-set that did not match. */
 export type WriteOutcome = 'taken' | 'refused' | 'failed';
 
-/** Whether the system takes writes again after the last fault: in all, of each function, and through each node. */
+/** Whether the system takes writes again after the last fault: in all, of each function, and through each node. And whether each node serves reads. */
 export class Liveness {
   readonly #all = new Streak();
   readonly #byFunction = new Map<string, Streak>();
   readonly #byNode = new Map<string, Streak>();
+  readonly #readsByNode = new Map<string, Streak>();
   /** When the last write ended whose node the runner had chosen. */
   triedAt = -1;
   /** When the last fault ended; 0 without faults. */
@@ -53,34 +54,51 @@ export class Liveness {
     if (node !== undefined) streakOf(this.#byNode, node).add(invocation, outcome === 'taken', error);
   }
 
+  addRead(invocation: OperationEvent, { type, error }: OperationEvent): void {
+    const { node, request, beside } = invocation;
+    if (node !== undefined && request === undefined && beside !== true)
+      streakOf(this.#readsByNode, node).add(invocation, type === 'ok', error);
+  }
+
   /** The nodes through which a write was taken that began after `time`; undefined if no node was asked for one. */
   writersSince(time: number): string[] | undefined {
     if (this.triedAt < time || this.#all.takenAt < 0) return undefined;
     return [...this.#byNode].filter(([, { takenAt }]) => takenAt >= time).map(([node]) => node);
   }
 
-  /** Whether a longer quiet phase could add nothing. `writers`: the nodes that must take writes. */
-  isRecovered(writers: readonly string[]): boolean {
+  /** Whether a longer quiet phase could add nothing. `writers` and `readers`: the nodes that must take writes, and serve reads. */
+  isRecovered(writers: readonly string[], readers: readonly string[]): boolean {
     if (this.#all.takenAt < 0) return true;
     const streaks = [
       ...this.#byFunction.values(),
       ...writers.flatMap((node) => this.#byNode.get(node) ?? []),
+      ...readers.flatMap((node) => this.#readsByNode.get(node) ?? []),
     ];
     return this.#all.takenAt >= this.healedAt && ![this.#all, ...streaks].some((one) => this.#isStuck(one));
   }
 
-  /** `writers`: as for {@link isRecovered}. The run must have waited for the recovery. */
-  result(writers: readonly string[]): CheckerResult {
+  /** The parameters are those of {@link isRecovered}. The run must have waited for the recovery. */
+  result(writers: readonly string[], readers: readonly string[]): CheckerResult {
     const all = this.#all;
     // A workload that never wrote has no such promise to test, or is inconclusive already.
     if (all.takenAt < 0) return { verdict: 'valid', violations: [] };
     const stuck: (readonly [string, Streak | undefined])[] = this.#isStuck(all)
-      ? [['the system', all]]
-      : writers.map((node) => [`${node}, which took writes like every other node,`, this.#byNode.get(node)]);
-    const violations = stuck.flatMap(([subject, streak]) => {
+      ? [['the system took no write', all]]
+      : writers.map((node) => [
+          `${node}, which took writes like every other node, took no write`,
+          this.#byNode.get(node),
+        ]);
+    const unread = readers.map(
+      (node) =>
+        [
+          `${node}, which served reads like every other node, served no read`,
+          this.#readsByNode.get(node),
+        ] as const,
+    );
+    const violations = [...stuck, ...unread].flatMap(([subject, streak]) => {
       if (streak === undefined || !this.#isRefusing(streak)) return [];
       const operations = [streak.first, streak.last].map((one) => one?.index ?? 0);
-      const sentence = `${subject} took no write ${this.#describe(streak)}.`;
+      const sentence = `${subject} ${this.#describe(streak)}.`;
       return [{ sentence, operations, at: operations[0] as number }];
     });
     if (violations.length > 0) return { verdict: 'invalid', violations };

@@ -34,11 +34,11 @@ export class NodeService {
     return readers.length > 1 ? readers : [];
   }
 
-  /** The nodes that must take writes in the end too: all, if all took them. Otherwise a failover may change which do. */
-  writers(): string[] {
-    const writers = this.#serving('write');
-    const tried = [...this.#samples.write.values()].filter((sample) => sample.tried >= SAMPLE.least);
-    return writers.length > 1 && writers.length === tried.length ? writers : [];
+  /** The nodes that must recover for such operations: all, if all served them. Otherwise a failover may change which do. */
+  alike(kind: 'read' | 'write'): string[] {
+    const serving = this.#serving(kind);
+    const tried = [...this.#samples[kind].values()].filter((sample) => sample.tried >= SAMPLE.least);
+    return serving.length > 1 && serving.length === tried.length ? serving : [];
   }
 
   /** The nodes whose clients never had an operation succeed. */
