@@ -3,6 +3,7 @@ export const DEFAULTS = {
   nodes: 3,
   rate: 100,
   clientsPerNode: 3,
+  storeClients: { perNode: 5, most: 15 },
   intervalMs: 3000,
   diskMegabytes: 4096,
   shrinkRuns: 40,

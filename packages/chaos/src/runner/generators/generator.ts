@@ -29,6 +29,8 @@ export interface GeneratorContext {
         readonly isInjecting: boolean;
         /** @internal Whether a fault in force may strike again at any moment, as a sequence does. */
         readonly hasSteps?: boolean;
+        /** @internal The node that was last seen to be elected. */
+        readonly leader?: string;
       }
     | undefined;
 }

@@ -35,6 +35,8 @@ export interface FaultContext {
   latestLeader?(): string | undefined;
   /** @internal Resolves as soon as the system answers a write, and at the latest after `timeoutMs`. Missing outside a run. */
   readonly awaitWrite?: ((timeoutMs: number) => Promise<void>) | undefined;
+  /** @internal Tells the clients of a new leader. */
+  noteLeader?(node: string): void;
   /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
   begins(): void;
   /** Whether another fault has been in force together with this one so far. */

@@ -204,6 +204,7 @@ export class Injector {
       choose: (target) => chooseNode(environment, target, busy(), latestLeader()),
       latestLeader,
       awaitWrite: feedback && ((timeoutMs) => feedback.awaitWrite(timeoutMs)),
+      noteLeader: (node) => feedback?.noteLeader(node),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

@@ -69,7 +69,7 @@ describe('nemesis()', () => {
     },
   );
 
-  it.each([60, 120])(
+  it.each([45, 60, 120])(
     'isolates a guessed primary before another fault can depose it: %i s',
     async (seconds) => {
       for (let seed = 1; seed <= 20; seed++) {
@@ -83,7 +83,7 @@ describe('nemesis()', () => {
 
   it('isolates a guessed primary second if a short plan has no fault for another node', async () => {
     for (let seed = 1; seed <= 20; seed++) {
-      const { faults } = await planOf({}, threeNodes('none'), 45, seed);
+      const { faults } = await planOf({}, threeNodes('none'), 27, seed);
       expect(faults[1]?.goal).toBe('long isolation: n1');
     }
   });
@@ -91,7 +91,7 @@ describe('nemesis()', () => {
   it('goes from mild to harsh, and needs less than three minutes for three nodes', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
-      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){5}kill-majority kill-all$/,
+      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-majority kill-all$/,
     );
     expect(timeLimitSeconds).toBeLessThan(180);
   });

@@ -32,6 +32,7 @@ export class SequenceSteps {
   readonly #begin = performance.now();
   readonly #log: string[] = [];
   readonly #kills: Evidence[] = [];
+  readonly #pauses: Evidence[] = [];
   readonly #down = new Set<string>();
   readonly #stopped = new Map<string, InterruptedWrite>();
   readonly #skewed = new Set<string>();
@@ -102,15 +103,17 @@ export class SequenceSteps {
   }
 
   /**
-   * Delays all packets between the nodes, where that is possible, by too little to cause an election. On a fast network, hardly
-   * any request is in flight when a fault begins.
+   * Delays all packets between the nodes unevenly, where that is possible, and by too little to cause an election. On a fast
+   * network, hardly any request is in flight when a fault begins, and a new leader is established before any client reaches it.
+   * `share`: the mean delay in election timeouts.
    */
-  async delayLinks(): Promise<void> {
+  async delayLinks(share = 0.01): Promise<void> {
     const {
       id,
       environment: { traffic, system },
     } = this.#context;
-    const shape = { delayMs: Math.ceil(system.electionTimeoutMs / 40) };
+    const delayMs = Math.ceil(share * system.electionTimeoutMs);
+    const shape = { delayMs, jitterMs: delayMs };
     if (traffic === undefined || (await traffic.unsupported(shape)) !== undefined) return;
     this.#isDelaying = true;
     await traffic.shape(
@@ -118,7 +121,7 @@ export class SequenceSteps {
       this.nodes.flatMap((node) => oneWay(this.nodes, node, 'mute')),
       shape,
     );
-    this.#note(`all links delayed by ${shape.delayMs} ms`);
+    this.#note(`all links delayed by up to ${2 * delayMs} ms`);
   }
 
   /** Whether the node was stopped at a crash point. Its restart must then follow. */
@@ -163,6 +166,25 @@ export class SequenceSteps {
     );
   }
 
+  /** Pauses a node while `during` runs. */
+  async pause(node: string, during: () => Promise<void>): Promise<void> {
+    const { environment } = this.#context;
+    await refuseIfEnded(environment, node);
+    const watch = new ProcessWatch(environment, node, 'pause');
+    try {
+      await watch.lookBefore();
+      await environment.pause(node);
+      this.#note(`${node} paused`);
+      await watch.lookAtStart();
+      await during();
+      this.#pauses.push(await watch.evidence());
+    } finally {
+      watch.close();
+      await environment.resume(node);
+    }
+    this.#note(`${node} resumed`);
+  }
+
   async setClock(node: string, offsetMs: number): Promise<void> {
     this.#skewed.add(node);
     await this.#context.environment.setClock(node, { offsetMs, rate: 1, clocks: 'wall' });
@@ -187,12 +209,13 @@ export class SequenceSteps {
       // A former leader that has just been reconnected may not know yet that it was replaced.
       if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
       [this.leader, this.#term] = [leader, term];
+      this.#context.noteLeader?.(leader);
       return true;
     };
     if (!this.isStuck) this.isStuck = !(await this.#poll(PATIENCE.elections, isFound));
   }
 
-  /** The sequence counts if its kills ended processes, and its cuts lost traffic of the nodes. */
+  /** The sequence counts if its kills ended processes, its pauses stopped them, and its cuts lost traffic of the nodes. */
   async evidence(needsCuts: boolean): Promise<Evidence> {
     const traffic = this.#trafficBefore && (await this.#cuts.since(this.#trafficBefore));
     const bytesLost = [...(traffic?.values() ?? [])].reduce((total, { lost }) => total + lost, 0);
@@ -204,7 +227,10 @@ export class SequenceSteps {
     if (this.#log.length === 0) return indeterminate('no node was the leader');
     if (needsCuts && bytesLost === 0 && this.#context.environment.relay === undefined)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
-    return { ...((restarts === 0 ? this.#kills[0] : undefined) ?? { status: 'installed' }), ...seen };
+    const failed = [this.#kills, this.#pauses].find(
+      (all) => all.length > 0 && all.every(({ status }) => status !== 'installed'),
+    );
+    return { ...(failed?.[0] ?? { status: 'installed' }), ...seen };
   }
 
   async undo(): Promise<void> {

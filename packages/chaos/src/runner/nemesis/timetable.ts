@@ -41,7 +41,7 @@ export interface Draft {
 export const LEAD_MS = 1500;
 export const TAIL_MS = 2500;
 /** A fault and the gap after it. The only fault of a run needs no gap. */
-export const PITCH_MS = { usual: 5500, tightest: 4500, alone: 3000 } as const;
+export const PITCH_MS = { usual: 5500, tightest: 4000, alone: 3000 } as const;
 const LEAST_GAP_MS = 1000;
 /** A slow fault counts as more than one, and gets more of the gaps. */
 const SLOW_WEIGHT = { slots: 1.5, gap: 4 };

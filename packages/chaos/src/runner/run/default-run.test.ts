@@ -97,7 +97,7 @@ it('meets its goals, and says what the system survived', async () => {
     'not tried: power loss, change of members, slow or lossy link, disk fault',
   ]);
   expect(results.survival?.slice(-2)).toMatchObject([
-    { name: 'quick sequences', faults: 5, data: 'safe' },
+    { name: 'quick sequences', faults: 6, data: 'safe' },
     { name: 'kills of a majority', faults: 2, data: 'safe' },
   ]);
 });
@@ -115,6 +115,19 @@ it('cuts a new leader off in two steps, and lets a deposed one return to a resta
   expect(stepsOf('sequence-lagging')).toMatch(
     /restarted; only n1 cut off; only n2 cut off; only n2, (n[13]) cut off; n[13] killed and restarted; only \1 cut off/,
   );
+});
+
+it('resumes each paused leader once it is replaced, and leaves none paused', async () => {
+  let paused: ReadonlySet<string> | undefined;
+  const { results } = await run(
+    { setUp: (cluster) => (paused = cluster.paused) },
+    { nemesis: nemesis({ faults: ['sequence-pauses'] }) },
+  );
+  expect(results.faults.windows[0]?.evidence?.replace(/at [\d.]+ m?s /g, '')).toMatch(
+    /; n1 paused; n1 resumed; n2 paused; n2 resumed; n1 paused/,
+  );
+  expect(results.reasons).toEqual([]);
+  expect(paused).toEqual(new Set());
 });
 
 it('finds the leader of a system whose status takes a second', async () => {

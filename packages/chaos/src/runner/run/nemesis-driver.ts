@@ -39,6 +39,7 @@ interface DriverParts {
   /** An operation has ended after this time, unless the generator gives none. */
   readonly idleMs: number;
   readonly minOperations: () => number;
+  readonly noteLeader: (node: string) => void;
 }
 
 /** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
@@ -143,9 +144,10 @@ export class NemesisDriver {
 
   #feedback(end: AbortSignal): RunFeedback {
     const { tolerates = 0, isOpenEnded = false } = this.#experiment;
-    const { tally, recorder, recoveryMs } = this.#parts;
+    const { tally, recorder, recoveryMs, noteLeader } = this.#parts;
     return {
       tolerates,
+      noteLeader,
       // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
       awaitService: () => (this.#service = this.#awaitService(end)),
       awaitWrite: async (timeoutMs) => {

@@ -148,6 +148,7 @@ export class Run {
       recoveryMs: this.#startTimeoutMs,
       idleMs: 5 * operationTimeoutMs,
       minOperations: () => this.minOperations,
+      noteLeader: (node) => this.#clients.noteLeader(node),
     });
     this.#clients = new WorkloadRunner({
       groups,
@@ -155,6 +156,7 @@ export class Run {
       recorder: this.recorder,
       readyTimeoutMs: this.#startTimeoutMs,
       seed,
+      system: this.#environment.system,
     });
     const stop = new AbortController();
     for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
@@ -361,17 +363,14 @@ export class Run {
           nodes: this.#environment.nodes.map(({ id }) => id),
         });
         await pauseFor(quietMs, end.signal);
-        if (!this.#waives('liveness')) await this.#awaitWrites(work, end.signal);
+        if (this.#waives('liveness')) return;
+        this.#progress.phase('waiting for writes');
+        await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, end.signal);
       }
     } finally {
       end.abort();
       await work;
     }
-  }
-
-  async #awaitWrites(work: Promise<void>, signal: AbortSignal): Promise<void> {
-    this.#progress.phase('waiting for writes');
-    await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, signal);
   }
 
   /** The rest of the run would only repeat the mistake, and bury it under timeouts. */

@@ -7,10 +7,11 @@ import { performance } from 'node:perf_hooks';
 import type { Connector } from '../clients/connector.ts';
 import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { NodeAddress } from '../environment/environment.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, describeClientError } from '../../errors.ts';
 import { isWait, type GeneratorContext } from '../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../history/completed-operation.ts';
-import type { FaultRecord, OperationEvent } from '../history/event.ts';
+import type { FaultRecord, NoteRecord, OperationEvent } from '../history/event.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
 import { isReadOnlyTransaction } from '../history/writes.ts';
@@ -23,6 +24,7 @@ import { DEFAULT_READS, type ClientActivity } from '../workloads/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { NodeComparer } from './node-comparer.ts';
+import { Standby } from './standby.ts';
 
 /** A workload, and the client processes that perform it. */
 export interface Group {
@@ -44,6 +46,8 @@ export interface WorkloadRunnerOptions {
   /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
   readonly readyTimeoutMs?: number | undefined;
   readonly seed: number;
+  /** If it elects its leader, the clients react to elections. */
+  readonly system?: Pick<SystemUnderTest, 'leadership' | 'electionTimeoutMs'>;
 }
 
 export interface MainPhaseSignals {
@@ -74,6 +78,8 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 const DRAIN_MS = 25_000;
 /** The final operations may take as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
+/** A failover takes up to so many election timeouts. */
+const FAILOVER_TIMEOUTS = 2;
 
 /** Runs the workload through the phases of a run, with one client per process. */
 export class WorkloadRunner {
@@ -84,16 +90,19 @@ export class WorkloadRunner {
   readonly #processes: number[] = [];
   readonly #misuse = new AbortController();
   readonly #readyTimeoutMs: number;
-  #faults = { begun: 0, ended: 0, kills: 0, isInjecting: false };
+  readonly #standby: Standby | undefined;
+  #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
 
   constructor(options: WorkloadRunnerOptions) {
-    const { connector, readyTimeoutMs = 30_000, seed } = options;
+    const { connector, readyTimeoutMs = 30_000, seed, system } = options;
     const onMisuse = (error: unknown): void => this.#misuse.abort(error);
     this.#options = options;
     this.#readyTimeoutMs = readyTimeoutMs;
+    const elects = system !== undefined && (system.leadership ?? 'elected') === 'elected';
+    this.#standby = elects ? new Standby(FAILOVER_TIMEOUTS * system.electionTimeoutMs) : undefined;
     this.#groups = options.groups.map((group) => {
       const { workload, keys } = group;
       const processes = Array.from({ length: group.processes }, (_, at) => this.#processes.length + at);
@@ -233,6 +242,13 @@ export class WorkloadRunner {
     this.#changeFaults({ isInjecting: true });
   }
 
+  /** Tells the clients of a leader, if possible before the history shows it. */
+  noteLeader(leader: string): void {
+    if (this.#standby === undefined || leader === this.#faults.leader) return;
+    this.#changeFaults({ leader });
+    this.#standby.release(leader);
+  }
+
   #changeFaults(change: Partial<GeneratorContext['faults']>): void {
     this.#faults = { ...this.#faults, ...change };
     for (const { running } of this.#groups) running.observeFaults(this.#faults);
@@ -242,10 +258,15 @@ export class WorkloadRunner {
     const active = new Map<string, FaultRecord>();
     this.#changeFaults({});
     this.#options.recorder.subscribe((event) => {
-      if (event.process !== 'nemesis' || event.f === 'note') return;
+      if (event.process !== 'nemesis') return;
+      if (event.f === 'note') {
+        const { kind, node } = event.value as NoteRecord;
+        return kind === 'leader' && node !== undefined ? this.noteLeader(node) : undefined;
+      }
       const { id, status } = event.value as FaultRecord;
       let { begun, kills } = this.#faults;
       if (event.f === 'stop') {
+        this.#standby?.releaseAll();
         if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
       } else if (status !== 'skipped' && !active.has(id)) {
         active.set(id, event.value as FaultRecord);
@@ -298,6 +319,7 @@ export class WorkloadRunner {
       await (waitMs === undefined && pauseMs === 0
         ? new Promise(setImmediate)
         : pauseFor(pauseMs, stopGenerating));
+      if (this.#faults.begun > this.#faults.ended) await this.#standBy(process, stopGenerating);
       if (stopGenerating.aborted) return;
       const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);
@@ -305,6 +327,13 @@ export class WorkloadRunner {
       waitMs = isWait(next) ? next.waitMs : undefined;
       if (!isWait(next)) await this.#perform(process, next, {}, abortPending);
     }
+  }
+
+  async #standBy(process: number, signal: AbortSignal): Promise<void> {
+    const node = this.#clients.nodeOf(process);
+    if (node === undefined || signal.aborted) return;
+    const { length } = this.#processes.filter((other) => this.#clients.nodeOf(other) === node);
+    await this.#standby?.hold(node, length, signal);
   }
 
   /** Repeats an operation until it succeeds: on every node, and for at least `patienceMs`. */
@@ -342,6 +371,7 @@ export class WorkloadRunner {
     };
     const node = this.#clients.nodeOf(process);
     const invoked = recorder.invoke(process, { ...operation, key, value, ...marks }, node);
+    if (node !== undefined) this.#standby?.invoke(process, node);
     // The client gets a copy, so that it cannot change what was recorded.
     const outcome: Completion = await this.#clients.invoke(process, structuredClone(operation), signal).then(
       (returned) => this.#validate(() => validator.validate(operation, returned)) ?? UNRECORDABLE,
@@ -355,6 +385,8 @@ export class WorkloadRunner {
     if (phase.comparison !== undefined) running.observeComparison(completed);
     // The generators of ordered keys also need the request and the whole answer.
     else running.observe(usesOrderedKeys ? { ...outcome, ...operation, ...completed } : completed);
+    const hasWritten = completed.type === 'ok' && !this.#onlyReads(operation);
+    if (node !== undefined) this.#standby?.complete(process, node, hasWritten);
     return completed;
   }
 

@@ -24,6 +24,16 @@ describe('a test', () => {
     });
   });
 
+  it.each([
+    [{}, 15],
+    [{ nodes: 1 }, 5],
+    [{ nodes: 7 }, 21],
+    [{ nemesis: ['kill'] }, 9],
+  ])('with kv and %j has %i clients', (fields, concurrency) => {
+    const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
+    expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
+  });
+
   it('is copied with other fields', () => {
     const { definition } = defineTest(TEST).with({ nodes: ['a', 'b'], timeLimit: '6h', nemesis: ['kill'] });
     expect(toExperiment(definition, 0)).toMatchObject({

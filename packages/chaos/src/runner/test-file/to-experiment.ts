@@ -45,9 +45,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     nemesis: faults,
     timeLimitSeconds: test.timeLimit ?? leastSeconds,
     isOpenEnded: test.timeLimit === undefined,
-    concurrency:
-      test.concurrency ??
-      DEFAULTS.clientsPerNode * Math.max(roles.withClients.length, roles.withFaults.length),
+    concurrency: test.concurrency ?? defaultConcurrency(test, roles, workload),
     ratePerSecond: test.rate ?? DEFAULTS.rate,
     hasRaftLogs: false,
     nodes,
@@ -67,6 +65,18 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   };
   checkExperiment(experiment);
   return experiment;
+}
+
+/**
+ * The entries that a leader is left with, and the requests that a sequence interrupts, are as many as the clients. So `kv` and
+ * `register` get more under the default faults, unless each would be a program, and only as many as their check is quick for.
+ */
+function defaultConcurrency(test: ParsedTest, roles: Roles, { storeModel }: Workload): number {
+  const nodes = Math.max(roles.withClients.length, roles.withFaults.length);
+  const { perNode, most } = DEFAULTS.storeClients;
+  const getsMore =
+    storeModel !== undefined && test.nemesis === undefined && typeof test.client === 'function';
+  return Math.max(DEFAULTS.clientsPerNode * nodes, getsMore ? Math.min(perNode * nodes, most) : 0);
 }
 
 export function workloadOf({

@@ -35,6 +35,7 @@ import {
   sequenceLagging,
   sequenceLeaders,
   sequenceMessages,
+  sequencePauses,
   sequencePowerLosses,
   sequenceRestarts,
 } from './sequences.ts';
@@ -96,7 +97,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: powerLossMajority, builtOn: [kill, powerLoss] },
   { fault: clientPartition },
   { fault: clientLatency },
-  { fault: sequenceLagging, group: 'sequence', builtOn: [partitionLeader, kill] },
+  { fault: sequenceLagging, group: 'sequence', builtOn: [partitionLeader, kill, defaultLatency] },
   { fault: sequenceLeaders, group: 'sequence', builtOn: [partitionLeader, defaultLatency] },
   { fault: sequenceRestarts, group: 'sequence', builtOn: [kill], fallbackFor: sequencePowerLosses },
   { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss, partitionLeader] },
@@ -105,6 +106,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: gracefulStop, group: 'deployment', builtOn: [kill] },
   { fault: rollingRestart, group: 'deployment', builtOn: [kill] },
   { fault: duplicate },
+  { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

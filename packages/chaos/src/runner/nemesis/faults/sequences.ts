@@ -49,6 +49,7 @@ export const sequenceLagging: Fault = sequenceFault({
   unsupported: (environment) => lacking(environment, 'partition', 'kill'),
   async play(steps, rounds) {
     let leaderLags = false;
+    await steps.delayLinks();
     for (const round of rounds) {
       await restartWhileOthersLag(steps, round, { leaderLags });
       leaderLags = !leaderLags;
@@ -135,7 +136,7 @@ export const sequenceMessages: Fault = sequenceFault({
   minNodes: 2,
   unsupported: (environment) => lacking(environment, 'one-way-partition', 'kill'),
   async play(steps, rounds) {
-    await steps.delayLinks();
+    await steps.delayLinks(0.025);
     for (const { delayMs } of rounds) {
       await steps.wait(WORK_MS);
       await steps.mute(steps.leader);
@@ -143,6 +144,32 @@ export const sequenceMessages: Fault = sequenceFault({
       await steps.restart(steps.leader);
       await steps.isolate([]);
       await steps.awaitLeader();
+    }
+  },
+});
+
+/**
+ * A leader resumes with requests in its sockets, and has not noticed that it was replaced. It is resumed early, since a long pause
+ * lets its own timers tell it: as soon as its successor is elected or, in every second round, has taken a write.
+ */
+export const sequencePauses: Fault = sequenceFault({
+  name: 'sequence-pauses',
+  description: 'each new leader paused until it is replaced',
+  leastRounds: 3,
+  effects: ['pauses'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 3000,
+  unsupported: (environment) => lacking(environment, 'pause'),
+  async play(steps, rounds) {
+    for (const { delayMs } of rounds) {
+      const { leader } = steps;
+      await steps.pause(leader, async () => {
+        await steps.awaitLeader([leader]);
+        if (delayMs > 0) await steps.awaitWrite();
+      });
+      await steps.awaitWrite();
+      await steps.wait(200);
     }
   },
 });
@@ -166,7 +193,9 @@ export const sequenceClock: Fault = sequenceFault({
     for (const { delayMs } of rounds) {
       const absent = [steps.leader];
       offsetMs -= 30_000;
-      await settleAll([steps.isolate(absent), steps.setClock(steps.leader, offsetMs)]);
+      // A lease that is renewed after the jump is not prolonged.
+      await steps.isolate(absent);
+      await steps.setClock(steps.leader, offsetMs);
       await steps.awaitLeader(absent);
       await steps.wait(2 * WORK_MS + delayMs);
     }

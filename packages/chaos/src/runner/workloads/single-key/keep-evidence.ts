@@ -13,6 +13,10 @@ const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
 /** Beyond so many registers, one that has just been read is written again, so that a long run has no more final reads. */
 const MAX_REGISTERS = 300;
+/** Of all operations of `kv`. */
+const RING_SHARE = 0.1;
+const RING_READ_SHARE = 0.7;
+const RING_KEYS = 40;
 
 interface Writer {
   /** `fresh` gives a key that was never used. */
@@ -60,7 +64,24 @@ function onceWriter(): Writer {
   };
 }
 
-/** Adds keys to `source` that keep their evidence. They are named like those of its slot number `slot`, which it must not have. */
+/**
+ * Puts a ring of keys and deletes them again, half a ring later. A node that has missed a delete, or a snapshot that does not undo
+ * the put, shows the key to every read until its next turn.
+ */
+function deleter(prefix: string): (context: GeneratorContext) => Operation {
+  let turns = 0;
+  const keyOf = (turn: number): string => `${prefix}.${turn % RING_KEYS}`;
+  return ({ random, unique }) => {
+    const deleted = Math.floor(turns / 2) + RING_KEYS / 2;
+    if (random.chance(RING_READ_SHARE))
+      return { f: 'get', key: keyOf(deleted - random.below(RING_KEYS / 2)) };
+    return turns++ % 2 === 0
+      ? { f: 'put', key: keyOf(deleted + RING_KEYS / 2), value: `d${unique().toString(36)}` }
+      : { f: 'delete', key: keyOf(deleted) };
+  };
+}
+
+/** Adds keys to `source` that keep their evidence. They are named like those of its slots from number `slot` on, which it must not have. */
 export function keepEvidence(
   source: OperationSource,
   name: SingleKeyWorkloadName,
@@ -69,9 +90,11 @@ export function keepEvidence(
   const [prefix, read, writer] = name === 'kv' ? ['k', 'get', appender()] : ['r', 'read', onceWriter()];
   const used: string[] = [];
   const fresh = (): string => used[used.push(`${prefix}${slot}.${used.length}`) - 1] as string;
+  const ring = name === 'kv' ? deleter(`${prefix}${slot + 1}`) : undefined;
   return {
     next(context) {
       const { random } = context;
+      if (ring !== undefined && random.chance(RING_SHARE)) return ring(context);
       if (!random.chance(SHARE)) return source.next(context);
       if (used.length === 0 || !random.chance(READ_SHARE)) return writer.next(fresh, used, context);
       const among = random.chance(0.5) ? Math.min(RECENT_KEYS, used.length) : used.length;

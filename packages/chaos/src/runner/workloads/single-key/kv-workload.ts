@@ -32,9 +32,10 @@ export class KvWorkload implements StoreGenerator {
     keys = 8,
     operationsPerKey = 200,
     indeterminatePerKey,
+    repeatChance,
   }: StoreGeneratorOptions) {
     this.#randoms = new ProcessRandoms(seed);
-    this.#pool = new KeyPool({ prefix, keys, operationsPerKey, indeterminatePerKey });
+    this.#pool = new KeyPool({ prefix, keys, operationsPerKey, indeterminatePerKey, repeatChance });
   }
 
   next(process: number): Invocation {
@@ -62,6 +63,10 @@ export class KvWorkload implements StoreGenerator {
     else if (f === 'cas' && completion.value === true)
       this.#see(process, key, (value as readonly [Value, Value])[1]);
     else if (f === 'cas' && completion.current !== undefined) this.#see(process, key, completion.current);
+  }
+
+  retire(key: string): void {
+    this.#pool.retire(key);
   }
 
   finalReads(): Invocation[] {

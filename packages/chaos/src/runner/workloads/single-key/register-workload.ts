@@ -59,6 +59,10 @@ export class RegisterWorkload implements StoreGenerator {
       this.#written.set(key, (value as readonly [number, number])[1]);
   }
 
+  retire(key: string): void {
+    this.#pool.retire(key);
+  }
+
   finalReads(): Invocation[] {
     return this.#pool.all().map((key) => ({ f: 'read', key, value: null }));
   }

@@ -10,7 +10,7 @@ export interface StoreGeneratorOptions {
   readonly operationsPerKey?: number;
   /** A key is retired after this many indeterminate writes. Default: no limit. */
   readonly indeterminatePerKey?: number;
-  /** Of `register`: the chance that an operation gets the key of the one before. Default 0. */
+  /** The chance that an operation gets the key of the one before. Default 0. */
   readonly repeatChance?: number;
   /** Of `register`: the chance that a compare-and-set expects the value that was written last. Default 0. */
   readonly matchChance?: number;
@@ -22,6 +22,8 @@ export interface StoreGenerator {
   next(process: number): Invocation;
   /** Lets the workload learn from a completion. */
   observe(process: number, invocation: Invocation, completion: Completion): void;
+  /** @internal The key gets no further operation. */
+  retire?(key: string): void;
   /** A read of every key that was ever touched. */
   finalReads(): Invocation[];
 }

@@ -6,8 +6,10 @@ import { isWait, type OperationSource } from '../../generators/generator.ts';
 import type { Json } from '../../history/operation.ts';
 import type { Completion, Invocation } from '../../history/recorder.ts';
 import { keepEvidence } from './keep-evidence.ts';
+import { keepStalledKeys } from './keep-stalled-keys.ts';
 import { makeStoreGenerator } from './make-store-generator.ts';
 import { KEY_OPTIONS, parseOptions, type KeyOptions } from '../options.ts';
+import { probeFailovers } from './probe-failovers.ts';
 import { reserveReaders } from './reserve-readers.ts';
 import type { StoreGeneratorOptions } from './store-generator.ts';
 import type { SingleKeyWorkloadName, Workload } from '../workload.ts';
@@ -18,8 +20,11 @@ import type { SingleKeyWorkloadName, Workload } from '../workload.ts';
  * excuse every lost write.
  */
 const INDETERMINATE_PER_KEY = 3;
-/** A register shows a lost update only if a compare-and-set races with a write, which is rare on keys drawn evenly. */
-const REPEAT_CHANCE = 0.85;
+/**
+ * Operations on keys that are drawn evenly seldom race, and a register shows a lost update only if a compare-and-set races with a
+ * write. `kv` repeats less, since concurrent appends multiply the states to search.
+ */
+const REPEAT_CHANCE = { kv: 0.5, register: 0.85 };
 /** That compare-and-set must also match, which one with a random expectation seldom does. */
 const MATCH_CHANCE = 0.8;
 
@@ -49,7 +54,7 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
         const settings = { seed, keys: keys ?? 8, ...options };
         const all = storeSource(name, settings);
         const source = keepEvidence(options.cas === false ? withoutCas(all, name) : all, name, settings.keys);
-        return reserveReaders(source, processes.length, read);
+        return probeFailovers(reserveReaders(source, processes.length, read), source, read);
       },
     },
     final: ({ keys }) => keys.map((key) => ({ f: read, key })),
@@ -60,11 +65,11 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
 export function storeSource(name: SingleKeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
   const generator = makeStoreGenerator(name, {
     indeterminatePerKey: INDETERMINATE_PER_KEY,
-    repeatChance: REPEAT_CHANCE,
+    repeatChance: REPEAT_CHANCE[name],
     matchChance: MATCH_CHANCE,
     ...options,
   });
-  return {
+  const source: OperationSource = {
     next({ process }) {
       const { value, ...rest } = generator.next(process);
       return value === null ? rest : { ...rest, value };
@@ -76,6 +81,7 @@ export function storeSource(name: SingleKeyWorkloadName, options: StoreGenerator
         { ...operation, value: operation.result } as Completion,
       ),
   };
+  return keepStalledKeys(source, (key) => generator.retire?.(key), name === 'kv' ? 'get' : 'read');
 }
 
 function withoutCas(source: OperationSource, name: SingleKeyWorkloadName): OperationSource {

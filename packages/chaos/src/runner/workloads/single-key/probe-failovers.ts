@@ -1,0 +1,54 @@
+import { isWait, type OperationSource } from '../../generators/generator.ts';
+
+/** A source that only reads gives no write, however often it is asked. */
+const MAX_DRAWS = 20;
+
+/**
+ * Asks at each failover what a faulty one would answer wrongly. The new leader reads the key that its predecessor wrote last, and
+ * then writes. Every other node, the old leader among them, then reads that key. All this may be wrong for only a few
+ * milliseconds, in which random operations seldom meet on one key. `others` gives all other operations, and `writes` the write.
+ */
+export function probeFailovers(
+  others: OperationSource,
+  writes: OperationSource,
+  read: string,
+): OperationSource {
+  const nodes = new Map<number, string>();
+  const writing = new Set<number>();
+  /** By node: the key that its next operation reads. */
+  const unread = new Map<string, string>();
+  let leader: string | undefined;
+  let lastWritten: string | undefined;
+  let awaitsWrite = false;
+  const choose: OperationSource['next'] = (context) => {
+    const node = nodes.get(context.process) ?? '';
+    if (context.faults?.leader !== leader) {
+      leader = context.faults?.leader;
+      awaitsWrite = true;
+      if (leader !== undefined && lastWritten !== undefined) unread.set(leader, lastWritten);
+    }
+    const key = unread.get(node);
+    if (unread.delete(node) && key !== undefined) return { f: read, key };
+    for (let draw = 0; awaitsWrite && node === leader && draw < MAX_DRAWS; draw++) {
+      const next = writes.next(context);
+      if (next === null || isWait(next) || next.f !== read) return next;
+    }
+    return others.next(context);
+  };
+  return {
+    next(context) {
+      const next = choose(context);
+      if (next !== null && !isWait(next) && next.f !== read) writing.add(context.process);
+      return next;
+    },
+    observe(operation) {
+      const { process, node, type, key, result } = operation;
+      if (node !== undefined) nodes.set(process, node);
+      if (writing.delete(process) && type === 'ok' && result !== false) {
+        if (awaitsWrite) for (const other of nodes.values()) if (other !== leader) unread.set(other, key);
+        [lastWritten, awaitsWrite] = [key, false];
+      }
+      others.observe?.(operation);
+    },
+  };
+}
