@@ -20,13 +20,22 @@ export function startLock({ dataDir, bug }: Config): Handlers {
   const now = (): number => (bug === 'expiry-on-wall-clock' ? Date.now() : elapsedMs);
 
   function apply({ f, key, value }: Operation<string>): void {
-    if (f === 'acquire') locks.set(key, { owner: value, expiresAt: now() + EXPIRY_MS });
+    if (f === 'acquire' && bug === 'expiry-stored-separately')
+      locks.set(key, { owner: value, expiresAt: Infinity });
+    else if (f === 'acquire' || f === 'set-expiry')
+      locks.set(key, { owner: value, expiresAt: now() + EXPIRY_MS });
     else locks.delete(key);
   }
 
   function store(operation: Operation<string>): void {
     journal.append([operation]);
     apply(operation);
+  }
+
+  function grant(operation: Operation<string>): void {
+    store(operation);
+    if (bug === 'expiry-stored-separately') store({ ...operation, f: 'set-expiry' });
+    if (bug === 'expiry-timer-not-cancelled') setTimeout(store, EXPIRY_MS, { ...operation, f: 'release' });
   }
 
   async function grantLater(operation: Operation<string>): Promise<Answer> {
@@ -52,7 +61,8 @@ export function startLock({ dataDir, bug }: Config): Handlers {
         ? lock === undefined || (lock.expiresAt < now() && bug !== 'expired-lease-kept')
         : lock?.owner === operation.value || bug === 'release-ignores-owner';
       if (isAllowed && acquires && bug === 'acquire-not-atomic') return grantLater(operation);
-      if (isAllowed) store(operation);
+      if (isAllowed && acquires) grant(operation);
+      else if (isAllowed) store(operation);
       return acquires ? ok(isAllowed) : ok();
     },
   };

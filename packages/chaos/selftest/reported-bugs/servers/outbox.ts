@@ -6,6 +6,7 @@ import { ok, type Answer, type Config, type Handlers, type Operation } from './p
 import { Peer } from './rpc.ts';
 
 const COMPACTION_MESSAGES = 50;
+const OUTBOX_CAPACITY = 50;
 
 interface Message {
   sender: number;
@@ -108,11 +109,13 @@ function startSender({ index, addresses, dataDir, bug }: Config): Handlers {
   }
 
   journal.recovered.forEach(apply);
+  if (bug === 'sequence-not-restored' && pending.length === 0) sequence = 0;
   void relay();
 
   return {
     async invoke(operation: Operation<number>): Promise<Answer> {
       if (operation.f === 'dequeue') return await broker.forward('invoke', operation);
+      if (bug === 'full-outbox-acknowledges' && pending.length >= OUTBOX_CAPACITY) return ok();
       const message = { sender: index, sequence: sequence + 1, key: operation.key, value: operation.value };
       journal.append([message]);
       apply(message);

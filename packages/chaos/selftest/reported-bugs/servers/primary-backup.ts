@@ -8,6 +8,7 @@ import { Peer } from './rpc.ts';
 const GROUP_COMMIT_MS = 10;
 const FULL_COPY_LAG = 200;
 const BATCH_QUEUE_MS = 50;
+const CHECKPOINT_MS = 10_000;
 
 type Item = Operation<number>;
 
@@ -15,6 +16,13 @@ interface Batch {
   items: Item[];
   isFullCopy: boolean;
   end: number;
+}
+
+interface SessionPull {
+  backup: number;
+  offset: number;
+  /** Whether the backup has had no answer since it started. */
+  isFirst: boolean;
 }
 
 const read = (items: readonly Item[], key: string): Answer =>
@@ -29,16 +37,53 @@ function startPrimary({ dataDir, bug }: Config, journal: Journal<Item>): Handler
     journal.replace(items);
   }
   const changed = new Condition();
+  const sent = new Map<number, number>();
   let durable = items.length;
+  let isAnnounced = bug !== 'backlog-waits-for-write';
   let replicated = 0;
   let timer: NodeJS.Timeout | undefined;
-  const available = (): number => (bug === 'replicated-before-durable' ? items.length : durable);
+  const available = (): number => {
+    if (!isAnnounced) return 0;
+    return bug === 'replicated-before-durable' ? items.length : durable;
+  };
 
   function flush(): void {
     timer = undefined;
     journal.append(items.slice(durable));
     durable = items.length;
+    isAnnounced = true;
     changed.notify();
+  }
+
+  /** The offset also confirms that the backup has stored everything before it. */
+  async function pull(offset: number): Promise<Batch> {
+    if (offset > replicated) confirmations?.append([offset]);
+    replicated = Math.max(replicated, offset);
+    changed.notify();
+    await changed.until(() => available() > offset, 300);
+    const end = Math.max(offset, available());
+    if (end - offset < FULL_COPY_LAG) return { items: items.slice(offset, end), isFullCopy: false, end };
+    if (bug === 'backlog-gap-ignored')
+      return { items: items.slice(end - FULL_COPY_LAG, end), isFullCopy: false, end };
+    // A full copy is expensive, so it should include the open group commit.
+    await changed.until(() => durable === items.length, 300);
+    return {
+      items: items.slice(0, available()),
+      isFullCopy: true,
+      end: bug === 'full-copy-offset-stale' ? end : available(),
+    };
+  }
+
+  /** Sends a backup no further records until it has confirmed all that were sent to it. */
+  async function pullInSession({ backup, offset, isFirst }: SessionPull): Promise<Batch> {
+    if (!isFirst && offset < (sent.get(backup) ?? 0)) {
+      // The empty batch is the heartbeat that an idle stream also gets.
+      await sleep(300);
+      return { items: [], isFullCopy: false, end: offset };
+    }
+    const batch = await pull(offset);
+    sent.set(backup, batch.end);
+    return batch;
   }
 
   return {
@@ -54,32 +99,17 @@ function startPrimary({ dataDir, bug }: Config, journal: Journal<Item>): Handler
       durable = items.length;
       return fail('rolled back');
     },
-    /** The offset also confirms that the backup has stored everything before it. */
-    async pull(offset: number): Promise<Batch> {
-      if (offset > replicated) confirmations?.append([offset]);
-      replicated = Math.max(replicated, offset);
-      changed.notify();
-      await changed.until(() => available() > offset, 300);
-      const end = Math.max(offset, available());
-      if (end - offset < FULL_COPY_LAG) return { items: items.slice(offset, end), isFullCopy: false, end };
-      if (bug === 'backlog-gap-ignored')
-        return { items: items.slice(end - FULL_COPY_LAG, end), isFullCopy: false, end };
-      // A full copy is expensive, so it should include the open group commit.
-      await changed.until(() => durable === items.length, 300);
-      return {
-        items: items.slice(0, available()),
-        isFullCopy: true,
-        end: bug === 'full-copy-offset-stale' ? end : available(),
-      };
-    },
+    pull,
+    pullInSession,
   };
 }
 
-function startBackup({ addresses, dataDir, bug }: Config, journal: Journal<Item>): Handlers {
+function startBackup({ index, addresses, dataDir, bug }: Config, journal: Journal<Item>): Handlers {
   const primary = new Peer(addresses[0]!, 1800);
   const offsets = bug === 'offset-advanced-early' ? new Journal<number>(dataDir, 'offsets') : undefined;
   const queuesBatches = bug === 'resume-ignores-queued-batch';
   let items = journal.recovered;
+  let offset = offsets?.recovered.at(-1) ?? items.length;
 
   function store(batch: Batch): void {
     if (batch.items.length > 0) offsets?.append([batch.end]);
@@ -94,11 +124,29 @@ function startBackup({ addresses, dataDir, bug }: Config, journal: Journal<Item>
     if (items.length !== batch.end) throw new Error('the replication offsets differ');
   }
 
+  /** Saves the offset periodically and at a graceful shutdown, and returns the one saved last. */
+  function startCheckpoints(): number {
+    const checkpoints = new Journal<number>(dataDir, 'checkpoints');
+    const save = (): void => checkpoints.append([offset]);
+    setInterval(save, CHECKPOINT_MS);
+    process.once('SIGTERM', () => {
+      save();
+      process.kill(process.pid, 'SIGTERM');
+    });
+    return checkpoints.recovered.at(-1) ?? 0;
+  }
+
+  function pull(isFirst: boolean): Promise<Batch | undefined> {
+    if (bug !== 'lost-batch-never-resent') return primary.call<Batch>('pull', offset);
+    const request: SessionPull = { backup: index, offset, isFirst };
+    return primary.call<Batch>('pullInSession', request);
+  }
+
   async function follow(): Promise<void> {
-    let offset = offsets?.recovered.at(-1) ?? items.length;
+    let isFirst = true;
     let wasStreaming = false;
     for (;;) {
-      const batch = await primary.call<Batch>('pull', offset);
+      const batch = await pull(isFirst);
       if (batch === undefined) {
         if (wasStreaming && bug === 'replication-not-resumed') return;
         if (wasStreaming && queuesBatches) offset = items.length;
@@ -107,12 +155,14 @@ function startBackup({ addresses, dataDir, bug }: Config, journal: Journal<Item>
         continue;
       }
       wasStreaming = true;
+      isFirst = false;
       offset = batch.end;
       if (queuesBatches) setTimeout(store, BATCH_QUEUE_MS, batch);
       else store(batch);
     }
   }
 
+  if (bug === 'checkpoint-behind-data') offset = startCheckpoints();
   void follow();
   return {
     invoke: (item: Item) => (item.f === 'read' ? read(items, item.key) : primary.forward('invoke', item)),

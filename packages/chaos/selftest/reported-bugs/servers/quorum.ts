@@ -35,8 +35,12 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
   const peers = addresses.filter((_, other) => other !== index).map((address) => new Peer(address));
   const size = addresses.length;
   const usesClock = bug === 'versions-by-wall-clock';
+  const prunes = bug === 'promise-pruned';
   const get = (key: string): Register =>
     registers.get(key) ?? { key, promised: 0, version: { order: 0, value: null } };
+  // Once a promise is pruned, only the version shows which ballots have been used.
+  const highestBallot = ({ promised, version }: Register): number =>
+    prunes ? Math.max(promised, version.order) : promised;
   const newer = (a: Version, b: Version): Version => (b.order >= a.order ? b : a);
   const allGranted = (replies: Reply[]): boolean => replies.every(({ granted }) => granted);
   const anyGranted = (replies: Reply[]): boolean => replies.some(({ granted }) => granted);
@@ -50,11 +54,28 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
 
   function vote({ key, ballot, version }: Request): Reply {
     const old = get(key);
-    if (ballot < old.promised) return { ...old, granted: false };
+    if (ballot < (version ? old.promised : highestBallot(old))) return { ...old, granted: false };
     const register = { key, promised: ballot, version: newer(old.version, version ?? old.version) };
     journal.append([register]);
     registers.set(key, register);
     return { ...register, granted: true };
+  }
+
+  /** Removes the promise of a round that is complete. */
+  function prune({ key, ballot }: Request): void {
+    const old = get(key);
+    if (old.promised !== ballot || old.version.order !== ballot) return;
+    const register = { ...old, promised: 0 };
+    journal.append([register]);
+    registers.set(key, register);
+  }
+
+  function complete(request: Request, answer: Answer): Answer {
+    if (prunes) {
+      prune(request);
+      for (const peer of peers) void peer.call('prune', request);
+    }
+    return answer;
   }
 
   /** `late` collects the grants that arrive after the result, and supplies one from an earlier call. */
@@ -92,9 +113,9 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
     let mayBeApplied = false;
     for (let attempt = 0; attempt < 6 && performance.now() < deadline; attempt++) {
       if (attempt > 0) await sleep(Math.random() * 10 * 2 ** attempt);
-      const ballot = (Math.floor(Math.max(seen, get(key).promised) / size) + 1) * size + index;
+      const ballot = (Math.floor(Math.max(seen, highestBallot(get(key))) / size) + 1) * size + index;
       const promises = await ask({ key, ballot }, late);
-      seen = Math.max(...promises.map(({ promised }) => promised));
+      seen = Math.max(...promises.map(highestBallot));
       if (!succeeded(promises)) continue;
       const versions = promises.map(({ version }) => version);
       const current = bug === 'replies-not-compared' ? versions[0]! : versions.reduce(newer);
@@ -105,13 +126,15 @@ export function startQuorum({ index, addresses, dataDir, bug }: Config): Handler
       const version: Version = { order: ballot, value: writes ? next : current.value };
       if (usesClock) version.order = writes ? Date.now() : current.order;
       const accepts = await ask({ key, ballot, version });
-      if (isAccepted(accepts, writes)) return answer;
+      if (isAccepted(accepts, writes)) return complete({ key, ballot }, answer);
       // Another round may adopt the value, so a retry could apply it twice.
       mayBeApplied ||= writes && anyGranted(accepts);
       if (mayBeApplied && bug !== 'uncertain-write-retried') break;
     }
-    return mayBeApplied ? info('accepted by a minority') : fail('no quorum');
+    return mayBeApplied && bug !== 'uncertain-write-reported-failed'
+      ? info('accepted by a minority')
+      : fail('no quorum');
   }
 
-  return { vote, invoke };
+  return { vote, prune, invoke };
 }

@@ -19,6 +19,7 @@ export class RaftLog {
   private entries: Entry[] = [];
   private readonly snapshotFile: Journal<Snapshot>;
   private readonly file: Journal<Entry>;
+  private readonly starts: Journal<number> | undefined;
   private readonly bug: string | undefined;
 
   constructor({ dataDir, bug }: Config) {
@@ -32,6 +33,9 @@ export class RaftLog {
     for (const entry of this.file.recovered) this.put(entry);
     if (bug === 'log-behind-snapshot-fatal' && this.lastIndex < this.snapshot.index)
       throw new Error('the log ends before the snapshot');
+    this.starts = bug === 'log-start-ahead-of-snapshot' ? new Journal(dataDir, 'starts') : undefined;
+    if ((this.starts?.recovered.at(-1) ?? 0) > this.snapshot.index)
+      throw new Error('the snapshot ends before the start of the log');
     // A crash may have come between the two steps of `compact`.
     this.dropCovered();
   }
@@ -70,7 +74,24 @@ export class RaftLog {
     this.dropCovered();
   }
 
+  /** Takes over a snapshot from the leader. */
+  install(snapshot: Snapshot): void {
+    this.starts?.append([snapshot.index]);
+    this.compact(snapshot);
+  }
+
+  /** Removes all entries after the snapshot. */
+  clear(): void {
+    this.entries = [];
+    this.file.replace([]);
+  }
+
   private put(entry: Entry): void {
+    const position = entry.index - (this.entries[0]?.index ?? 0);
+    if (this.bug === 'conflicting-tail-kept' && this.entries[position]) {
+      this.entries[position] = entry;
+      return;
+    }
     while ((this.entries.at(-1)?.index ?? -1) >= entry.index) this.entries.pop();
     this.entries.push(entry);
   }

@@ -12,37 +12,18 @@ import {
   type Operation,
   type Status,
 } from './protocol.ts';
-import { RaftLog, type Entry, type Snapshot } from './raft-log.ts';
+import { RaftLog, type Snapshot } from './raft-log.ts';
+import type { Append, Reply, Request } from './raft-messages.ts';
 import { Peer } from './rpc.ts';
 
 const HEARTBEAT_MS = 100;
 const ELECTION_MS = 600;
+const PROPOSAL_MS = 1800;
 const SNAPSHOT_ENTRIES = 200;
 const RETAINED_ENTRIES = 10;
 const PROPOSAL_QUEUE_MS = 5;
 const BATCH_ENTRIES = 10;
 
-/** The log position is the candidate's last, or the one before the leader's entries. */
-interface Request {
-  term: number;
-  from: number;
-  logIndex: number;
-  logTerm: number;
-}
-interface Append extends Request {
-  entries: Entry[];
-  commit: number;
-  snapshot?: Snapshot;
-  round?: number;
-}
-
-/** `index` is the last that matches, or after a rejection the one to try next. */
-interface Reply {
-  term: number;
-  success: boolean;
-  index: number;
-  round?: number;
-}
 interface Follower {
   peer: Peer;
   match: number;
@@ -258,14 +239,13 @@ class Raft {
     this.leader = from;
     this.leaderTerm = term;
     this.heardAt = performance.now();
-    if (snapshot && snapshot.index > this.applied) {
-      log.compact(snapshot);
-      const kept = this.bug === 'snapshot-merged-into-state' ? this.data : [];
-      this.data = new Map([...kept, ...snapshot.data]);
-      this.applied = snapshot.index;
-      this.abandon((index) => log.at(index) === undefined);
-    }
-    const matches = logIndex < log.snapshot.index || log.termAt(logIndex) === logTerm;
+    if (snapshot) this.install(snapshot);
+    const isCompacted = logIndex < log.snapshot.index;
+    const discardsLog = isCompacted && this.bug === 'compacted-position-conflicts';
+    if (discardsLog) log.clear();
+    const matches =
+      this.bug === 'previous-entry-not-checked' ||
+      (isCompacted ? !discardsLog : log.termAt(logIndex) === logTerm);
     let matched = logIndex + entries.length;
     if (matches) {
       const first = entries.find(
@@ -287,6 +267,18 @@ class Raft {
     };
     if (round !== undefined) reply.round = this.highestRoundSeen = Math.max(this.highestRoundSeen, round);
     return reply;
+  }
+
+  private install(snapshot: Snapshot): void {
+    if (snapshot.index <= this.applied) {
+      if (this.bug === 'older-snapshot-installed') this.data = new Map(snapshot.data);
+      return;
+    }
+    this.log.install(snapshot);
+    const kept = this.bug === 'snapshot-merged-into-state' ? this.data : [];
+    this.data = new Map([...kept, ...snapshot.data]);
+    this.applied = snapshot.index;
+    this.abandon((index) => this.log.at(index) === undefined);
   }
 
   /** An entry that leaves this log may still be committed elsewhere. */
@@ -325,7 +317,11 @@ class Raft {
     this.log.append([{ index, term: this.term, operation }]);
     this.proposals.set(index, proposal);
     this.changed.notify();
-    await this.changed.until(() => proposal.answer !== undefined, 1800);
+    if (this.bug === 'acknowledged-by-position' && operation.f !== 'cas')
+      return (await this.changed.until(() => this.applied >= index, PROPOSAL_MS))
+        ? ok()
+        : info('not committed in time');
+    await this.changed.until(() => proposal.answer !== undefined, PROPOSAL_MS);
     if (this.bug === 'proposal-error-ignored' && operation.f !== 'cas') return ok();
     return proposal.answer ?? info('not committed in time');
   }
