@@ -55,4 +55,20 @@ export const LOCK_BUGS: readonly ReportedBug[] = [
       'A lock is abandoned, as after a lost answer or release. Nobody can acquire it again, even after 30 s.',
     source: 'https://github.com/syncable-dev/memtrace-public/issues/20',
   },
+  {
+    id: 'expiry-timer-not-cancelled',
+    server: 'lock',
+    what: 'The expiry timer of a lock is not cancelled at its release, and later releases the lock of another owner.',
+    trigger:
+      'The server runs for 30 s after a grant. Another owner holds the same lock when the timer fires, and a third asks for it before that owner is done.',
+    source: 'https://github.com/cozy/cozy-data-system/pull/159',
+  },
+  {
+    id: 'expiry-stored-separately',
+    server: 'lock',
+    what: 'The owner of a lock and its expiry are stored in two writes: by the client in the report, and by the server here.',
+    trigger:
+      'The server is killed or loses power between the two writes, and no release from that owner reaches it afterwards. Nobody can acquire the lock again, even after 30 s.',
+    source: 'https://github.com/bbangert/beaker/pull/164',
+  },
 ];

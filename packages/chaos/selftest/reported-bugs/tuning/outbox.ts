@@ -69,4 +69,19 @@ export const OUTBOX_BUGS: readonly ReportedBug[] = [
     trigger: 'The broker restarts, and a message is enqueued for a queue that existed before.',
     source: 'https://github.com/wso2-attic/ballerina-message-broker/issues/364',
   },
+  {
+    id: 'sequence-not-restored',
+    server: 'outbox',
+    what: 'A restarted sender numbers its messages from 1 again. Here undelivered messages still restore the number.',
+    trigger:
+      'A sender restarts with a drained outbox. The broker confirms its next messages and drops them as duplicates.',
+    source: 'https://github.com/pathosDev/actor-ts/issues/726',
+  },
+  {
+    id: 'full-outbox-acknowledges',
+    server: 'outbox',
+    what: 'A message that does not fit into the full outbox is discarded and still acknowledged.',
+    trigger: 'The broker is down, paused or cut off while one sender takes more than 50 messages.',
+    source: 'https://github.com/loopyard/loopyard/issues/78',
+  },
 ];

@@ -73,4 +73,28 @@ export const PRIMARY_BACKUP_BUGS: readonly ReportedBug[] = [
       'A backup returns more than 200 records behind. It stores the batch, fails its offset assertion, and serves a log with a gap after a restart.',
     source: 'https://github.com/arangodb/arangodb/pull/4488',
   },
+  {
+    id: 'backlog-waits-for-write',
+    server: 'primary-backup',
+    what: 'After a restart the primary sends none of its stored records until it gets a new one.',
+    trigger:
+      'The primary restarts while a backup lacks acknowledged records, and no write follows. That backup stays stale.',
+    source: 'https://github.com/reductstore/reductstore/issues/427',
+  },
+  {
+    id: 'checkpoint-behind-data',
+    server: 'primary-backup',
+    what: 'A backup saves its offset only every 10 s, and resumes from it without removing the records stored since.',
+    trigger:
+      'A backup is killed after it has stored records since its checkpoint, and returns while that checkpoint is fewer than 200 records behind. It stores them again and fails its offset assertion.',
+    source: 'https://github.com/dbtrail/dbtrail/issues/759',
+  },
+  {
+    id: 'lost-batch-never-resent',
+    server: 'primary-backup',
+    what: 'The primary waits for the confirmation of a lost batch for ever, while heartbeats keep the stream alive.',
+    trigger:
+      'A partition or pause makes a backup give up on a request that the primary answers with records. That backup stays stale until it or the primary restarts, and with both backups affected no write succeeds.',
+    source: 'https://github.com/OpenAtomFoundation/pikiwidb/pull/926',
+  },
 ];

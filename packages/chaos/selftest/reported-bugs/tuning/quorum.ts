@@ -71,4 +71,20 @@ export const QUORUM_BUGS: readonly ReportedBug[] = [
       'A coordinator hears from neither peer for 300 ms, and its own replica forms the quorum. It serves stale reads and acknowledges writes that the others lack.',
     source: 'https://github.com/alphaonedev/ai-memory-mcp/issues/341',
   },
+  {
+    id: 'uncertain-write-reported-failed',
+    server: 'quorum',
+    what: 'A write that a minority has accepted is reported as a definite failure.',
+    trigger:
+      'A write or cas is accepted by its coordinator only, because of a competing ballot or a partition. A later round includes that node and adopts the value, and a read returns it.',
+    source: 'https://github.com/scylladb/scylladb/issues/7258',
+  },
+  {
+    id: 'promise-pruned',
+    server: 'quorum',
+    what: 'The promise of a completed round is removed, so that an older ballot can be accepted afterwards.',
+    trigger:
+      'A coordinator is delayed between its two phases while another completes a round on the same key. Its write or cas is then acknowledged, although the result of the other round stays.',
+    source: 'https://github.com/scylladb/scylladb/issues/6154',
+  },
 ];

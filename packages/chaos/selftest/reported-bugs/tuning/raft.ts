@@ -205,4 +205,52 @@ export const RAFT_BUGS: readonly ReportedBug[] = [
       'A follower votes while the leader is paused or delayed, and an append of that leader arrives before the first of the winner. The old leader acknowledges a write that the winner lacks.',
     source: 'https://github.com/tarantool/tarantool/issues/7253',
   },
+  {
+    id: 'conflicting-tail-kept',
+    server: 'raft',
+    what: 'A follower replaces conflicting entries in place and keeps the entries after them.',
+    trigger:
+      'A leader is cut off with many uncommitted entries, returns before its successor compacts, and confirms new writes that the third node misses. The successor is lost while the old entries still end that log, so the third node gets the vote and the writes are lost.',
+    source: 'https://github.com/mofa-org/mofa/issues/1150',
+  },
+  {
+    id: 'compacted-position-conflicts',
+    server: 'raft',
+    what: 'A follower takes a previous entry that it has compacted for a conflict, and deletes its log.',
+    trigger:
+      'A follower compacts while it handles an append, and the reply is lost. If the snapshot of the leader is still older, the follower rejects every append and its reads fail for as long as that leader stays. A delayed append also deletes entries that it has confirmed.',
+    source: 'https://github.com/databendlabs/openraft/issues/511',
+  },
+  {
+    id: 'older-snapshot-installed',
+    server: 'raft',
+    what: 'A snapshot that is older than the applied index replaces the state, and the applied index stays.',
+    trigger:
+      'The leader compacts while a follower is slow, and sends it the snapshot together with later committed entries. The reply is lost and the same snapshot is sent again, or a delayed copy arrives late. The follower then serves values from before those entries.',
+    source: 'https://github.com/databendlabs/openraft/pull/543',
+  },
+  {
+    id: 'previous-entry-not-checked',
+    server: 'raft',
+    what: 'A follower accepts an append without checking that it has the previous entry.',
+    trigger:
+      'The leader changes while a follower lacks entries or has conflicting ones. That follower skips the missing writes or applies its own, and serves those keys.',
+    source: 'https://github.com/ktoso/akka-raft/issues/32',
+  },
+  {
+    id: 'acknowledged-by-position',
+    server: 'raft',
+    what: 'A pending write is acknowledged when the commit index passes its position, whichever entry is there.',
+    trigger:
+      'A leader that is cut off or paused takes a put, append or delete, and within 1.8 s learns that its successor has committed another entry at that index. The write is acknowledged and lost.',
+    source: 'https://github.com/kurrent-io/KurrentDB/issues/3472',
+  },
+  {
+    id: 'log-start-ahead-of-snapshot',
+    server: 'raft',
+    what: 'A follower moves the stored start of its log to a received snapshot before it has stored that snapshot.',
+    trigger:
+      'A lagging follower is killed or loses power between the two writes, and fails its range assertion at every start.',
+    source: 'https://github.com/cubefs/cubefs/issues/2230',
+  },
 ];
