@@ -34,6 +34,23 @@ describe('a second after it got a lock between two faults, the first process', (
 });
 
 it.each([
+  ['ok', 'held_0'],
+  ['info', 'held_1'],
+])('after a release that ends as %s, a process holds %s', (type, key) => {
+  const generator = new LockGenerator(
+    new KeyPool({ prefix: 'l', keys: 1, operationsPerKey: 9 }),
+    [0, 1, 2],
+    Infinity,
+  );
+  const faults = { begun: 0, ended: 0, kills: 0, isInjecting: false };
+  const context = { process: 0, random: new ProcessRandoms(1).of(0), unique: () => 1, timeMs: 0, faults };
+  const first = generator.next({ ...context, previous: undefined });
+  const previous = { ...first, f: 'release', type } as CompletedOperation;
+  generator.observe(previous);
+  expect(generator.next({ ...context, previous })).toMatchObject({ f: 'acquire', key });
+});
+
+it.each([
   ['take kill heal ask', Infinity, 'valid'],
   ['kill heal take pause heal ask', Infinity, 'unknown'],
   ['kill take heal ask', Infinity, 'unknown'],

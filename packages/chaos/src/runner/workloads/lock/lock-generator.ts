@@ -41,6 +41,8 @@ export class LockGenerator implements OperationSource {
   readonly #askedMs = new Map<number, number>();
   /** The processes whose pending `acquire` is for a lock to hold. */
   readonly #keepers = new Set<number>();
+  /** By process: the lock that it holds again and again, until its holder is in doubt. */
+  readonly #ownLocks = new Map<number, string>();
   readonly #late: LateReleases | undefined;
   #ownKeys = 0;
 
@@ -70,13 +72,18 @@ export class LockGenerator implements OperationSource {
   observe(operation: CompletedOperation): void {
     const { f, key, type } = operation;
     this.#late?.observe(operation);
-    if (type === 'info' || (type === 'fail' && f === 'release')) this.#pool.retire(key);
+    if (type === 'info' || (type === 'fail' && f === 'release')) this.#retire(key);
     if (f !== 'acquire' || type !== 'ok') return;
     for (const hold of this.#holds.values()) if (hold.key === key) hold.answers++;
   }
 
+  #retire(key: string): void {
+    this.#pool.retire(key);
+    for (const [process, own] of this.#ownLocks) if (own === key) this.#ownLocks.delete(process);
+  }
+
   #chooseKey(context: GeneratorContext): string {
-    const { process, random, faults } = context;
+    const { process, previous, random, faults } = context;
     const { length } = this.#processes;
     const third = length === 1 ? 2 : Math.floor((3 * this.#processes.indexOf(process)) / Math.max(3, length));
     const isInFault = faults !== undefined && faults.begun > faults.ended;
@@ -85,7 +92,12 @@ export class LockGenerator implements OperationSource {
     this.#keepers.delete(process);
     if (keeps) {
       this.#keepers.add(process);
-      return `held_${this.#ownKeys++}`;
+      // What an earlier holder has left behind, such as its timer, can end only a hold of the same lock.
+      const own = this.#ownLocks.get(process);
+      if (previous?.f === 'release' && previous.key === own) return own;
+      const fresh = `held_${this.#ownKeys++}`;
+      this.#ownLocks.set(process, fresh);
+      return fresh;
     }
     const free = this.#late?.free(context) ?? [];
     if (free.length > 0 && random.chance(TAKEOVER_CHANCE)) {
