@@ -19,8 +19,9 @@ const system = (syncWait) => ({
   command: ({ host, index, nodes, dataDir }) => [
     ...['mariadbd', ...server(dataDir), `--bind-address=${host}`, '--socket=', '--skip-name-resolve'],
     ...['--skip-grant-tables', '--binlog-format=ROW', '--wsrep-on', `--wsrep-node-address=${host}`],
-    ...['--wsrep-provider=/usr/lib/galera/libgalera_smm.so', '--wsrep-provider-options=gcache.size=16M'],
-    `--wsrep-sync-wait=${syncWait}`,
+    ...['--wsrep-provider=/usr/lib/galera/libgalera_smm.so', `--wsrep-sync-wait=${syncWait}`],
+    // After a total outage the nodes do not know their positions, and would by themselves start from one that may lag.
+    '--wsrep-provider-options=gcache.size=16M;pc.recovery=false',
     `--wsrep-cluster-address=gcomm://${nodes.map((node) => node.host)}`,
     ...(index === 0 && !existsSync(`${dataDir}/grastate.dat`) ? ['--wsrep-new-cluster'] : []),
   ],
