@@ -78,6 +78,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
           'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()',
         );
       const { electionTimeoutMs = 500, leadership = 'elected' } = environment.system;
+      const { keepsMajority, isOpenEnded = false } = run ?? {};
       const planner = {
         seed,
         nodes: targetsOf(environment),
@@ -88,10 +89,10 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         stretch:
           (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs,
         leadership,
+        isOpenEnded,
         named: [named, groups.flat()],
         callTimeoutMs: run?.callTimeoutMs,
       };
-      const { keepsMajority, isOpenEnded = false } = run ?? {};
       const needed =
         options.faults === undefined
           ? await withoutFallbacks(faults, environment, run?.callTimeoutMs)

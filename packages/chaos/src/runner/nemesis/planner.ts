@@ -29,6 +29,8 @@ export interface GoalOptions {
   readonly leadership: Leadership;
   /** Lists of kinds, each of which comes once before anything else is chosen. */
   readonly named: readonly (readonly Fault[])[];
+  /** Set if the run has no time limit. */
+  readonly isOpenEnded?: boolean;
 }
 
 type PlannerOptions = TimetableOptions & GoalOptions;
@@ -91,8 +93,9 @@ export function timeForGoals(
   return lackingTime(planner, faults, { ...options, durationMs }).neededMs;
 }
 
-function pitchOf({ stretch = 1, overlap = 1, named }: PlannerOptions): number {
-  return stretch * (overlap > 1 && named.flat().length === 0 ? PITCH_MS.usual : PITCH_MS.tightest);
+function pitchOf({ stretch = 1, overlap = 1, named, isOpenEnded = false }: PlannerOptions): number {
+  if (overlap > 1 && named.flat().length === 0) return stretch * PITCH_MS.usual;
+  return stretch * (isOpenEnded ? PITCH_MS.openEnded : PITCH_MS.tightest);
 }
 
 function costOf({ extraMs = 0 }: Draft, options: PlannerOptions): number {

@@ -147,10 +147,14 @@ class PlanPlayer {
   }
 
   async #end(fault: ScheduledFault): Promise<void> {
+    const { feedback } = this.#options;
     await this.#injector.end(fault.id);
     await this.#awaitServiceAround(fault);
-    if (this.#isAbandoned)
-      this.#options.feedback?.needsOperator(this.#injector.ended.at(-1)?.description ?? fault.id);
+    this.#quietUntilMs = this.#options.elapsedMs() + QUIET_MS;
+    if (this.#isAbandoned) feedback?.needsOperator(this.#injector.ended.at(-1)?.description ?? fault.id);
+    // A later restart or election would repair a node that is stuck, and so hide it.
+    else if (this.#serves && this.#injector.active.length === 0)
+      this.#isAbandoned = (await feedback?.awaitRecovery()) === false;
   }
 
   async #play(plan: readonly ScheduledFault[]): Promise<void> {
@@ -187,7 +191,6 @@ class PlanPlayer {
         if (!this.#injector.active.includes(fault)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
       } else {
         await this.#end(fault);
-        this.#quietUntilMs = elapsedMs() + QUIET_MS;
       }
     }
   }

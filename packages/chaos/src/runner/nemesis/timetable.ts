@@ -40,8 +40,8 @@ export interface Draft {
 /** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
 export const LEAD_MS = 1500;
 export const TAIL_MS = 2500;
-/** A fault and the gap after it. The only fault of a run needs no gap. */
-export const PITCH_MS = { usual: 5500, tightest: 4000, alone: 3000 } as const;
+/** A fault and the gap after it. The only fault of a run needs no gap, and a run without a time limit waits for each recovery. */
+export const PITCH_MS = { usual: 5500, tightest: 4500, openEnded: 4000, alone: 3000 } as const;
 const LEAST_GAP_MS = 1000;
 /** A slow fault counts as more than one, and gets more of the gaps. */
 const SLOW_WEIGHT = { slots: 1.5, gap: 4 };

@@ -64,7 +64,7 @@ class Cluster extends ScriptedEnvironment {
 interface Traits {
   readonly setUp?: (cluster: Cluster) => unknown;
   readonly stopAtFirstViolation?: boolean;
-  readonly refuses?: (cluster: Cluster) => boolean;
+  readonly refuses?: (cluster: Cluster, node: string) => boolean;
 }
 
 function run({ setUp, refuses, ...options }: Traits, fields: Partial<Experiment> = {}): Promise<RunOutcome> {
@@ -78,7 +78,9 @@ function run({ setUp, refuses, ...options }: Traits, fields: Partial<Experiment>
         return cluster;
       },
       client: clientOf((node, operation) =>
-        cluster.down.has(node) || refuses?.(cluster) ? { type: 'fail' } : cluster.store.apply(operation),
+        cluster.down.has(node) || refuses?.(cluster, node)
+          ? { type: 'fail' }
+          : cluster.store.apply(operation),
       ),
       nemesis: nemesis(),
       timeLimitSeconds: 30,
@@ -128,6 +130,18 @@ it('resumes each paused leader once it is replaced, and leaves none paused', asy
   );
   expect(results.reasons).toEqual([]);
   expect(paused).toEqual(new Set());
+});
+
+it('finds a node that is stuck after its isolation, although a restart would repair it', async () => {
+  let isStuck = false;
+  const refuses = ({ links, down }: Cluster, node: string): boolean => {
+    if (down.has('n3')) isStuck = false;
+    else if (links.filter(({ from }) => from === 'n3').length === 2) isStuck = true;
+    return isStuck && node === 'n3';
+  };
+  const { results } = await run({ refuses }, { ratePerSecond: 50 });
+  expect(results.verdict).toBe('invalid');
+  expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes like every other node/);
 });
 
 it('finds the leader of a system whose status takes a second', async () => {

@@ -26,6 +26,8 @@ import { warnOfUnprovedFaults } from './unproved-faults.ts';
 const POLL_MS = 100;
 /** A sequence acts on the first write of a leader, before many more follow. */
 const WRITE_POLL_MS = 5;
+/** Between faults, a node gets so many times the time for a recovery, since a run that ends early has tested less. */
+const RECOVERY_FACTOR = 2;
 
 interface DriverParts {
   readonly environment: Environment;
@@ -55,6 +57,7 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
+  #isStuck = false;
   #service: Promise<boolean> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
@@ -117,7 +120,7 @@ export class NemesisDriver {
       feedback: this.#feedback(end),
     });
     warnOfUnprovedFaults(tally.nemesisEvents);
-    if (!hasReason(this.#problems, 'needs_operator')) {
+    if (!this.#isStuck && !hasReason(this.#problems, 'needs_operator')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
       while (!end.aborted && this.#lacksOperations()) await pauseFor(POLL_MS, end);
     }
@@ -150,6 +153,7 @@ export class NemesisDriver {
       noteLeader,
       // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
       awaitService: () => (this.#service = this.#awaitService(end)),
+      awaitRecovery: () => this.#awaitRecovery(end),
       awaitWrite: async (timeoutMs) => {
         const since = recorder.now();
         const isAnswered = (): boolean => tally.availability.servedAt >= since;
@@ -191,6 +195,24 @@ export class NemesisDriver {
       await pauseFor(POLL_MS, signal);
     }
     return true;
+  }
+
+  /** A run with a time limit has no time for this. */
+  async #awaitRecovery(signal: AbortSignal): Promise<boolean> {
+    const { isOpenEnded = false, waive = [] } = this.#experiment;
+    if (!isOpenEnded || waive.includes('liveness')) return true;
+    const { environment, recorder, tally, recoveryMs, idleMs } = this.#parts;
+    const members = (nodes: string[]): string[] =>
+      nodes.filter((node) => environment.nodes.some(({ id }) => id === node));
+    const serves = (): boolean =>
+      !tally.liveness.isFailing(
+        members(tally.writers()),
+        members(tally.silentReaders()),
+        recorder.now() - idleMs * 1e6,
+      );
+    const timeoutMs = RECOVERY_FACTOR * recoveryMs;
+    this.#isStuck = (await poll(serves, { timeoutMs, intervalMs: POLL_MS, signal })) !== true;
+    return !this.#isStuck;
   }
 
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */

@@ -69,12 +69,16 @@ export class Liveness {
   /** Whether a longer quiet phase could add nothing. `writers` and `readers`: the nodes that must take writes, and serve reads. */
   isRecovered(writers: readonly string[], readers: readonly string[]): boolean {
     if (this.#all.takenAt < 0) return true;
-    const streaks = [
-      ...this.#byFunction.values(),
-      ...writers.flatMap((node) => this.#byNode.get(node) ?? []),
-      ...readers.flatMap((node) => this.#readsByNode.get(node) ?? []),
-    ];
+    const streaks = [...this.#byFunction.values(), ...this.#streaksOf(writers, readers)];
     return this.#all.takenAt >= this.healedAt && ![this.#all, ...streaks].some((one) => this.#isStuck(one));
+  }
+
+  /** Whether the system, or one of these nodes, has served nothing since the last fault, and has failed an operation since `time`. */
+  isFailing(writers: readonly string[], readers: readonly string[], time: number): boolean {
+    return [this.#all, ...this.#streaksOf(writers, readers)].some(
+      ({ takenAt, failures, last }) =>
+        takenAt >= 0 && takenAt < this.healedAt && failures > 0 && (last?.time ?? 0) >= time,
+    );
   }
 
   /** The parameters are those of {@link isRecovered}. The run must have waited for the recovery. */
@@ -106,6 +110,13 @@ export class Liveness {
     return reason === undefined
       ? { verdict: 'valid', violations }
       : { verdict: 'unknown', violations, reason };
+  }
+
+  #streaksOf(writers: readonly string[], readers: readonly string[]): Streak[] {
+    return [
+      ...writers.flatMap((node) => this.#byNode.get(node) ?? []),
+      ...readers.flatMap((node) => this.#readsByNode.get(node) ?? []),
+    ];
   }
 
   #doubt(stuck: readonly (readonly [string, Streak | undefined])[]): string | undefined {
