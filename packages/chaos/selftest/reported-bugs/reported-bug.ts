@@ -6,7 +6,7 @@ export type ServerName = (typeof SERVERS)[number];
 export interface ReportedBug {
   /** The switch that turns it on. */
   readonly id: string;
-  readonly server: ServerName;
+  readonly server: string;
   readonly what: string;
   /** A schedule under which clients can observe it, derived from the code and not from a run. */
   readonly trigger: string;
