@@ -8,21 +8,53 @@ import { build } from 'esbuild';
 
 import { defineTest } from '../../src/runner/index.ts';
 import { defaultStore } from '../../src/runner/run/run-folder.ts';
-import { HELD_OUT_BUGS } from './held-out-bugs.ts';
-import { SERVERS, type ServerName } from './reported-bug.ts';
+import type { TestDefinition } from '../../src/runner/test-file/test-definition.ts';
+import { HELD_OUT_BUGS } from './held-out/bugs.ts';
+import * as heldOut from './held-out/test-of.ts';
+import { SERVERS, type ReportedBug } from './reported-bug.ts';
 import { testOf } from './test-of.ts';
 import { TUNING_BUGS } from './tuning-bugs.ts';
 
 interface Subject {
-  readonly server: ServerName;
-  /** Missing for the correct server. */
-  readonly id?: string;
+  readonly name: string;
+  readonly isCorrect: boolean;
+  readonly test: TestDefinition;
 }
 
+const store = join(defaultStore(process.cwd()), 'reported-bugs');
+
+/** The bugs of the servers in `folder`, and each of those servers without a bug. */
+async function subjectsIn(
+  folder: '' | 'held-out/',
+  servers: readonly string[],
+  bugs: readonly ReportedBug[],
+  define: (program: string, server: string, bug: string | undefined) => TestDefinition,
+): Promise<{ broken: Subject[]; correct: Subject[] }> {
+  const prefix = folder.replace('/', '-');
+  const program = join(store, `${prefix}servers-${process.pid}.cjs`);
+  await build({
+    entryPoints: [fileURLToPath(new URL(`${folder}servers/main.ts`, import.meta.url))],
+    outfile: program,
+    bundle: true,
+    platform: 'node',
+  });
+  const subjectOf = (server: string, id?: string): Subject => ({
+    name: `${prefix}${id ?? server}`,
+    isCorrect: id === undefined,
+    test: define(program, server, id),
+  });
+  return {
+    broken: bugs.map(({ server, id }) => subjectOf(server, id)),
+    correct: servers.map((server) => subjectOf(server)),
+  };
+}
+
+const tuning = await subjectsIn('', SERVERS, TUNING_BUGS, testOf);
+const unseen = await subjectsIn('held-out/', heldOut.SERVERS, HELD_OUT_BUGS, heldOut.testOf);
 const SETS: Readonly<Record<string, readonly Subject[]>> = {
-  tuning: TUNING_BUGS,
-  'held-out': HELD_OUT_BUGS,
-  correct: SERVERS.map((server) => ({ server })),
+  tuning: tuning.broken,
+  'held-out': unseen.broken,
+  correct: [...tuning.correct, ...unseen.correct],
 };
 
 function subjectsNamed(name: string): readonly Subject[] {
@@ -30,7 +62,7 @@ function subjectsNamed(name: string): readonly Subject[] {
     SETS[name] ??
     Object.values(SETS)
       .flat()
-      .filter(({ server, id = server }) => id === name);
+      .filter((subject) => subject.name === name);
   if (found.length === 0)
     throw new Error(`expected ${Object.keys(SETS).join(', ')}, a bug or a server, found ${name}`);
   return found;
@@ -48,23 +80,14 @@ const seeds = Array.from({ length: Number(values.seeds) }, (_, at) => Number(val
 const trials = (positionals.length === 0 ? Object.keys(SETS) : positionals).flatMap((set) =>
   seeds.flatMap((seed) => subjectsNamed(set).map((subject) => ({ ...subject, set, seed }))),
 );
-const store = join(defaultStore(process.cwd()), 'reported-bugs');
-const program = join(store, `servers-${process.pid}.cjs`);
-await build({
-  entryPoints: [fileURLToPath(new URL('servers/main.ts', import.meta.url))],
-  outfile: program,
-  bundle: true,
-  platform: 'node',
-});
 
 const counts = new Map<string, number>();
 
 async function work(): Promise<void> {
   for (let trial = trials.shift(); trial !== undefined; trial = trials.shift()) {
-    const { set, server, id, seed } = trial;
-    const name = id ?? server;
+    const { set, name, isCorrect, test, seed } = trial;
     const begin = performance.now();
-    const { verdict, reasons } = await defineTest({ ...testOf(program, server, id), name, seed })
+    const { verdict, reasons } = await defineTest({ ...test, name, seed })
       .run({ store, stopAtFirstViolation: true })
       .then(
         ({ results }) => results,
@@ -73,7 +96,7 @@ async function work(): Promise<void> {
     const seconds = Math.round((performance.now() - begin) / 1000);
     process.stdout.write(`${name}, seed ${seed}: ${verdict} after ${seconds} s. ${reasons[0] ?? ''}\n`);
     counts.set(`${set}, ${verdict}`, (counts.get(`${set}, ${verdict}`) ?? 0) + 1);
-    if (id === undefined && verdict === 'invalid') process.exitCode = 1;
+    if (isCorrect && verdict === 'invalid') process.exitCode = 1;
   }
 }
 

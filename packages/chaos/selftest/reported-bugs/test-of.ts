@@ -1,14 +1,18 @@
 import type { SystemNode } from '../../src/runner/environment/define-system.ts';
 import { workloads } from '../../src/runner/index.ts';
 import type { TestDefinition } from '../../src/runner/test-file/test-definition.ts';
-import type { ServerName } from './reported-bug.ts';
 import { LEASE_MS, type Address, type Answer, type Config, type Status } from './servers/protocol.ts';
 import { Peer } from './servers/rpc.ts';
 
 /** Longer than the runner's timeouts, so that those decide. */
 const TIMEOUT_MS = 10_000;
 
-const WORKLOADS = { raft: 'kv', quorum: 'register', 'primary-backup': 'log', outbox: 'queue' } as const;
+const WORKLOADS: Readonly<Record<string, TestDefinition['workload']>> = {
+  raft: 'kv',
+  quorum: 'register',
+  'primary-backup': 'log',
+  outbox: 'queue',
+};
 
 async function status(node: Address, signal: AbortSignal): Promise<Status> {
   const peer = new Peer(node, TIMEOUT_MS);
@@ -25,10 +29,10 @@ async function status(node: Address, signal: AbortSignal): Promise<Status> {
 }
 
 /** `program` is servers/main.ts as a bundle. Without `bug`, the server is correct. */
-export function testOf(program: string, server: ServerName, bug: string | undefined): TestDefinition {
+export function testOf(program: string, server: string, bug: string | undefined): TestDefinition {
   return {
     nodes: server === 'lock' ? 1 : 3,
-    workload: server === 'lock' ? workloads.lock({ leaseMs: LEASE_MS }) : WORKLOADS[server],
+    workload: WORKLOADS[server] ?? workloads.lock({ leaseMs: LEASE_MS }),
     system: {
       name: server,
       runtime: 'node',
