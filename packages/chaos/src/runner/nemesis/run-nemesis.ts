@@ -153,7 +153,7 @@ class PlanPlayer {
     this.#quietUntilMs = this.#options.elapsedMs() + QUIET_MS;
     if (this.#isAbandoned) feedback?.needsOperator(this.#injector.ended.at(-1)?.description ?? fault.id);
     // A later restart or election would repair a node that is stuck, and so hide it.
-    else if (this.#serves && this.#injector.active.length === 0)
+    else if (this.#injector.active.length === 0)
       this.#isAbandoned = (await feedback?.awaitRecovery()) === false;
   }
 

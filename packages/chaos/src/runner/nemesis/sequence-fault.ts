@@ -66,7 +66,14 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       if (leader === undefined)
         throw new ChaosError('fault_unsupported', `it needs a role with at least ${minNodes} nodes`);
       const nodes = groupOf(leader);
-      return { ...plan, nodes, description, steps: new SequenceSteps(context, nodes, leader), isDue: false };
+      const takesTurns = (environment.system.leadership ?? 'elected') !== 'elected' && nodes.length > 1;
+      return {
+        ...plan,
+        nodes,
+        description: takesTurns ? `${description} (each node in turn is treated as the leader)` : description,
+        steps: new SequenceSteps(context, nodes, leader),
+        isDue: false,
+      };
     },
     start: async (state, context) => {
       context.begins();

@@ -144,6 +144,15 @@ it('finds a node that is stuck after its isolation, although a restart would rep
   expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes like every other node/);
 });
 
+it('injects no further fault into a cluster that has not recovered from a named outage', async () => {
+  const { results } = await run(
+    { refuses: ({ outages }) => outages > 0 },
+    { nemesis: nemesis({ faults: ['kill-all'] }), timeLimitSeconds: 60 },
+  );
+  expect(results.verdict).toBe('invalid');
+  expect(results.faults.installed).toBe(1);
+});
+
 it('finds the leader of a system whose status takes a second', async () => {
   const setUp = (cluster: Cluster): void => {
     const { system } = cluster;

@@ -84,7 +84,7 @@ export function remarkOnDurability(
     return [];
   if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
   return [
-    `No read showed the violation before a fault that a system without durable storage need not survive: ${displayText(outage.description)}. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
+    `The violation was proved only after faults that a system without durable storage need not survive: ${displayText(outage.description)}, and any like it that followed. Its cause may still be an earlier fault. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
   ];
 }
 
