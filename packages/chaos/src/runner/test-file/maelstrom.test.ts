@@ -158,10 +158,8 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
   ])('finds its files again after a kill, with the bug "%s"', async (bug, verdict) => {
     const kill = withFault('broadcast', { kind: 'kill', target: { prefer: 'anybody', draw: 0 } });
     const workload = { ...workloadOf('broadcast'), initial: { f: 'broadcast', value: -1 } };
-    expect((await run('broadcast', bug, { ...kill, workload })).results).toMatchObject({
-      verdict,
-      crashes: [],
-    });
+    const { results } = await run('broadcast', bug, { ...kill, workload });
+    expect(results, results.reasons.join()).toMatchObject({ verdict, crashes: [] });
   });
 });
 
