@@ -43,12 +43,7 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
     powerLoss,
     { ...kill, on: 'all nodes' },
     // A plan needs a first fault that leaves the guessed primary in place.
-    ...(isEarly
-      ? each
-          .slice(1)
-          .slice(-1)
-          .map((on) => ({ ...kill, on }))
-      : []),
+    ...(isEarly && nodes.length > 1 ? each.slice(-1).map((on) => ({ ...kill, on })) : []),
     { effect: 'pauses', what: 'pause', on: leader },
     { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
     { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },

@@ -330,10 +330,11 @@ export class WorkloadRunner {
   }
 
   async #standBy(process: number, signal: AbortSignal): Promise<void> {
+    if (this.#standby === undefined || signal.aborted) return;
     const node = this.#clients.nodeOf(process);
-    if (node === undefined || signal.aborted) return;
+    if (node === undefined) return;
     const { length } = this.#processes.filter((other) => this.#clients.nodeOf(other) === node);
-    await this.#standby?.hold(node, length, signal);
+    await this.#standby.hold(node, length, signal);
   }
 
   /** Repeats an operation until it succeeds: on every node, and for at least `patienceMs`. */
