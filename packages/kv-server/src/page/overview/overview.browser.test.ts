@@ -51,12 +51,15 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await see('Members', /Transferring leadership to n\d: done/);
     // It took a few milliseconds, and can be followed all the same.
     await live.show('Overview');
-    await control('replay slowly').first().click();
-    await live.page
-      .getByLabel('Messages at this moment')
-      .getByText(/asks n\d for its vote in term \d/)
-      .first()
-      .waitFor();
+    const hasText = /starts an election in term \d.*transfers leadership to/;
+    await live.page.getByRole('log', { name: 'Events' }).filter({ hasText }).waitFor();
+    // A message is shown for half a second, which a locator's polls can miss. This function runs at every frame.
+    await Promise.all([
+      live.page.waitForFunction(() =>
+        /asks n\d for its vote in term \d/.test(document.querySelector('.sent')?.textContent ?? ''),
+      ),
+      control('replay slowly').first().click(),
+    ]);
     await live.page.keyboard.press('Home');
     await live.show('Members');
     await see('Members', 'while you view the past');
