@@ -29,18 +29,20 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
 /** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
 const NOTABLE_OUTAGE_NS = 5e9;
 
-function classOf(fault: FaultRecord): string {
+function classAmong(nodes: number | undefined, fault: FaultRecord): string {
   const [effect, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
-  return reachesMajority(fault) && effect !== 'interrupts-recovery' ? `${name} of a majority` : name;
+  const isOfMajority = nodes !== 1 && reachesMajority(fault) && effect !== 'interrupts-recovery';
+  return isOfMajority ? `${name} of a majority` : name;
 }
 
 /** In the order in which the classes first came. `locations`: of the violations of data. */
 export function describeSurvival(
-  { availability }: HistoryTally,
+  { run, availability }: HistoryTally,
   windows: Windows,
   isSafe: boolean,
   locations: readonly Location[],
 ): Survival[] {
+  const classOf = (fault: FaultRecord): string => classAmong(run?.nodes.length, fault);
   const installed = windows.filter(({ status }) => status === 'installed');
   // A loss that only a much later read reveals may be due to any fault in between.
   const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));

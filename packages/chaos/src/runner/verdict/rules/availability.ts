@@ -34,8 +34,8 @@ export class Availability {
   /** The first operation that did not succeed. */
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
   readonly #active = new Map<string, Service>();
-  /** By process: the faults during which its operation began. */
-  readonly #pending = new Map<number, readonly Service[]>();
+  /** By process: the faults that its operation has met. */
+  readonly #pending = new Map<number, Service[]>();
 
   startFault({ id, nodes }: FaultRecord, time: number): void {
     const service = {
@@ -50,6 +50,8 @@ export class Availability {
     };
     this.byFault.set(id, service);
     this.#active.set(id, service);
+    // A pause may hold up every client in an operation that began before it.
+    for (const met of this.#pending.values()) met.push(service);
     if (this.#active.size > 1) for (const each of this.#active.values()) each.isOverlapped = true;
   }
 
@@ -74,6 +76,7 @@ export class Availability {
       service.operations++;
       if (isOk) service.ok++;
     }
+    this.#pending.delete(process);
     if (!isWrite) return;
     this.triedAt = Math.max(this.triedAt, time);
     if (isOk) this.servedAt = Math.max(this.servedAt, time);
