@@ -33,8 +33,8 @@ export interface RunFeedback {
   awaitService(): Promise<boolean>;
   /** Resolves as soon as a write is answered, and at the latest after `timeoutMs`. */
   awaitWrite(timeoutMs: number): Promise<void>;
-  /** Waits until all nodes serve again. False if one does not, and the run is to end so that the rule `liveness` judges it. */
-  awaitRecovery(): Promise<boolean>;
+  /** Waits until all nodes serve again after the fault with this description. False if one does not, which ends the faults. */
+  awaitRecovery(description: string): Promise<boolean>;
   /** This node has just been seen to lead. The run's own polls would take longer to notice. */
   noteLeader(node: string): void;
   /** The names of the goals for which the run is to go on. A run with a time limit has none. */

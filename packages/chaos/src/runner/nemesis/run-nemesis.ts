@@ -151,10 +151,11 @@ class PlanPlayer {
     await this.#injector.end(fault.id);
     await this.#awaitServiceAround(fault);
     this.#quietUntilMs = this.#options.elapsedMs() + QUIET_MS;
-    if (this.#isAbandoned) feedback?.needsOperator(this.#injector.ended.at(-1)?.description ?? fault.id);
+    const description = this.#injector.ended.at(-1)?.description ?? fault.id;
+    if (this.#isAbandoned) feedback?.needsOperator(description);
     // A later restart or election would repair a node that is stuck, and so hide it.
     else if (this.#injector.active.length === 0)
-      this.#isAbandoned = (await feedback?.awaitRecovery()) === false;
+      this.#isAbandoned = (await feedback?.awaitRecovery(description)) === false;
   }
 
   async #play(plan: readonly ScheduledFault[]): Promise<void> {

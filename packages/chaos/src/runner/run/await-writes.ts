@@ -13,10 +13,13 @@ export async function awaitWrites(
   withinMs: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const isRecovered = (): boolean => tally.liveness.isRecovered(tally.writers(), tally.silentReaders());
-  if (isRecovered()) return;
+  if (tally.isRecovered()) return;
   const clients = { haveEnded: false };
   void Promise.allSettled([work]).then(() => (clients.haveEnded = true));
-  await poll(() => clients.haveEnded || isRecovered(), { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
-  if (!clients.haveEnded && isRecovered()) await pauseFor(AFTER_RECOVERY_MS, signal);
+  await poll(() => clients.haveEnded || tally.isRecovered(), {
+    timeoutMs: withinMs,
+    intervalMs: POLL_MS,
+    signal,
+  });
+  if (!clients.haveEnded && tally.isRecovered()) await pauseFor(AFTER_RECOVERY_MS, signal);
 }

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 
 import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { Client } from '../clients/connection.ts';
 import type { Link } from '../environment/environment.ts';
 import { defineFault } from '../nemesis/define-fault.ts';
 import type { ScheduledFault } from '../nemesis/fault-plan.ts';
@@ -104,6 +105,29 @@ it('meets its goals, and says what the system survived', async () => {
   ]);
 });
 
+it('speaks of no majority on one node, and counts the operations that a pause held up', async () => {
+  let cluster: Cluster;
+  const setUp = (made: Cluster): void => {
+    cluster = made;
+    cluster.nodes = [addressOf('n1')];
+    cluster.leader = 'n1';
+  };
+  const client: Client = () => ({
+    invoke: async (operation, signal) => {
+      await pauseFor(200, signal);
+      if (cluster.paused.size === 0) return cluster.store.apply(operation);
+      await pauseFor(20_000, signal);
+      return { type: 'info' };
+    },
+  });
+  const faults = nemesis({ faults: ['pause', 'kill-all'] });
+  const fields = { nodes: ['n1'], client, nemesis: faults, concurrency: 2, ratePerSecond: 1000 };
+  const { survival = [] } = (await run({ setUp }, { ...fields, operationTimeoutMs: 30_000 })).results;
+  expect(survival.map(({ name }) => name).sort()).toEqual(['kills', 'pauses']);
+  const pauses = survival.find(({ name }) => name === 'pauses');
+  expect(pauses?.ok).toBeLessThan(pauses?.operations ?? 0);
+});
+
 it('cuts a new leader off in two steps, and lets a deposed one return to a restarted node', async () => {
   const { results } = await run(
     {},
@@ -142,6 +166,19 @@ it('finds a node that is stuck after its isolation, although a restart would rep
   const { results } = await run({ refuses }, { ratePerSecond: 50 });
   expect(results.verdict).toBe('invalid');
   expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes like every other node/);
+});
+
+it('is inconclusive if a node that recovers late has ended the faults', async () => {
+  let stuckUntil: number | undefined;
+  const refuses = ({ links }: Cluster, node: string): boolean => {
+    if (links.filter(({ from }) => from === 'n3').length === 2) stuckUntil = performance.now() + 70_000;
+    return node === 'n3' && performance.now() < (stuckUntil ?? 0);
+  };
+  const { results } = await run({ refuses }, { ratePerSecond: 50 });
+  expect(results.verdict).toBe('unknown');
+  expect(results.reasons[0]).toMatch(
+    /^the faults ended early, because n3 took no write in the 1 min after "/,
+  );
 });
 
 it('injects no further fault into a cluster that has not recovered from a named outage', async () => {

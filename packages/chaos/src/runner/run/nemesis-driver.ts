@@ -57,7 +57,6 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
-  #isStuck = false;
   #service: Promise<boolean> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
@@ -120,7 +119,7 @@ export class NemesisDriver {
       feedback: this.#feedback(end),
     });
     warnOfUnprovedFaults(tally.nemesisEvents);
-    if (!this.#isStuck && !hasReason(this.#problems, 'needs_operator')) {
+    if (!hasReason(this.#problems, 'not_recovered') && !hasReason(this.#problems, 'needs_operator')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
       while (!end.aborted && this.#lacksOperations()) await pauseFor(POLL_MS, end);
     }
@@ -153,7 +152,7 @@ export class NemesisDriver {
       noteLeader,
       // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
       awaitService: () => (this.#service = this.#awaitService(end)),
-      awaitRecovery: () => this.#awaitRecovery(end),
+      awaitRecovery: (description) => this.#awaitRecovery(description, end),
       awaitWrite: async (timeoutMs) => {
         const since = recorder.now();
         const isAnswered = (): boolean => tally.availability.servedAt >= since;
@@ -198,21 +197,25 @@ export class NemesisDriver {
   }
 
   /** A run with a time limit has no time for this. */
-  async #awaitRecovery(signal: AbortSignal): Promise<boolean> {
+  async #awaitRecovery(description: string, signal: AbortSignal): Promise<boolean> {
     const { isOpenEnded = false, waive = [] } = this.#experiment;
     if (!isOpenEnded || waive.includes('liveness')) return true;
     const { environment, recorder, tally, recoveryMs, idleMs } = this.#parts;
     const members = (nodes: string[]): string[] =>
       nodes.filter((node) => environment.nodes.some(({ id }) => id === node));
-    const serves = (): boolean =>
-      !tally.liveness.isFailing(
+    const findFailing = (): string | undefined =>
+      tally.liveness.findFailing(
         members(tally.writers()),
         members(tally.silentReaders()),
         recorder.now() - idleMs * 1e6,
       );
     const timeoutMs = RECOVERY_FACTOR * recoveryMs;
-    this.#isStuck = (await poll(serves, { timeoutMs, intervalMs: POLL_MS, signal })) !== true;
-    return !this.#isStuck;
+    await poll(() => findFailing() === undefined, { timeoutMs, intervalMs: POLL_MS, signal });
+    const failing = findFailing();
+    if (failing === undefined || signal.aborted) return true;
+    const message = `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`;
+    this.#problems.push({ code: 'not_recovered', message });
+    return false;
   }
 
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */

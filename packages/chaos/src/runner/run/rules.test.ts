@@ -2,7 +2,9 @@ import { readFile } from 'node:fs/promises';
 
 import { describe, expect, it } from 'vitest';
 
+import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { Client } from '../clients/connection.ts';
 import { gen } from '../generators/gen.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
@@ -140,6 +142,21 @@ describe('the rule liveness', () => {
   it('waits for a recovery that takes longer than the quiet phase', async () => {
     const { results } = await run((_, sinceFault) => sinceFault < 600, { startTimeoutMs: 60_000 });
     expect(results.verdict).toBe('valid');
+  });
+
+  it('waits for a node whose only writes since the fault are still under way', async () => {
+    const store = new MemoryStore('set');
+    let hangsUntil = 0;
+    const client: Client = ({ id }) => ({
+      invoke: async (operation) => {
+        if (id !== 'n2' || operation.f !== 'add' || performance.now() >= hangsUntil)
+          return store.apply(operation);
+        await pauseFor(hangsUntil - performance.now(), new AbortController().signal);
+        return { type: 'info' };
+      },
+    });
+    const nemesis = faultAfter(400, () => (hangsUntil = performance.now() + 1000));
+    expect((await runInMemory({ workload: set(), client, nemesis })).results.reasons).toEqual([]);
   });
 
   it('accepts that a failover changes the node that takes writes', async () => {

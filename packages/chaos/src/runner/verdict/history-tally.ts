@@ -109,6 +109,14 @@ export class HistoryTally {
     return this.service.alike('read').filter((node) => readers.includes(node) && !answered.includes(node));
   }
 
+  /** Whether a longer quiet phase could add nothing to the rule `liveness`. */
+  isRecovered(): boolean {
+    const pending = [...this.#open.values()].filter(
+      (one) => one.request === undefined && isWrite(one, this.run?.reads ?? DEFAULT_READS),
+    );
+    return this.liveness.isRecovered(this.writers(), this.silentReaders(), pending);
+  }
+
   #observeNemesis(event: NemesisEvent): void {
     this.nemesisEvents.push(event);
     const { id, status } = event.value as FaultRecord;

@@ -66,22 +66,35 @@ export class Liveness {
     return [...this.#byNode].filter(([, { takenAt }]) => takenAt >= time).map(([node]) => node);
   }
 
-  /** Whether a longer quiet phase could add nothing. `writers` and `readers`: the nodes that must take writes, and serve reads. */
-  isRecovered(writers: readonly string[], readers: readonly string[]): boolean {
+  /**
+   * Whether a longer quiet phase could add nothing. `writers` and `readers`: the nodes that must take writes, and serve reads.
+   * `pending`: the writes under way, each of which may yet fail and so put its node in doubt.
+   */
+  isRecovered(
+    writers: readonly string[],
+    readers: readonly string[],
+    pending: readonly OperationEvent[],
+  ): boolean {
     if (this.#all.takenAt < 0) return true;
-    const streaks = [...this.#byFunction.values(), ...this.#streaksOf(writers, readers)];
-    return this.#all.takenAt >= this.healedAt && ![this.#all, ...streaks].some((one) => this.#isStuck(one));
-  }
-
-  /** Whether the system, or one of these nodes, has served nothing since the last fault, and has failed an operation since `time`. */
-  isFailing(writers: readonly string[], readers: readonly string[], time: number): boolean {
-    return [this.#all, ...this.#streaksOf(writers, readers)].some(
-      ({ takenAt, failures, last }) =>
-        takenAt >= 0 && takenAt < this.healedAt && failures > 0 && (last?.time ?? 0) >= time,
+    const streaks = [...this.#byFunction.values(), ...this.#subjects(writers, readers).values()];
+    const awaited = writers.filter((writer) => pending.some(({ node }) => node === writer));
+    const unproved = [...this.#subjects(awaited, []).values()].some((one) => this.#lacksQuietSuccess(one));
+    return (
+      this.#all.takenAt >= this.healedAt &&
+      !streaks.some((one) => this.#isStuck(one)) &&
+      !(pending.length > 0 && unproved)
     );
   }
 
-  /** The parameters are those of {@link isRecovered}. The run must have waited for the recovery. */
+  /** What has not succeeded since the last fault, and has failed since `time`, such as `n2 took no write`. */
+  findFailing(writers: readonly string[], readers: readonly string[], time: number): string | undefined {
+    return [...this.#subjects(writers, readers)].find(
+      ([, { takenAt, failures, last }]) =>
+        takenAt >= 0 && takenAt < this.healedAt && failures > 0 && (last?.time ?? 0) >= time,
+    )?.[0];
+  }
+
+  /** `writers` and `readers` are those of {@link isRecovered}. The run must have waited for the recovery. */
   result(writers: readonly string[], readers: readonly string[]): CheckerResult {
     const all = this.#all;
     // A workload that never wrote has no such promise to test, or is inconclusive already.
@@ -112,11 +125,13 @@ export class Liveness {
       : { verdict: 'unknown', violations, reason };
   }
 
-  #streaksOf(writers: readonly string[], readers: readonly string[]): Streak[] {
-    return [
-      ...writers.flatMap((node) => this.#byNode.get(node) ?? []),
-      ...readers.flatMap((node) => this.#readsByNode.get(node) ?? []),
-    ];
+  /** The streaks of the system and of these nodes, by the words for their failure. */
+  #subjects(writers: readonly string[], readers: readonly string[]): Map<string, Streak> {
+    return new Map([
+      ['the system took no write', this.#all],
+      ...writers.map((node) => [`${node} took no write`, streakOf(this.#byNode, node)] as const),
+      ...readers.map((node) => [`${node} served no read`, streakOf(this.#readsByNode, node)] as const),
+    ]);
   }
 
   #doubt(stuck: readonly (readonly [string, Streak | undefined])[]): string | undefined {
@@ -130,8 +145,12 @@ export class Liveness {
     return `no ${f} succeeded ${this.#describe(streak)}; if that is to be expected, waive liveness`;
   }
 
-  #isStuck({ takenAt, failures }: Streak): boolean {
-    return takenAt >= 0 && takenAt < (this.quietAt ?? Infinity) && failures > 0;
+  #lacksQuietSuccess({ takenAt }: Streak): boolean {
+    return takenAt >= 0 && takenAt < (this.quietAt ?? Infinity);
+  }
+
+  #isStuck(streak: Streak): boolean {
+    return this.#lacksQuietSuccess(streak) && streak.failures > 0;
   }
 
   /** A quiet phase may be too short for another write. A last one that failed before it does not undo a recovery that was seen. */
