@@ -23,6 +23,14 @@ export interface PlanContext {
   target(leaderShare?: number): Target;
 }
 
+/** How a fault steers the clients of its run. */
+export interface ClientControl {
+  /** This node has just been seen to lead. The run's own polls would take longer to notice. */
+  noteLeader(node: string): void;
+  /** No operation begins while `step` runs. */
+  holdDuring(step: () => Promise<void>): Promise<void>;
+}
+
 export interface FaultContext {
   /** Unique among the faults of a run. */
   readonly id: string;
@@ -35,8 +43,8 @@ export interface FaultContext {
   latestLeader?(): string | undefined;
   /** @internal Resolves as soon as the system answers a write, and at the latest after `timeoutMs`. Missing outside a run. */
   readonly awaitWrite?: ((timeoutMs: number) => Promise<void>) | undefined;
-  /** @internal Tells the clients of a new leader. */
-  noteLeader?(node: string): void;
+  /** @internal Missing outside a run. */
+  readonly clients?: ClientControl | undefined;
   /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
   begins(): void;
   /** Whether another fault has been in force together with this one so far. */

@@ -204,7 +204,7 @@ export class Injector {
       choose: (target) => chooseNode(environment, target, busy(), latestLeader()),
       latestLeader,
       awaitWrite: feedback && ((timeoutMs) => feedback.awaitWrite(timeoutMs)),
-      noteLeader: (node) => feedback?.noteLeader(node),
+      clients: feedback?.clients,
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

@@ -29,14 +29,13 @@ export interface NemesisContext {
 export interface RunFeedback {
   /** How many nodes may fail while the system still takes writes; 0 unless the test says so. */
   readonly tolerates: number;
+  readonly clients: ClientControl;
   /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
   awaitService(): Promise<boolean>;
   /** Resolves as soon as a write is answered, and at the latest after `timeoutMs`. */
   awaitWrite(timeoutMs: number): Promise<void>;
   /** Waits until all nodes serve again after the fault with this description. False if one does not, which ends the faults. */
   awaitRecovery(description: string): Promise<boolean>;
-  /** This node has just been seen to lead. The run's own polls would take longer to notice. */
-  noteLeader(node: string): void;
   /** The names of the goals for which the run is to go on. A run with a time limit has none. */
   unmetGoals(): readonly string[];
   /** Whether the run is to go on because too few operations have succeeded. */

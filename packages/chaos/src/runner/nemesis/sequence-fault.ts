@@ -66,12 +66,13 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       if (leader === undefined)
         throw new ChaosError('fault_unsupported', `it needs a role with at least ${minNodes} nodes`);
       const nodes = groupOf(leader);
-      const takesTurns = (environment.system.leadership ?? 'elected') !== 'elected' && nodes.length > 1;
+      const steps = new SequenceSteps(context, nodes, leader);
+      const takesTurns = !steps.elects && nodes.length > 1;
       return {
         ...plan,
         nodes,
         description: takesTurns ? `${description} (each node in turn is treated as the leader)` : description,
-        steps: new SequenceSteps(context, nodes, leader),
+        steps,
         isDue: false,
       };
     },

@@ -52,6 +52,10 @@ export class SequenceSteps {
     return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
   }
 
+  get elects(): boolean {
+    return (this.#context.environment.system.leadership ?? 'elected') === 'elected';
+  }
+
   get canIsolateMinority(): boolean {
     return this.nodes.length >= 3 && lacking(this.#context.environment, 'partition') === undefined;
   }
@@ -64,7 +68,7 @@ export class SequenceSteps {
   }
 
   endRound(): void {
-    if ((this.#context.environment.system.leadership ?? 'elected') === 'elected') return;
+    if (this.elects) return;
     this.leader = this.nodes[(this.nodes.indexOf(this.leader) + 1) % this.nodes.length] as string;
   }
 
@@ -93,12 +97,14 @@ export class SequenceSteps {
 
   /**
    * For a third of an election timeout, the leader receives requests but cannot send, where such a cut is possible. It then has
-   * unreplicated entries from the clients of all nodes, and not only from its own. `absent` stay cut off.
+   * unreplicated entries from the clients of all nodes, and not only from its own. `absent` stay cut off. With `holdsClients`,
+   * it gets no request while the cut is being made, which takes long enough for dozens of writes.
    */
-  async withholdEntries(absent: readonly string[]): Promise<void> {
-    const { environment } = this.#context;
+  async withholdEntries(absent: readonly string[], holdsClients: boolean): Promise<void> {
+    const { environment, clients } = this.#context;
     if (lacking(environment, 'one-way-partition') !== undefined) return;
-    await this.mute(this.leader, absent);
+    const mute = (): Promise<void> => this.mute(this.leader, absent);
+    await (holdsClients && clients !== undefined ? clients.holdDuring(mute) : mute());
     await this.wait(environment.system.electionTimeoutMs / 3);
   }
 
@@ -194,9 +200,8 @@ export class SequenceSteps {
   /** Waits until a node leads that is not among `absent`. Where nothing is elected, the nodes get one election timeout. */
   async awaitLeader(absent: readonly string[] = []): Promise<void> {
     const { environment } = this.#context;
-    const { leadership = 'elected', electionTimeoutMs } = environment.system;
-    if (leadership !== 'elected') {
-      if (absent.length > 0) await this.wait(electionTimeoutMs);
+    if (!this.elects) {
+      if (absent.length > 0) await this.wait(environment.system.electionTimeoutMs);
       return;
     }
     const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
@@ -209,7 +214,7 @@ export class SequenceSteps {
       // A former leader that has just been reconnected may not know yet that it was replaced.
       if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
       [this.leader, this.#term] = [leader, term];
-      this.#context.noteLeader?.(leader);
+      this.#context.clients?.noteLeader(leader);
       return true;
     };
     if (!this.isStuck) this.isStuck = !(await this.#poll(PATIENCE.elections, isFound));

@@ -10,6 +10,7 @@ import { reachesMajority } from '../history/effects.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { ClientControl } from '../nemesis/fault.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { nameOfGoal } from '../nemesis/goals.ts';
 import { OVERTIME_MS, type Nemesis, type NemesisContext, type RunFeedback } from '../nemesis/nemesis.ts';
@@ -41,7 +42,7 @@ interface DriverParts {
   /** An operation has ended after this time, unless the generator gives none. */
   readonly idleMs: number;
   readonly minOperations: () => number;
-  readonly noteLeader: (node: string) => void;
+  readonly clients: ClientControl;
 }
 
 /** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
@@ -146,10 +147,10 @@ export class NemesisDriver {
 
   #feedback(end: AbortSignal): RunFeedback {
     const { tolerates = 0, isOpenEnded = false } = this.#experiment;
-    const { tally, recorder, recoveryMs, noteLeader } = this.#parts;
+    const { tally, recorder, recoveryMs, clients } = this.#parts;
     return {
       tolerates,
-      noteLeader,
+      clients,
       // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
       awaitService: () => (this.#service = this.#awaitService(end)),
       awaitRecovery: (description) => this.#awaitRecovery(description, end),

@@ -139,6 +139,14 @@ export class Run {
       leader: environment.system.leadership === 'none' ? undefined : () => this.monitor.leader,
       timeLimitSeconds,
     });
+    this.#clients = new WorkloadRunner({
+      groups,
+      connector: this.#network.attach(connectorOf(experiment, operationTimeoutMs, folder.path)),
+      recorder: this.recorder,
+      readyTimeoutMs: this.#startTimeoutMs,
+      seed,
+      system: this.#environment.system,
+    });
     this.faults = new NemesisDriver(experiment, {
       ...parts,
       environment,
@@ -148,15 +156,7 @@ export class Run {
       recoveryMs: this.#startTimeoutMs,
       idleMs: 5 * operationTimeoutMs,
       minOperations: () => this.minOperations,
-      noteLeader: (node) => this.#clients.noteLeader(node),
-    });
-    this.#clients = new WorkloadRunner({
-      groups,
-      connector: this.#network.attach(connectorOf(experiment, operationTimeoutMs, folder.path)),
-      recorder: this.recorder,
-      readyTimeoutMs: this.#startTimeoutMs,
-      seed,
-      system: this.#environment.system,
+      clients: this.#clients,
     });
     const stop = new AbortController();
     for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {

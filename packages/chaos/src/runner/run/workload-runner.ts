@@ -16,6 +16,8 @@ import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
 import { isReadOnlyTransaction } from '../history/writes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { unlessAborted } from '../../util/unless-aborted.ts';
+import type { ClientControl } from '../nemesis/fault.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import { completionOf } from '../workloads/ordered-keys/keys-generator.ts';
 import { RunningWorkload } from '../workloads/running-workload.ts';
@@ -82,7 +84,7 @@ const FINAL_MS = 120_000;
 const FAILOVER_TIMEOUTS = 2;
 
 /** Runs the workload through the phases of a run, with one client per process. */
-export class WorkloadRunner {
+export class WorkloadRunner implements ClientControl {
   readonly #options: WorkloadRunnerOptions;
   readonly #clients: ConnectionPool;
   readonly #groups: readonly RunningGroup[];
@@ -92,6 +94,7 @@ export class WorkloadRunner {
   readonly #readyTimeoutMs: number;
   readonly #standby: Standby | undefined;
   #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
+  #held: Promise<unknown> | undefined;
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
@@ -242,11 +245,16 @@ export class WorkloadRunner {
     this.#changeFaults({ isInjecting: true });
   }
 
-  /** Tells the clients of a leader, if possible before the history shows it. */
   noteLeader(leader: string): void {
     if (this.#standby === undefined || leader === this.#faults.leader) return;
     this.#changeFaults({ leader });
     this.#standby.release(leader);
+  }
+
+  async holdDuring(step: () => Promise<void>): Promise<void> {
+    const running = step();
+    this.#held = Promise.allSettled([running]);
+    await running.finally(() => (this.#held = undefined));
   }
 
   #changeFaults(change: Partial<GeneratorContext['faults']>): void {
@@ -320,6 +328,7 @@ export class WorkloadRunner {
         ? new Promise(setImmediate)
         : pauseFor(pauseMs, stopGenerating));
       if (this.#faults.begun > this.#faults.ended) await this.#standBy(process, stopGenerating);
+      if (this.#held !== undefined) await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
       if (stopGenerating.aborted) return;
       const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);

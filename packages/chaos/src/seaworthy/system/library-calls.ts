@@ -10,7 +10,7 @@ export interface LibraryCallsOptions {
   readonly client: Client;
   /** Creates a separate client for a lock, so that its holder can disappear without releasing it. */
   readonly create: () => Client;
-  readonly timeoutMs: number;
+  readonly lockTimeoutMs: number;
   /** Default: the computer's. */
   readonly clock: Pick<ClientClock, 'schedule'> | undefined;
 }
@@ -137,10 +137,10 @@ export class LibraryCalls {
     { name, ttlMs }: Extract<KeysRequest, { do: 'lock' }>,
     signal: AbortSignal,
   ): Promise<KeysAnswer> {
-    const { create, timeoutMs } = this.#options;
+    const { create, lockTimeoutMs } = this.#options;
     const client = create();
     try {
-      const lock = await client.lock(name, { ttlMs, timeoutMs, signal });
+      const lock = await client.lock(name, { ttlMs, timeoutMs: lockTimeoutMs, signal });
       this.#held = { lock, client };
       return { did: 'lock', key: lock.key, token: lock.token };
     } catch (error) {

@@ -47,6 +47,7 @@ type Form = (typeof FORMS)[number];
  */
 export class LibraryClient implements TestClient {
   readonly #settings: Settings;
+  readonly #lockTimeoutMs: number | undefined;
   #client: Client | undefined;
   #calls: LibraryCalls | undefined;
   #transactions = 0;
@@ -54,9 +55,11 @@ export class LibraryClient implements TestClient {
   /**
    * `settings` may replace the clock, the random source and the network. With `discover`, the client learns
    * of further nodes from the known ones, whose advertised addresses must be reachable by clients.
+   * `lockTimeoutMs`: by default, a lock is awaited for as long as one request.
    */
-  constructor(settings: Settings = {}) {
+  constructor(settings: Settings = {}, lockTimeoutMs?: number) {
     this.#settings = settings;
+    this.#lockTimeoutMs = lockTimeoutMs;
   }
 
   open({ nodes, timeoutMs }: ClientContext): Promise<void> {
@@ -69,7 +72,7 @@ export class LibraryClient implements TestClient {
         ...this.#settings,
       });
     this.#client = create();
-    this.#calls = new LibraryCalls({ client: this.#client, create, timeoutMs, clock: this.#settings.clock });
+    this.#calls = new LibraryCalls({ client: this.#client, create, lockTimeoutMs: this.#lockTimeoutMs ?? timeoutMs, clock: this.#settings.clock });
     return Promise.resolve();
   }
 

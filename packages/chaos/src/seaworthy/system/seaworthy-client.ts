@@ -19,7 +19,9 @@ export class SeaworthyClient implements TestClient {
   #client: LibraryClient | HttpClient | undefined;
 
   async open(context: ClientContext): Promise<void> {
-    this.#client = context.routing === 'follow' ? new LibraryClient({ discover: true }) : new HttpClient();
+    // A lock takes three requests in a row, for which the time of one is too short on a busy machine.
+    const lockTimeoutMs = 2.5 * context.timeoutMs;
+    this.#client = context.routing === 'follow' ? new LibraryClient({ discover: true }, lockTimeoutMs) : new HttpClient();
     await this.#client.open(context);
   }
 

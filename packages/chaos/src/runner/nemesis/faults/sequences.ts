@@ -11,23 +11,33 @@ import type { SequenceSteps } from '../sequence-steps.ts';
 const WORK_MS = 700;
 
 /**
- * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Most are cut off at
- * their first acknowledged write, when their predecessor's log may still be the longer one, and the others before it.
+ * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Of three leaders, the
+ * first works until all clients are free, and so is left with many such entries. The second is cut off at its first acknowledged
+ * write while the clients wait, so that its predecessor's log is still the longer one. The third is cut off with writes in flight,
+ * or before its first write.
  */
 export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
   description: 'each new leader cut off as it appears',
-  leastRounds: 4,
+  leastRounds: 5,
+  extraMs: 10_000,
   effects: ['cuts-links'],
   reach: 'minority',
   minNodes: 3,
   unsupported: (environment) => lacking(environment, 'partition'),
   async play(steps, rounds) {
     let absent: string[] = [];
+    let turn = 0;
     await steps.delayLinks();
     for (const { draw } of rounds) {
-      if (draw > 1 / 4) await steps.awaitWrite();
-      await steps.withholdEntries(absent);
+      const place = turn++ % 3;
+      if (place === 0 && absent.length > 0) {
+        await steps.isolate((absent = []));
+        await steps.wait(WORK_MS);
+        await steps.awaitLeader();
+      }
+      if (place < 2 || draw > 1 / 4) await steps.awaitWrite();
+      await steps.withholdEntries(absent, place === 1);
       absent = [...absent, steps.leader].slice(-steps.minority);
       await steps.isolate(absent);
       await steps.awaitLeader(absent);
