@@ -143,6 +143,23 @@ it('cuts a new leader off in two steps, and lets a deposed one return to a resta
   );
 });
 
+it('holds the clients while the second of three leaders is being cut off, and only then', async () => {
+  /** For each leader: how many operations arrived while it was being muted. */
+  const arrived: number[] = [];
+  const setUp = (cluster: Cluster): void => {
+    const cut = cluster.cut.bind(cluster);
+    cluster.cut = async (links) => {
+      const before = cluster.store.count;
+      await pauseFor(200, new AbortController().signal);
+      const isMute = links.filter(({ from }) => from === cluster.leader).length === 2;
+      if (isMute) arrived.push(cluster.store.count - before);
+      await cut(links);
+    };
+  };
+  await run({ setUp }, { nemesis: nemesis({ faults: ['sequence-leaders'] }), ratePerSecond: 100 });
+  expect(arrived.slice(0, 5).map((count) => count > 0)).toEqual([true, false, true, true, false]);
+});
+
 it('resumes each paused leader once it is replaced, and leaves none paused', async () => {
   let paused: ReadonlySet<string> | undefined;
   const { results } = await run(

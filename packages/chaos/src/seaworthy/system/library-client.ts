@@ -72,7 +72,12 @@ export class LibraryClient implements TestClient {
         ...this.#settings,
       });
     this.#client = create();
-    this.#calls = new LibraryCalls({ client: this.#client, create, lockTimeoutMs: this.#lockTimeoutMs ?? timeoutMs, clock: this.#settings.clock });
+    this.#calls = new LibraryCalls({
+      client: this.#client,
+      create,
+      lockTimeoutMs: this.#lockTimeoutMs ?? timeoutMs,
+      clock: this.#settings.clock,
+    });
     return Promise.resolve();
   }
 

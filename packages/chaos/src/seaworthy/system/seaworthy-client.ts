@@ -21,7 +21,8 @@ export class SeaworthyClient implements TestClient {
   async open(context: ClientContext): Promise<void> {
     // A lock takes three requests in a row, for which the time of one is too short on a busy machine.
     const lockTimeoutMs = 2.5 * context.timeoutMs;
-    this.#client = context.routing === 'follow' ? new LibraryClient({ discover: true }, lockTimeoutMs) : new HttpClient();
+    this.#client =
+      context.routing === 'follow' ? new LibraryClient({ discover: true }, lockTimeoutMs) : new HttpClient();
     await this.#client.open(context);
   }
 
