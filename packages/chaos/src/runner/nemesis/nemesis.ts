@@ -1,5 +1,6 @@
 import type { Environment, Facility } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { ClientControl } from './fault.ts';
 import type { FaultPlan } from './fault-plan.ts';
 
 /** The resources and limits of a nemesis. */
