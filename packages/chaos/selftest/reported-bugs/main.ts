@@ -12,6 +12,8 @@ import type { TestDefinition } from '../../src/runner/test-file/test-definition.
 import { HELD_OUT_BUGS } from './held-out/bugs.ts';
 import * as heldOut from './held-out/test-of.ts';
 import { SERVERS, type ReportedBug } from './reported-bug.ts';
+import { SECOND_BUGS } from './second/bugs.ts';
+import * as second from './second/test-of.ts';
 import { testOf } from './test-of.ts';
 import { TUNING_BUGS } from './tuning-bugs.ts';
 
@@ -25,7 +27,7 @@ const store = join(defaultStore(process.cwd()), 'reported-bugs');
 
 /** The bugs of the servers in `folder`, and each of those servers without a bug. */
 async function subjectsIn(
-  folder: '' | 'held-out/',
+  folder: '' | 'second/' | 'held-out/',
   servers: readonly string[],
   bugs: readonly ReportedBug[],
   define: (program: string, server: string, bug: string | undefined) => TestDefinition,
@@ -49,12 +51,15 @@ async function subjectsIn(
   };
 }
 
-const tuning = await subjectsIn('', SERVERS, TUNING_BUGS, testOf);
+const tuning = [
+  await subjectsIn('', SERVERS, TUNING_BUGS, testOf),
+  await subjectsIn('second/', second.SERVERS, SECOND_BUGS, second.testOf),
+];
 const unseen = await subjectsIn('held-out/', heldOut.SERVERS, HELD_OUT_BUGS, heldOut.testOf);
 const SETS: Readonly<Record<string, readonly Subject[]>> = {
-  tuning: tuning.broken,
+  tuning: tuning.flatMap(({ broken }) => broken),
   'held-out': unseen.broken,
-  correct: [...tuning.correct, ...unseen.correct],
+  correct: [...tuning, unseen].flatMap(({ correct }) => correct),
 };
 
 function subjectsNamed(name: string): readonly Subject[] {

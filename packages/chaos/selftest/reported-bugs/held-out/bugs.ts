@@ -1,221 +1,164 @@
 import type { ReportedBug } from '../reported-bug.ts';
 
-/**
- * These bugs only measure the runner, and must not be used to tune it. They were chosen and planted without
- * sight of how it plans faults.
- */
 export const HELD_OUT_BUGS: readonly ReportedBug[] = [
   {
-    id: 'vote-compares-index-only',
+    id: 'raft-vote-cleared-by-leader',
     server: 'raft',
-    what: 'A voter compares only the last indexes of the two logs, and not their last terms.',
+    what: 'A node forgets its vote when it first hears from the leader of the current term.',
     trigger:
-      'The leader is cut off and stores more uncommitted entries than the next leader commits. The ' +
-      'partition heals as the new leader is killed, and the old leader wins with its longer log, so ' +
-      'acknowledged writes are lost.',
-    source: 'https://github.com/sile/noraft/pull/22',
+      'Two nodes campaign in one term. The third votes for one and gets its first, empty append. The delayed request of the other then arrives and is granted too. Both leaders accept writes at the same index and term, so one acknowledged write is lost.',
+    source: 'https://github.com/camunda/camunda/issues/5356',
   },
   {
-    id: 'late-vote-counted',
-    server: 'raft',
-    what: 'A candidate counts a vote that was granted in one of its earlier terms.',
-    trigger:
-      'The reply with a vote is delayed until the candidate has begun its next term, in which the voter ' +
-      'elects the third node. Two leaders store different entries at the same index and term, and a ' +
-      'read after a later failover misses an acknowledged write.',
-    source: 'https://github.com/ktoso/akka-raft/issues/46',
-  },
-  {
-    id: 'read-before-first-commit',
+    id: 'raft-read-before-first-commit',
     server: 'raft',
     what: 'A new leader serves reads before it has committed an entry of its own term.',
     trigger:
-      'The leader is killed right after it acknowledged a write, or all nodes restart. A read reaches ' +
-      'the new leader before its first entry is committed, and returns an older value. Network delay ' +
-      'lengthens this interval.',
+      'The leader acknowledges a write and is killed before the followers learn the commit index, or all nodes restart. A read reaches the new leader and is confirmed by a follower that still lags, before the first entry of the term commits, so it returns an old value.',
     source: 'https://github.com/etcd-io/etcd/issues/7331',
   },
   {
-    id: 'read-without-majority',
+    id: 'raft-read-without-quorum',
     server: 'raft',
-    what: 'The leader answers a read without confirming with a majority that it still leads.',
+    what: 'The leader answers reads from its own state without confirming that it still leads.',
     trigger:
-      'The leader is cut off from the other nodes but not from its clients. The others elect a leader ' +
-      'and overwrite a key, and the old leader returns the earlier value.',
-    source: 'https://github.com/deventlab/d-engine/issues/381',
+      'The leader is isolated or paused, and the others elect a leader and overwrite a key. A client reads that key from the old leader before it steps down.',
+    source: 'https://github.com/hashicorp/consul/issues/54',
   },
   {
-    id: 'waiter-matched-by-index',
+    id: 'raft-snapshot-merged',
     server: 'raft',
-    what:
-      'A former leader acknowledges a waiting write when its index is committed, although another ' +
-      'leader has put a different entry there.',
+    what: 'A received snapshot is merged into the existing state, so deleted keys survive.',
     trigger:
-      'The leader is paused or cut off, and stores a write that it cannot replicate. While the client ' +
-      "still waits, it receives the new leader's entry at that index, and reports success for the " +
-      'discarded write.',
-    source: 'https://github.com/kurrent-io/KurrentDB/issues/3472',
-  },
-  {
-    id: 'heartbeat-commits-unmatched',
-    server: 'raft',
-    what:
-      "A heartbeat carries the leader's whole commit index, even to a follower whose log is not known " +
-      'to match that far.',
-    trigger:
-      'A leader with uncommitted entries is replaced, and gets a heartbeat from the new leader before ' +
-      'the entries that replace its own. It applies its own entries. It then acknowledges them to ' +
-      'clients that still wait, or serves the wrong state when it leads again.',
-    source: 'https://github.com/scylladb/scylladb/issues/10578',
-  },
-  {
-    id: 'snapshot-merged-into-state',
-    server: 'raft',
-    what:
-      'A follower adds the keys of a received snapshot to its state, and does not clear the state ' +
-      'first.',
-    trigger:
-      'A follower is paused or cut off while a key is deleted and the leader compacts its log. The ' +
-      'follower installs the snapshot and becomes the leader without a restart in between, and a read ' +
-      'returns the deleted value.',
+      'A follower that holds a key is away while the key is deleted and the leader compacts its log past that follower. It installs a snapshot and later becomes leader, and a client reads the key before it is overwritten.',
     source: 'https://github.com/jgroups-extras/jgroups-raft/issues/301',
   },
   {
-    id: 'truncation-not-stored',
+    id: 'raft-commits-unverified-suffix',
     server: 'raft',
-    what: 'A follower removes conflicting entries from its log in memory, but they stay in the file.',
+    what: 'A follower limits the commit index by the end of its own log instead of the last entry that the request verified.',
     trigger:
-      'A former leader has its uncommitted entries replaced, and restarts before its next snapshot. It ' +
-      'loads the removed entries, with the later ones at wrong indexes. If it wins the next election, ' +
-      'as it can after a kill of all nodes, it applies writes that were never committed.',
-    source: 'https://github.com/qdrant/qdrant/pull/1329',
+      'An isolated leader logs writes that never commit. It rejoins before the new leader compacts past it, and an empty probe makes it apply those writes instead of the real ones. It later becomes leader and serves the affected keys.',
+    source: 'https://github.com/atomix/copycat/issues/265',
   },
   {
-    id: 'quorum-of-nodes-thought-up',
+    id: 'raft-vote-ignores-log-term',
+    server: 'raft',
+    what: 'A voter compares only the lengths of the logs and not their last terms.',
+    trigger:
+      'An isolated leader logs more uncommitted entries than the majority commits in the meantime. It then wins an election with its longer log, and acknowledged writes are overwritten.',
+    source: 'https://github.com/sile/noraft/pull/22',
+  },
+  {
+    id: 'raft-step-down-reports-failure',
+    server: 'raft',
+    what: 'A leader that steps down answers its pending writes with the same definite failure as a write that it never logged.',
+    trigger:
+      'A write reaches a follower, but the leader steps down before it sees the reply, as after a pause or when a node with a higher term rejoins. The next leader commits the write, and a read shows a write that was reported as failed.',
+    source: 'https://github.com/baidu/braft/issues/91',
+  },
+  {
+    id: 'raft-storage-rejects-overwrite',
+    server: 'raft',
+    what: 'The log storage assumes that entries are only added at the end and throws when one must be replaced.',
+    trigger:
+      'A leader is isolated or killed with an uncommitted entry. It rejoins before the new leader compacts past it, receives a different entry for that index, and crashes.',
+    source: 'https://github.com/restatedev/restate/pull/2536',
+  },
+  {
+    id: 'quorum-background-read-repair',
     server: 'quorum',
-    what:
-      'A coordinator that gets no reply goes on if a majority is regarded as up, instead of counting ' +
-      'the nodes that replied.',
+    what: 'A read returns the newest version at once and repairs the other replicas in the background.',
     trigger:
-      'A node is cut off without a reset of its connections. For three seconds it still regards the ' +
-      'others as up, so it returns stale values and acknowledges writes that only it has stored.',
-    source: 'https://github.com/basho/riak_kv/issues/388',
+      'A write has reached only its coordinator because of a delay or partition. A read there returns the new value, and a later read through the other two nodes returns the old one before the repair arrives.',
+    source: 'https://github.com/cloudant/fabric/pull/5',
   },
   {
-    id: 'late-promise-counted',
+    id: 'quorum-wall-clock-versions',
     server: 'quorum',
-    what:
-      'A proposer that retries with a higher ballot counts a promise that was given for its earlier ' +
-      'ballot.',
+    what: 'The version of a write is the wall-clock time of its coordinator, even if a higher version exists.',
     trigger:
-      'A promise is delayed beyond the timeout of its phase. Meanwhile the other two nodes complete a ' +
-      'write that does not reach the proposer. The retry, with a still higher ballot, builds on the old ' +
-      'value in the late promise, and the write is lost.',
-    source: 'https://github.com/luohaha/MyPaxos/issues/18',
+      'One clock jumps. A write through the node that is ahead is followed by a write through a node that is behind, which is acknowledged but discarded, and reads return the earlier value.',
+    source: 'https://github.com/endpointservices/mps3/issues/37',
   },
   {
-    id: 'promise-pruned',
+    id: 'quorum-counts-local-fallback',
     server: 'quorum',
-    what:
-      'An acceptor discards its promise when it has finished its part of a round, so it no longer ' +
-      'refuses lower ballots.',
+    what: 'The copy for an unreachable replica is stored on the coordinator and counts towards the write quorum.',
     trigger:
-      'Two nodes prepare the same key. The accept request of the lower ballot is delayed until the ' +
-      'higher one has completed, and is then granted too, so both operations succeed on the same old ' +
-      'value. Contention alone can cause this order.',
-    source: 'https://github.com/scylladb/scylladb/issues/6154',
+      'One peer is down and the link to the other is slow, or a partition begins between the two phases of a write. The write is acknowledged with one real copy, and a read through the other two nodes misses it.',
+    source: 'https://github.com/qoollo/bob/issues/470',
   },
   {
-    id: 'stale-backup-promoted',
+    id: 'pb-promotes-lagging-backup',
     server: 'primary-backup',
-    what: 'A backup may become the primary although it is not in the in-sync set.',
+    what: 'A backup takes over with its own log even if another backup is further ahead.',
     trigger:
-      'A backup is down or cut off while appends are acknowledged. It then reaches the other backup but ' +
-      'not the primary, takes over, and serves lists without those elements.',
-    source: 'https://github.com/elastic/elasticsearch/issues/14671',
+      'One backup misses acknowledged appends while it is down, slow or partitioned. It takes over before it has caught up, and those appends disappear.',
+    source: 'https://github.com/cloudnative-pg/cloudnative-pg/issues/1688',
   },
   {
-    id: 'answer-before-set-shrinks',
+    id: 'pb-dirty-read',
     server: 'primary-backup',
-    what:
-      'When a backup does not answer, the primary acknowledges the batch before it has recorded that ' +
-      'this backup left the in-sync set.',
+    what: 'The primary answers reads from its local log, including entries that no backup has.',
     trigger:
-      'A backup misses an append, and the primary is killed or cut off between its answer and the ' +
-      'change of the view. That backup is still eligible, takes over, and lacks the acknowledged ' +
-      'element.',
-    source: 'https://github.com/cloudamqp/lavinmq/pull/2002',
+      'The primary is isolated, logs an append and shows it to a reader. A backup takes over without that append, and later reads lack it.',
+    source: 'https://github.com/elastic/elasticsearch/issues/20031',
   },
   {
-    id: 'backup-ignores-offset',
+    id: 'pb-acknowledges-alone',
     server: 'primary-backup',
-    what: 'A backup adds received entries to the end of its log, whatever offset they were sent for.',
+    what: 'The primary stops waiting for backups that it cannot reach and acknowledges writes that only it holds.',
     trigger:
-      'A backup stores an entry but its receipt is late or lost, so it gets the entry again, or it is ' +
-      'behind when the primary changes. When it later takes over, reads show an element twice or lack ' +
-      'one.',
-    source: 'https://github.com/pragmaticalabs/pragmatica/issues/260',
+      'The primary is isolated for longer than the replication timeout while clients still reach it. A backup takes over, and the appends that the old primary acknowledged are discarded.',
+    source: 'https://github.com/elastic/elasticsearch/issues/10407',
   },
   {
-    id: 'abort-after-timeout',
+    id: 'pb-forward-retried',
     server: 'primary-backup',
-    what:
-      'When no backup answers in time, the primary rolls the batch back and reports a definite failure, ' +
-      'although a backup may have stored it.',
+    what: 'A backup sends a forwarded write again when the first attempt gets no reply.',
     trigger:
-      'The backups that are in sync are paused or delayed beyond the timeout while an append is on its ' +
-      'way. One of them stores it and later takes over. Reads then show the failed element, and lack ' +
-      'the one that was acknowledged at its offset.',
-    source: 'https://github.com/memgraph/memgraph/pull/381',
+      'A forwarded append is replicated, but its reply is lost or late because the primary is paused, isolated or slow. The retry reaches a working primary, and the element appears twice.',
+    source: 'https://github.com/ArcadeData/arcadedb/pull/7650',
   },
   {
-    id: 'lease-on-wall-clock',
+    id: 'lease-wall-clock-expiry',
     server: 'lease',
-    what: 'The end of a lease is measured on the wall clock.',
+    what: 'Leases expire by the wall clock instead of a monotonic clock.',
     trigger:
-      'The wall clock of the server jumps forward while a lock is held, and another owner acquires the ' +
-      'lock before the lease has really ended.',
-    source: 'https://github.com/valkey-io/valkey/issues/2651',
+      'The clock jumps forward while a lock is held, and another owner acquires it before the lease has really run out.',
+    source: 'https://github.com/etcd-io/etcd/issues/6700',
   },
   {
-    id: 'release-by-anyone',
+    id: 'lease-release-ignores-owner',
     server: 'lease',
-    what: 'A release frees the lock without checking that its sender is the holder.',
+    what: 'A release frees the lock whoever holds it.',
     trigger:
-      'A release arrives after the lease of its sender has ended and a second owner has the lock, for ' +
-      'example after a pause, or it follows an acquire that was lost in a kill. A third owner then ' +
-      'acquires the lock while the second holds it.',
+      'A release is delayed, or the server is paused, until the lease has expired and a second owner has the lock. The late release frees it, and a third owner acquires it during the lease of the second.',
     source: 'https://github.com/delta-io/delta-rs/pull/440',
   },
   {
-    id: 'sync-only-on-timer',
+    id: 'queue-periodic-fsync',
     server: 'queue',
-    what: 'The server answers before it has synced the journal, and syncs only periodically.',
+    what: 'Changes are acknowledged once written, and the file is synced only every five seconds.',
     trigger:
-      'The node loses power after it acknowledged an enqueue and before the next checkpoint, and the ' +
-      'message is lost.',
+      'The power fails between two syncs. Acknowledged messages are lost, and delivered messages come back.',
     source: 'https://github.com/nats-io/nats-server/issues/7564',
   },
   {
-    id: 'stale-write-position',
+    id: 'queue-next-id-from-count',
     server: 'queue',
-    what:
-      'After a restart the server continues the journal at the position in its last checkpoint, and so ' +
-      'replaces the records after it.',
+    what: 'After a restart, the next message id is the number of restored messages instead of one above the highest id.',
     trigger:
-      'The server is killed between two checkpoints. Messages that were enqueued since the last one are ' +
-      'lost, and those that were dequeued since then may be delivered again.',
-    source: 'https://github.com/nsqio/go-diskqueue/issues/28',
+      'The server restarts while a queue holds messages and some earlier ones have been dequeued. New ids reach the id of a message that is still waiting and overwrite it.',
+    source: 'https://github.com/hazelcast/hazelcast/issues/1165',
   },
   {
-    id: 'next-id-from-count',
+    id: 'queue-appends-after-torn-tail',
     server: 'queue',
-    what:
-      'After a restart the next id of a queue is the number of its messages plus one, although their ' +
-      'ids need not begin at one.',
+    what: 'Recovery stops at a damaged record but leaves it in the file, so new records are written behind it.',
     trigger:
-      'The server restarts when a queue has delivered some messages and still holds others. A later ' +
-      'enqueue gets the id of a message that is still waiting, and overwrites it.',
-    source: 'https://github.com/hazelcast/hazelcast/issues/1165',
+      'A power loss tears the last append. The server restarts, acknowledges more operations, and restarts again before a compaction. Everything after the torn record is forgotten.',
+    source: 'https://github.com/cloudamqp/lavinmq/pull/387',
   },
 ];

@@ -1,9 +1,10 @@
-import type { SystemNode } from '../../../src/runner/environment/define-system.ts';
+import type { SystemNode, SystemStatus } from '../../../src/runner/environment/define-system.ts';
+import type { Outcome } from '../../../src/runner/history/operation.ts';
 import { workloads } from '../../../src/runner/index.ts';
 import type { TestDefinition } from '../../../src/runner/test-file/test-definition.ts';
-import { Link } from './servers/network.ts';
+import { Peer } from './servers/rpc.ts';
 import { LEASE_MS } from './servers/types.ts';
-import type { Address, Outcome, Settings, Status } from './servers/types.ts';
+import type { Address, Settings, Status } from './servers/types.ts';
 
 export const SERVERS = ['raft', 'quorum', 'primary-backup', 'lease', 'queue'] as const;
 
@@ -11,25 +12,26 @@ export const SERVERS = ['raft', 'quorum', 'primary-backup', 'lease', 'queue'] as
 const TIMEOUT_MS = 10_000;
 
 const SHAPES = {
-  raft: { nodes: 3, workload: 'kv', electsLeader: true },
-  quorum: { nodes: 3, workload: 'register', electsLeader: false },
-  'primary-backup': { nodes: 3, workload: 'log', electsLeader: true },
-  lease: { nodes: 1, workload: 'lock', electsLeader: false },
-  queue: { nodes: 1, workload: 'queue', electsLeader: false },
+  raft: { nodes: 3, workload: () => 'kv' as const, electsLeader: true },
+  quorum: { nodes: 3, workload: () => workloads.register({ cas: false }), electsLeader: false },
+  'primary-backup': { nodes: 3, workload: () => 'log' as const, electsLeader: true },
+  lease: { nodes: 1, workload: () => workloads.lock({ leaseMs: LEASE_MS }), electsLeader: false },
+  queue: { nodes: 1, workload: () => 'queue' as const, electsLeader: false },
 } as const;
 
-async function ask<Reply>(link: Link, method: string, body: unknown): Promise<Reply> {
-  const reply = await link.call<Reply>(method, body, TIMEOUT_MS);
+async function ask<Reply>(peer: Peer, method: string, body: unknown): Promise<Reply> {
+  const reply = await peer.call<Reply>(method, body, TIMEOUT_MS);
   if (reply === undefined) throw new Error('no reply');
   return reply;
 }
 
-async function status(node: Address, signal: AbortSignal): Promise<Status> {
-  const link = new Link(node);
-  const close = (): void => link.close();
+async function status(node: Address, signal: AbortSignal): Promise<SystemStatus> {
+  const peer = new Peer(node);
+  const close = (): void => peer.close();
   signal.addEventListener('abort', close);
   try {
-    return await ask<Status>(link, 'status', {});
+    const { role, term } = await ask<Status>(peer, 'status', {});
+    return { isLeader: role === 'leader', term };
   } finally {
     signal.removeEventListener('abort', close);
     close();
@@ -43,7 +45,7 @@ export function testOf(program: string, server: string, bug: string | undefined)
   const { nodes, workload, electsLeader } = SHAPES[name];
   return {
     nodes,
-    workload: workload === 'lock' ? workloads.lock({ leaseMs: LEASE_MS }) : workload,
+    workload: workload(),
     system: {
       name,
       runtime: 'node',
@@ -56,11 +58,11 @@ export function testOf(program: string, server: string, bug: string | undefined)
       ...(electsLeader && { status }),
     },
     client: async (node) => {
-      const link = new Link(node);
-      if (!(await link.open())) throw new Error('cannot connect');
+      const peer = new Peer(node);
+      if (!(await peer.call<boolean>('ping', {}, TIMEOUT_MS))) throw new Error('cannot connect');
       return {
-        invoke: ({ f, key, value }) => ask<Outcome>(link, 'invoke', { f, key, value }),
-        close: () => link.close(),
+        invoke: ({ f, key, value }) => ask<Outcome>(peer, 'invoke', { f, key, value }),
+        close: () => peer.close(),
       };
     },
   };

@@ -1,41 +1,49 @@
-import { join } from 'node:path';
-
-import { Journal } from './disk.ts';
-import { fail, LEASE_MS, ok } from './types.ts';
+import { Journal } from './journal.ts';
+import { LEASE_MS } from './types.ts';
 import type { Methods, Operation, Outcome, Settings } from './types.ts';
 
-/** The owner is `null` after a release. */
-type Change = { key: string; owner: unknown };
+type Change = { key: string; owner: string | null };
 
-/** A lock server on one node. A lock is free once it is released or its lease has ended. */
-export function lease({ dataDir, bug }: Settings): Methods {
-  const now = (): number => (bug === 'lease-on-wall-clock' ? Date.now() : performance.now());
-  const file = new Journal<Change>(join(dataDir, 'locks'));
-  const locks = new Map<string, { owner: unknown; endsAt: number }>();
+export function lease(settings: Settings): Methods {
+  const { bug } = settings;
+  const journal = new Journal<Change>(settings);
+  const locks = new Map<string, { owner: string; expiresAt: number }>();
+  const now = (): number => (bug === 'lease-wall-clock-expiry' ? Date.now() : performance.now());
 
   function apply({ key, owner }: Change): void {
     if (owner === null) locks.delete(key);
-    else locks.set(key, { owner, endsAt: now() + LEASE_MS });
+    else locks.set(key, { owner, expiresAt: now() + LEASE_MS });
   }
 
-  function record(change: Change): void {
-    file.append([change]);
+  function store(change: Change): void {
     apply(change);
+    journal.append(change);
+    journal.compactIfLong(() =>
+      [...locks].filter(([, { expiresAt }]) => expiresAt > now()).map(([key, { owner }]) => ({ key, owner })),
+    );
   }
 
-  function invoke({ f, key, value: owner }: Operation): Outcome {
-    const held = locks.get(key);
+  function decide({ f, key, value }: Operation): Outcome {
+    const owner = value as string;
+    const lock = locks.get(key);
     if (f === 'acquire') {
-      if (held && held.owner !== owner && now() < held.endsAt) return ok(false);
-      record({ key, owner });
-      return ok(true);
+      const granted = !lock || lock.owner === owner || lock.expiresAt <= now();
+      if (granted) store({ key, owner });
+      return { type: 'ok', value: granted };
     }
-    if (!held || (held.owner !== owner && bug !== 'release-by-anyone')) return fail('not the holder');
-    record({ key, owner: null });
-    return ok();
+    if (lock?.owner !== owner && bug !== 'lease-release-ignores-owner')
+      return { type: 'fail', error: 'not the owner' };
+    store({ key, owner: null });
+    return { type: 'ok' };
   }
 
-  // The server cannot know how long it was down, so each recovered lock gets a full lease.
-  file.recover().forEach(apply);
+  async function invoke(op: Operation): Promise<Outcome> {
+    const outcome = decide(op);
+    await journal.durable();
+    return outcome;
+  }
+
+  // The downtime is unknown, so every recovered lock gets a full lease again.
+  journal.replay(apply);
   return { invoke };
 }

@@ -1,13 +1,12 @@
-// Usage: node BUNDLE SERVER SETTINGS, where SETTINGS is JSON.
 import { lease } from './lease.ts';
-import { serve } from './network.ts';
 import { primaryBackup } from './primary-backup.ts';
 import { queue } from './queue.ts';
 import { quorum } from './quorum.ts';
 import { raft } from './raft.ts';
+import { serve } from './rpc.ts';
 import type { Methods, Settings } from './types.ts';
 
-const servers: Record<string, (settings: Settings) => Methods> = {
+const SERVERS: Record<string, (settings: Settings) => Methods> = {
   raft,
   quorum,
   'primary-backup': primaryBackup,
@@ -16,9 +15,9 @@ const servers: Record<string, (settings: Settings) => Methods> = {
 };
 
 const [name = '', json = ''] = process.argv.slice(2);
-const start = servers[name];
-if (!start) throw new Error(`There is no server "${name}".`);
 const settings = JSON.parse(json) as Settings;
+const start = SERVERS[name];
 const address = settings.addresses[settings.self];
-if (!address) throw new Error('The settings have no address for this node.');
-serve(address, start(settings));
+if (!start || !address)
+  throw new Error('The arguments must be the name of a server and its settings as JSON.');
+serve(address, { ...start(settings), ping: () => true });

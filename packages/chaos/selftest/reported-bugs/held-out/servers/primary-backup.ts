@@ -1,209 +1,192 @@
-import { join } from 'node:path';
-
-import { Journal } from './disk.ts';
-import { forward, linksOf, type Link } from './network.ts';
-import { registers } from './paxos.ts';
-import { fail, ok, unknown } from './types.ts';
-import type { Json, Methods, Operation, Outcome, Settings, Status } from './types.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Conditions } from './conditions.ts';
+import { Journal } from './journal.ts';
+import { Peer } from './rpc.ts';
+import type { Methods, Operation, Outcome, Settings, Status } from './types.ts';
 
 const HEARTBEAT_MS = 100;
-const BACKUP_TIMEOUT_MS = 600;
-const TAKEOVER_MS = 1000;
+const FAILOVER_MS = 900;
+const RPC_MS = 1000;
+const REQUEST_MS = 1500;
 
-type Entry = { epoch: number; key: string; value: Json };
-/** Each epoch has one primary. The nodes of `inSync` have every acknowledged entry. */
-type View = { epoch: number; inSync: number[] };
-type Shipment = { epoch: number; primary: number; offset: number; previousEpoch: number; entries: Entry[] };
-/** `next` is the offset at which the primary should continue. */
-type Receipt = { epoch: number; stored: boolean; next: number };
-type Backup = { node: number; link: Link; next: number; state: 'behind' | 'catching-up' | 'current' };
-type Primary = View & { backups: Backup[] };
-type Request = { operation: Operation; resolve: (outcome: Outcome) => void };
+type Entry = { key: string; value: unknown };
+/** It replaces the log from `start` on, as one record, so that a change of epoch is atomic. */
+type Update = { epoch: number; start: number; entries: Entry[]; committed: number };
+type Stored = Update | { promised: number };
+type JoinReply = { promised: number; state?: { logEpoch: number; length: number; entries: Entry[] } };
+type ShipReply = { promised: number; ok: boolean; length: number };
+type Backup = { round: number; reachable: boolean };
 
 /**
- * Append-only lists with failover. The primary answers once all nodes of the in-sync set, and at least two,
- * have stored its log. Only a member of that set may take over. The view is kept in a Paxos register.
+ * Append-only lists on three nodes, with view changes as in Viewstamped Replication.
+ * The primary of an epoch is the node whose index is the epoch modulo the number of nodes.
  */
 export function primaryBackup(settings: Settings): Methods {
-  const { self, addresses, dataDir, bug } = settings;
-  const links = linksOf(settings);
-  const views = registers(settings);
-  const epochFile = new Journal<number>(join(dataDir, 'epoch'));
-  const logFile = new Journal<Entry>(join(dataDir, 'log'));
-  const requests: Request[] = [];
+  const { self, bug } = settings;
+  const nodes = settings.addresses.map((address) => new Peer(address));
+  const others = nodes.filter((_, index) => index !== self);
+  const journal = new Journal<Stored>(settings);
+  const conditions = new Conditions();
+  const log: Entry[] = [];
+  const offsets = new Map<string, number[]>();
+  let promised = 0;
+  let logEpoch = 0;
+  let committed = 0;
+  let primary: number | undefined;
+  let backups: Backup[] = [];
+  let readRound = 0;
+  let failoverAt = 0;
 
-  let epoch = epochFile.recover().at(-1) ?? 0;
-  let log = logFile.recover();
-  let primaryNode = -1;
-  // This is set while this node is the primary.
-  let primary: Primary | undefined;
-  let takeoverAt = 0;
-  let busy = false;
+  const leads = (epoch: number): boolean => primary === self && promised === epoch;
 
-  function postponeTakeover(): void {
-    takeoverAt = performance.now() + TAKEOVER_MS * (1 + Math.random());
+  function postponeFailover(): void {
+    failoverAt = performance.now() + FAILOVER_MS * (1 + Math.random());
   }
 
-  function stepDown(): void {
+  function apply(update: Update): void {
+    for (const { key } of log.splice(update.start)) offsets.get(key)?.pop();
+    for (const entry of update.entries) {
+      const list = offsets.get(entry.key) ?? [];
+      list.push(log.push(entry) - 1);
+      offsets.set(entry.key, list);
+    }
+    logEpoch = update.epoch;
+    committed = Math.min(Math.max(committed, update.committed), log.length);
+  }
+
+  function store(update: Update): void {
+    apply(update);
+    journal.append(update);
+  }
+
+  function promise(epoch: number): void {
+    if (epoch <= promised) return;
+    promised = epoch;
     primary = undefined;
-    primaryNode = -1;
-    postponeTakeover();
+    journal.append({ promised });
+    journal.flush();
+    postponeFailover();
+    conditions.notify();
   }
 
-  function observeEpoch(seen: number): void {
-    if (seen <= epoch) return;
-    epoch = seen;
-    epochFile.append([epoch]);
-    stepDown();
+  function join({ epoch, start }: { epoch: number; start: number }): JoinReply {
+    if (epoch <= promised) return { promised };
+    promise(epoch);
+    return { promised, state: { logEpoch, length: log.length, entries: log.slice(start) } };
   }
 
-  function store(entries: Entry[]): void {
-    logFile.append(entries);
-    for (const entry of entries) log.push(entry);
+  function ship(update: Update): ShipReply {
+    promise(update.epoch);
+    if (update.epoch < promised) return { promised, ok: false, length: 0 };
+    primary = update.epoch % nodes.length;
+    postponeFailover();
+    // Of a log from an earlier epoch, only the committed part is known to match the primary's log.
+    const shared = logEpoch === update.epoch ? log.length : committed;
+    if (update.start > shared) return { promised, ok: false, length: shared };
+    if (logEpoch !== update.epoch || update.start + update.entries.length > log.length) store(update);
+    journal.flush();
+    return { promised, ok: true, length: log.length };
   }
 
-  function truncate(length: number): void {
-    if (length >= log.length) return;
-    log = log.slice(0, length);
-    logFile.replace(log);
-  }
-
-  function replicate({ offset, previousEpoch, entries, ...sender }: Shipment): Receipt {
-    observeEpoch(sender.epoch);
-    if (sender.epoch < epoch) return { epoch, stored: false, next: 0 };
-    primaryNode = sender.primary;
-    postponeTakeover();
-    const receipt = { epoch, stored: true, next: offset + entries.length };
-    if (bug === 'backup-ignores-offset') {
-      store(entries);
-      return receipt;
-    }
-    if (offset > log.length) return { epoch, stored: false, next: log.length };
-    const ownEpoch = log[offset - 1]?.epoch ?? 0;
-    if (ownEpoch !== previousEpoch) {
-      return { epoch, stored: false, next: log.findIndex((entry) => entry.epoch === ownEpoch) };
-    }
-    const firstNew = entries.findIndex((entry, i) => log[offset + i]?.epoch !== entry.epoch);
-    if (firstNew >= 0) {
-      truncate(offset + firstNew);
-      store(entries.slice(firstNew));
-    }
-    return receipt;
-  }
-
-  /** Sends a backup the rest of the log, and resolves with whether it has stored that. */
-  async function ship(sender: Primary, backup: Backup): Promise<boolean> {
-    while (primary === sender) {
-      const offset = Math.min(backup.next, log.length);
-      const previousEpoch = log[offset - 1]?.epoch ?? 0;
-      const shipment: Shipment = { epoch, primary: self, offset, previousEpoch, entries: log.slice(offset) };
-      const receipt = await backup.link.call<Receipt>('replicate', shipment, BACKUP_TIMEOUT_MS);
-      if (!receipt) break;
-      observeEpoch(receipt.epoch);
-      backup.next = receipt.next;
-      if (receipt.stored) {
-        backup.state = 'current';
-        return true;
+  async function replicate(peer: Peer, backup: Backup): Promise<void> {
+    const epoch = promised;
+    let start = log.length;
+    while (leads(epoch)) {
+      const round = readRound;
+      // One backup completes a majority only if the primary's own copy is durable.
+      journal.flush();
+      const update: Update = { epoch, start, entries: log.slice(start), committed };
+      const reply = await peer.call<ShipReply>('ship', update, RPC_MS + update.entries.length);
+      if (reply) promise(reply.promised);
+      if (!leads(epoch)) return;
+      backup.reachable = reply !== undefined;
+      if (reply?.ok) {
+        committed = Math.max(committed, reply.length);
+        backup.round = round;
       }
+      conditions.notify();
+      if (!reply) await sleep(HEARTBEAT_MS);
+      start = Math.min(reply?.length ?? Infinity, log.length);
+      if (reply?.ok) await conditions.wait(() => start < log.length || round < readRound, HEARTBEAT_MS);
     }
-    backup.state = 'behind';
-    return false;
   }
 
-  /** Records a new in-sync set. A primary that is not sure that it did so steps down. */
-  async function setInSync(sender: Primary, inSync: number[]): Promise<boolean> {
-    if (inSync.join() === sender.inSync.join()) return true;
-    const result = await views.change<View>('view', (view) =>
-      view?.epoch === sender.epoch ? { epoch: sender.epoch, inSync } : undefined,
-    );
-    if (result?.changed) sender.inSync = inSync;
-    else if (primary === sender) stepDown();
-    return result?.changed === true;
+  function takeOver(): void {
+    let epoch = promised + 1;
+    while (epoch % nodes.length !== self) epoch++;
+    promise(epoch);
+    const start = committed;
+    for (const peer of others) {
+      void peer.call<JoinReply>('join', { epoch, start }, 2 * RPC_MS).then((reply) => {
+        if (reply) promise(reply.promised);
+        if (!reply?.state || promised !== epoch || logEpoch === epoch) return;
+        const { state } = reply;
+        const ahead = state.logEpoch === logEpoch ? state.length > log.length : state.logEpoch > logEpoch;
+        const adopt = ahead && bug !== 'pb-promotes-lagging-backup';
+        store({ epoch, start, entries: adopt ? state.entries : log.slice(start), committed });
+        primary = self;
+        backups = others.map((other) => {
+          const backup = { round: 0, reachable: true };
+          void replicate(other, backup);
+          return backup;
+        });
+      });
+    }
   }
 
-  /** Executes and replicates a batch. This also confirms the primary for reads, and serves as a heartbeat. */
-  async function round(sender: Primary, batch: Request[]): Promise<void> {
-    const answerAll = (outcome: Outcome): void => batch.forEach(({ resolve }) => resolve(outcome));
-    const current = sender.backups.filter(({ state }) => state === 'current');
-    if (current.length === 0) return answerAll(fail('no backup is available'));
+  function list(key: string, end: number): Outcome {
+    const visible = (offsets.get(key) ?? []).filter((offset) => offset < end);
+    return { type: 'ok', value: visible.map((offset) => log[offset]?.value) };
+  }
+
+  async function read(key: string): Promise<Outcome> {
+    if (bug === 'pb-dirty-read') return list(key, log.length);
+    const epoch = promised;
+    const round = ++readRound;
+    conditions.notify();
+    const confirmed = (): boolean => backups.some((backup) => backup.round >= round);
+    await conditions.wait(() => !leads(epoch) || confirmed(), REQUEST_MS);
+    return leads(epoch) && confirmed()
+      ? list(key, committed)
+      : { type: 'fail', error: 'no backup confirmed' };
+  }
+
+  async function submit({ f, key, value }: Operation): Promise<Outcome> {
+    if (primary !== self) return { type: 'fail', error: 'not the primary' };
+    if (f === 'read') return read(key);
+    const epoch = promised;
     const start = log.length;
-    const appends = batch.map(({ operation }) => operation).filter(({ f }) => f === 'append');
-    store(appends.map(({ key, value = null }) => ({ epoch, key, value })));
-    const outcomes = batch.map(({ operation: { f, key } }) =>
-      f === 'read' ? ok(log.filter((entry) => entry.key === key).map(({ value }) => value)) : ok(),
-    );
-    const acknowledge = (): void => batch.forEach(({ resolve }, i) => resolve(outcomes[i] as Outcome));
+    store({ epoch, start, entries: [{ key, value }], committed });
+    conditions.notify();
+    const replicated = (): boolean =>
+      committed > start || (bug === 'pb-acknowledges-alone' && backups.every(({ reachable }) => !reachable));
+    await conditions.wait(() => !leads(epoch) || replicated(), REQUEST_MS);
+    return leads(epoch) && replicated() ? { type: 'ok' } : { type: 'info', error: 'no backup confirmed' };
+  }
 
-    const stored = await Promise.all(current.map((backup) => ship(sender, backup)));
-    const holders = [self, ...current.filter((_, i) => stored[i]).map(({ node }) => node)].sort();
-    if (primary !== sender) return answerAll(unknown('the primary was replaced'));
-    if (holders.length < 2) {
-      if (bug !== 'abort-after-timeout') return answerAll(unknown('no backup answered'));
-      truncate(start);
-      return answerAll(fail('no backup answered'));
+  function route(op: Operation): Promise<Outcome | undefined> {
+    const target = primary === undefined || primary === self ? undefined : nodes[primary];
+    return target ? target.call<Outcome>('submit', op, REQUEST_MS + 500) : submit(op);
+  }
+
+  async function invoke(op: Operation): Promise<Outcome> {
+    let outcome = await route(op);
+    if (!outcome && bug === 'pb-forward-retried') {
+      const retried = await route(op);
+      if (retried?.type === 'ok') outcome = retried;
     }
-    if (bug === 'answer-before-set-shrinks') acknowledge();
-    if (await setInSync(sender, holders)) acknowledge();
-    else answerAll(unknown('the view could not be changed'));
+    return outcome ?? { type: 'info', error: 'no reply' };
   }
 
-  async function takeOver(): Promise<void> {
-    stepDown();
-    const wanted = epoch + 1;
-    const result = await views.change<View>('view', (stored) => {
-      const view = stored ?? { epoch: 0, inSync: [...addresses.keys()] };
-      const isEligible = view.inSync.includes(self) || bug === 'stale-backup-promoted';
-      return view.epoch + 1 === wanted && isEligible ? { epoch: wanted, inSync: view.inSync } : undefined;
-    });
-    if (!result?.value) return;
-    observeEpoch(result.value.epoch);
-    if (!result.changed || epoch !== wanted) return;
-    const backups = [...links].map(([node, link]): Backup => ({
-      node,
-      link,
-      next: log.length,
-      state: 'behind',
-    }));
-    primary = { ...result.value, backups };
-  }
+  journal.replay((item) => {
+    if ('promised' in item) promised = item.promised;
+    else apply(item);
+  });
+  postponeFailover();
+  setInterval(() => {
+    if (primary !== self && performance.now() >= failoverAt) takeOver();
+  }, 20);
 
-  async function work(): Promise<void> {
-    if (busy) return;
-    busy = true;
-    if (!primary && performance.now() >= takeoverAt) await takeOver();
-    do {
-      const batch = requests.splice(0);
-      if (primary) await round(primary, batch);
-      else for (const { resolve } of batch) resolve(fail('not the primary'));
-    } while (requests.length > 0);
-    busy = false;
-  }
-
-  function tick(): void {
-    for (const backup of primary?.backups ?? []) {
-      if (!primary || backup.state !== 'behind') continue;
-      backup.state = 'catching-up';
-      void ship(primary, backup);
-    }
-    void work();
-  }
-
-  function execute(operation: Operation): Outcome | Promise<Outcome> {
-    if (!primary) return fail('not the primary');
-    return new Promise((resolve) => {
-      requests.push({ operation, resolve });
-      void work();
-    });
-  }
-
-  postponeTakeover();
-  setInterval(tick, HEARTBEAT_MS);
-  return {
-    ...views.methods,
-    replicate,
-    execute,
-    invoke: (operation: Operation) =>
-      primary ? execute(operation) : forward(links.get(primaryNode), operation),
-    status: (): Status => ({ isLeader: primary !== undefined, term: epoch }),
-  };
+  const status = (): Status => ({ role: primary === self ? 'leader' : 'follower', term: promised });
+  return { invoke, submit, join, ship, status };
 }

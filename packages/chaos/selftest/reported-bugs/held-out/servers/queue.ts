@@ -1,68 +1,60 @@
-import { join } from 'node:path';
+import { Journal } from './journal.ts';
+import type { Methods, Operation, Outcome, Settings } from './types.ts';
 
-import { Journal } from './disk.ts';
-import { ok } from './types.ts';
-import type { Json, Methods, Operation, Outcome, Settings } from './types.ts';
+type Change =
+  { kind: 'add'; key: string; id: number; value: unknown } | { kind: 'remove'; key: string; id: number };
+type Queue = { nextId: number; messages: Map<number, unknown> };
 
-const CHECKPOINT_MS = 2000;
-
-type Change = { kind: 'add' | 'remove'; key: string; id: number; value: Json };
-/** `messages` are those that were in the queues when the journal had `position` bytes. */
-type Checkpoint = { position: number; messages: Change[] };
-type Queue = { nextId: number; messages: Map<number, Change> };
-
-/** Durable queues on one node, with a journal and with checkpoints that shorten the recovery. */
-export function queue({ dataDir, bug }: Settings): Methods {
-  const journal = new Journal<Change>(join(dataDir, 'journal'));
-  const checkpointFile = new Journal<Checkpoint>(join(dataDir, 'checkpoint'));
+export function queue(settings: Settings): Methods {
+  const journal = new Journal<Change>(settings);
   const queues = new Map<string, Queue>();
 
   function queueOf(key: string): Queue {
-    const found = queues.get(key) ?? { nextId: 1, messages: new Map<number, Change>() };
+    const found = queues.get(key) ?? { nextId: 0, messages: new Map<number, unknown>() };
     queues.set(key, found);
     return found;
   }
 
   function apply(change: Change): void {
     const target = queueOf(change.key);
-    if (change.kind === 'add') target.messages.set(change.id, change);
-    else target.messages.delete(change.id);
+    if (change.kind === 'remove') {
+      target.messages.delete(change.id);
+    } else {
+      target.messages.set(change.id, change.value);
+      target.nextId = Math.max(target.nextId, change.id + 1);
+    }
   }
 
-  function record(change: Change): void {
-    journal.write([change]);
-    if (bug !== 'sync-only-on-timer') journal.sync();
+  function store(change: Change): void {
     apply(change);
+    journal.append(change);
+    journal.compactIfLong(() =>
+      [...queues].flatMap(([key, { messages }]) =>
+        [...messages].map(([id, value]): Change => ({ kind: 'add', key, id, value })),
+      ),
+    );
   }
 
-  function checkpoint(): void {
-    journal.sync();
-    const messages = [...queues.values()].flatMap((each) => [...each.messages.values()]);
-    checkpointFile.replace([{ position: journal.bytes, messages }]);
-  }
-
-  function recover(): void {
-    const { position, messages } = checkpointFile.recover()[0] ?? { position: 0, messages: [] };
-    if (bug === 'stale-write-position') journal.truncate(position);
-    [...messages, ...journal.recover(position)].forEach(apply);
-    for (const each of queues.values()) {
-      const highest = [...each.messages.keys()].reduce((a, b) => Math.max(a, b), 0);
-      each.nextId = (bug === 'next-id-from-count' ? each.messages.size : highest) + 1;
-    }
-  }
-
-  function invoke({ f, key, value = null }: Operation): Outcome {
-    const target = queueOf(key);
+  function decide({ f, key, value }: Operation): Outcome {
+    const { nextId, messages } = queueOf(key);
     if (f === 'enqueue') {
-      record({ kind: 'add', key, id: target.nextId++, value });
-      return ok();
+      store({ kind: 'add', key, id: nextId, value });
+      return { type: 'ok' };
     }
-    const [oldest] = target.messages.values();
-    if (oldest) record({ ...oldest, kind: 'remove' });
-    return ok(oldest ? oldest.value : null);
+    const [oldest] = messages;
+    if (oldest) store({ kind: 'remove', key, id: oldest[0] });
+    return { type: 'ok', value: oldest ? oldest[1] : null };
   }
 
-  recover();
-  setInterval(checkpoint, CHECKPOINT_MS);
+  async function invoke(op: Operation): Promise<Outcome> {
+    const outcome = decide(op);
+    await journal.durable();
+    return outcome;
+  }
+
+  journal.replay(apply);
+  if (settings.bug === 'queue-next-id-from-count') {
+    for (const restored of queues.values()) restored.nextId = restored.messages.size;
+  }
   return { invoke };
 }

@@ -1,54 +1,68 @@
-import { join } from 'node:path';
-
-import { Journal } from './disk.ts';
-import { forward, linksOf, type Link } from './network.ts';
-import { fail, ok, unknown } from './types.ts';
-import type { Json, Methods, Operation, Outcome, Settings, Status } from './types.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Conditions } from './conditions.ts';
+import { Journal } from './journal.ts';
+import { Peer } from './rpc.ts';
+import type { Methods, Operation, Outcome, Settings, Status } from './types.ts';
 
 const HEARTBEAT_MS = 100;
-const ELECTION_MS = 600;
-const CALL_TIMEOUT_MS = 2000;
-const COMMIT_TIMEOUT_MS = 5000;
-const SNAPSHOT_EVERY = 256;
+const ELECTION_MS = 700;
+const RPC_MS = 1000;
+const REQUEST_MS = 1500;
+const BATCH = 200;
+const SNAPSHOT_AFTER = 600;
+const TRAILING_ENTRIES = 100;
 
-type Entry = { term: number; operation?: Operation };
-type Snapshot = { index: number; term: number; data: [string, Json][] };
-type Header = { term: number; from: number };
-type VoteRequest = Header & { lastIndex: number; lastTerm: number };
-type Heartbeat = Header & { commit: number };
-type AppendRequest = Heartbeat & { previous: number; previousTerm: number; entries: Entry[] };
-type InstallRequest = Header & { snapshot: Snapshot };
-/** `index` is the last index up to which the follower knows that its log agrees with the leader's. */
-type Reply = { term: number; success: boolean; index: number };
-type Progress = { link: Link; next: number; match: number; busy: boolean };
+type Position = { index: number; term: number };
+type Entry = { term: number; op?: Operation };
+type Pairs = [string, string][];
+type Stored =
+  | { kind: 'vote'; term: number; votedFor: number | null }
+  | { kind: 'entry'; index: number; entry: Entry }
+  | { kind: 'snapshot'; base: Position; log: Entry[]; applied: number; pairs: Pairs };
+type VoteRequest = { term: number; from: number; last: Position };
+type VoteReply = { term: number; granted: boolean };
+type AppendRequest = { term: number; from: number; previous: Position; entries: Entry[]; commit: number };
+type InstallRequest = { term: number; from: number; last: Position; pairs: Pairs };
+/** After a rejection, `index` is the follower's commit index, at which the logs are known to agree. */
+type AppendReply = { term: number; ok: boolean; index: number };
+type Progress = { match: number; round: number; heardAt: number };
 
-/** A key-value store on Raft, with snapshots and with reads that a majority confirms. */
+function execute(data: Map<string, string>, { f, key, value }: Operation): unknown {
+  if (f === 'put') data.set(key, value as string);
+  if (f === 'append') data.set(key, (data.get(key) ?? '') + (value as string));
+  if (f === 'delete') data.delete(key);
+  if (f !== 'cas') return undefined;
+  const [expected, next] = value as [string | null, string];
+  if ((data.get(key) ?? null) !== expected) return false;
+  data.set(key, next);
+  return true;
+}
+
+/** A key-value store on Raft. With three nodes, this node and any one other form a majority. */
 export function raft(settings: Settings): Methods {
-  const { self, dataDir, bug } = settings;
-  const links = linksOf(settings);
-  const voteFile = new Journal<{ term: number; votedFor: number | null }>(join(dataDir, 'vote'));
-  // The log file begins with the snapshot, if there is one.
-  const logFile = new Journal<Snapshot | Entry>(join(dataDir, 'log'));
-  const stored = logFile.recover();
-  const waiters = new Map<number, { term: number; resolve: (outcome: Outcome) => void }>();
-
-  let { term, votedFor } = voteFile.recover().at(-1) ?? { term: 0, votedFor: null };
-  let snapshot = stored.find((record) => 'data' in record) ?? { index: 0, term: 0, data: [] };
-  let log: Entry[] = stored.filter((record) => !('data' in record));
-  let data = new Map(snapshot.data);
-  // Entries are applied as soon as they are committed, so this is also the last applied index.
-  let commit = snapshot.index;
-  let role: 'follower' | 'candidate' | 'leader' = 'follower';
-  let leader = -1;
+  const { self, bug } = settings;
+  const nodes = settings.addresses.map((address) => new Peer(address));
+  const others = nodes.filter((_, index) => index !== self);
+  const journal = new Journal<Stored>(settings);
+  const conditions = new Conditions();
+  const proposals = new Map<number, (outcome: Outcome) => void>();
+  let term = 0;
+  let votedFor: number | null = null;
+  let base: Position = { index: 0, term: 0 };
+  let log: Entry[] = [];
+  // Entries are applied as soon as they are committed, so this is also the commit index.
+  let applied = 0;
+  let data = new Map<string, string>();
+  let leader: number | undefined;
   let followers: Progress[] = [];
+  let readRound = 0;
   let electionAt = 0;
 
-  const lastIndex = (): number => snapshot.index + log.length;
-  const entryAt = (index: number): Entry | undefined => log[index - snapshot.index - 1];
-  const termAt = (index: number): number =>
-    index === snapshot.index ? snapshot.term : (entryAt(index)?.term ?? -1);
-  const reply = (success: boolean, index = commit): Reply => ({ term, success, index });
-  const leadsIn = (someTerm: number): boolean => role === 'leader' && term === someTerm;
+  const lastIndex = (): number => base.index + log.length;
+  const entryAt = (index: number): Entry | undefined => log[index - base.index - 1];
+  const termAt = (index: number): number => (index === base.index ? base.term : (entryAt(index)?.term ?? -1));
+  const positionOf = (index: number): Position => ({ index, term: termAt(index) });
+  const leads = (inTerm: number): boolean => leader === self && term === inTerm;
 
   function postponeElection(): void {
     electionAt = performance.now() + ELECTION_MS * (1 + Math.random());
@@ -57,208 +71,219 @@ export function raft(settings: Settings): Methods {
   function saveVote(newTerm: number, candidate: number | null): void {
     term = newTerm;
     votedFor = candidate;
-    voteFile.append([{ term, votedFor }]);
+    journal.append({ kind: 'vote', term, votedFor });
+    journal.flush();
   }
 
-  function observeTerm(seen: number): void {
-    if (seen <= term) return;
-    if (role === 'leader') postponeElection();
-    saveVote(seen, null);
-    role = 'follower';
-    leader = -1;
+  function saveSnapshot(): void {
+    journal.rewrite([
+      { kind: 'vote', term, votedFor },
+      { kind: 'snapshot', base, log, applied, pairs: [...data] },
+    ]);
   }
 
-  async function call(link: Link, method: string, request: object): Promise<Reply | undefined> {
-    const answer = await link.call<Reply>(method, { term, from: self, ...request }, CALL_TIMEOUT_MS);
-    if (answer) observeTerm(answer.term);
-    return answer;
+  function place(index: number, entry: Entry): void {
+    log.splice(index - base.index - 1, Infinity, entry);
   }
 
-  function apply({ f, key, value = null }: Operation): Outcome {
-    const current = data.get(key) ?? null;
-    if (f === 'cas') {
-      const [expected, next] = value as [Json, Json];
-      if (current === expected) data.set(key, next);
-      return ok(current === expected);
-    }
-    if (f === 'delete') data.delete(key);
-    else data.set(key, f === 'append' ? ((current ?? '') as string) + (value as string) : value);
-    return ok();
+  function store(index: number, entry: Entry): void {
+    if (bug === 'raft-storage-rejects-overwrite' && index <= lastIndex())
+      throw new Error(`Entry ${index} exists.`);
+    place(index, entry);
+    journal.append({ kind: 'entry', index, entry });
   }
 
-  function commitUpTo(index: number): void {
-    while (commit < Math.min(index, lastIndex())) {
-      const entry = entryAt(++commit) as Entry;
-      const outcome = entry.operation ? apply(entry.operation) : ok();
-      const waiter = waiters.get(commit);
-      waiters.delete(commit);
-      const isOwnEntry = waiter?.term === entry.term || bug === 'waiter-matched-by-index';
-      waiter?.resolve(isOwnEntry ? outcome : fail('another leader replaced the entry'));
-      if (commit - snapshot.index >= SNAPSHOT_EVERY) {
-        saveSnapshot({ index: commit, term: entry.term, data: [...data] });
-      }
-    }
+  function forgetLeader(): void {
+    if (leader === self) postponeElection();
+    leader = undefined;
+    const type = bug === 'raft-step-down-reports-failure' ? 'fail' : 'info';
+    for (const resolve of proposals.values()) resolve({ type, error: 'not the leader' });
+    proposals.clear();
+    conditions.notify();
   }
 
-  function saveSnapshot(next: Snapshot): void {
-    log = termAt(next.index) === next.term ? log.slice(next.index - snapshot.index) : [];
-    snapshot = next;
-    logFile.replace([snapshot, ...log]);
+  function observe(seenTerm: number): void {
+    if (seenTerm <= term) return;
+    saveVote(seenTerm, null);
+    forgetLeader();
   }
 
-  function store(entries: Entry[]): void {
-    logFile.append(entries);
-    log = log.concat(entries);
-  }
-
-  function campaign(): void {
-    saveVote(term + 1, self);
-    role = 'candidate';
-    leader = -1;
+  function follow(request: { term: number; from: number }): boolean {
+    observe(request.term);
+    if (request.term < term) return false;
+    if (leader === self) forgetLeader();
+    if (bug === 'raft-vote-cleared-by-leader' && leader !== request.from) saveVote(term, null);
+    leader = request.from;
     postponeElection();
-    const campaignTerm = term;
-    for (const link of links.values()) {
-      void call(link, 'vote', { lastIndex: lastIndex(), lastTerm: termAt(lastIndex()) }).then((answer) => {
-        const isCurrent = term === campaignTerm || bug === 'late-vote-counted';
-        // Among three nodes, one vote besides the candidate's own makes a majority.
-        if (answer?.success && role === 'candidate' && isCurrent) lead();
-      });
+    return true;
+  }
+
+  function commit(index: number): void {
+    while (applied < index) {
+      const op = entryAt(++applied)?.op;
+      const value = op && execute(data, op);
+      proposals.get(applied)?.({ type: 'ok', value });
+      proposals.delete(applied);
+    }
+    if (applied - base.index < SNAPSHOT_AFTER) return;
+    const newBase = positionOf(applied - TRAILING_ENTRIES);
+    log = log.slice(newBase.index - base.index);
+    base = newBase;
+    saveSnapshot();
+  }
+
+  function vote(request: VoteRequest): VoteReply {
+    observe(request.term);
+    const own = positionOf(lastIndex());
+    const byIndex = request.last.term === own.term || bug === 'raft-vote-ignores-log-term';
+    const upToDate = byIndex ? request.last.index >= own.index : request.last.term > own.term;
+    const granted = request.term === term && upToDate && (votedFor ?? request.from) === request.from;
+    if (granted) {
+      saveVote(term, request.from);
+      postponeElection();
+    }
+    return { term, granted };
+  }
+
+  function append(request: AppendRequest): AppendReply {
+    if (!follow(request)) return { term, ok: false, index: applied };
+    let { index } = request.previous;
+    if (termAt(index) !== request.previous.term) return { term, ok: false, index: applied };
+    for (const entry of request.entries) {
+      if (termAt(++index) !== entry.term) store(index, entry);
+    }
+    journal.flush();
+    commit(Math.min(request.commit, bug === 'raft-commits-unverified-suffix' ? lastIndex() : index));
+    return { term, ok: true, index };
+  }
+
+  function install(request: InstallRequest): AppendReply {
+    if (!follow(request)) return { term, ok: false, index: applied };
+    const { last, pairs } = request;
+    if (last.index > applied) {
+      log = termAt(last.index) === last.term ? log.slice(last.index - base.index) : [];
+      base = last;
+      applied = last.index;
+      data = new Map(bug === 'raft-snapshot-merged' ? [...data, ...pairs] : pairs);
+      saveSnapshot();
+    }
+    return { term, ok: true, index: last.index };
+  }
+
+  function sendAfter(peer: Peer, index: number, count: number): Promise<AppendReply | undefined> {
+    const header = { term, from: self };
+    if (index < base.index) {
+      const request: InstallRequest = { ...header, last: positionOf(applied), pairs: [...data] };
+      return peer.call('install', request, 3 * RPC_MS);
+    }
+    const entries = log.slice(index - base.index, index - base.index + count);
+    const request: AppendRequest = { ...header, previous: positionOf(index), entries, commit: applied };
+    return peer.call('append', request, RPC_MS);
+  }
+
+  async function replicate(peer: Peer, progress: Progress): Promise<void> {
+    const ownTerm = term;
+    let previous = lastIndex();
+    let probing = true;
+    while (leads(ownTerm)) {
+      const round = readRound;
+      // The leader counts itself towards the majority, so its own copy must be durable first.
+      journal.flush();
+      const reply: AppendReply | undefined = await sendAfter(peer, previous, probing ? 0 : BATCH);
+      if (reply) observe(reply.term);
+      if (!leads(ownTerm)) return;
+      probing = !reply?.ok;
+      previous = Math.min(reply?.index ?? Infinity, lastIndex());
+      if (!reply) {
+        await sleep(HEARTBEAT_MS);
+        continue;
+      }
+      progress.heardAt = performance.now();
+      progress.round = round;
+      if (reply.ok) progress.match = reply.index;
+      if (termAt(progress.match) === term) commit(progress.match);
+      conditions.notify();
+      if (reply.ok) await conditions.wait(() => previous < lastIndex() || round < readRound, HEARTBEAT_MS);
     }
   }
 
   function lead(): void {
-    role = 'leader';
     leader = self;
-    followers = [...links.values()].map((link) => ({ link, next: lastIndex() + 1, match: 0, busy: false }));
-    store([{ term }]);
-    tick();
+    followers = others.map((peer) => {
+      const progress = { match: 0, round: 0, heardAt: performance.now() };
+      void replicate(peer, progress);
+      return progress;
+    });
+    // Only an entry of the current term can commit the entries of earlier terms.
+    store(lastIndex() + 1, { term });
   }
 
-  /** Resolves with whether the follower still accepts this node as its leader. */
-  async function heartbeat({ link, match }: Progress): Promise<boolean> {
-    const sentIn = term;
-    const known = bug === 'heartbeat-commits-unmatched' ? commit : Math.min(commit, match);
-    const answer = await call(link, 'heartbeat', { commit: known });
-    return answer?.success === true && answer.term === sentIn;
-  }
-
-  async function replicate(follower: Progress): Promise<void> {
-    if (follower.busy || follower.next > lastIndex()) return;
-    const sentIn = term;
-    const previous = follower.next - 1;
-    follower.busy = true;
-    const answer = await (previous < snapshot.index
-      ? call(follower.link, 'install', { snapshot })
-      : call(follower.link, 'append', {
-          previous,
-          previousTerm: termAt(previous),
-          entries: log.slice(previous - snapshot.index),
-          commit,
-        }));
-    follower.busy = false;
-    if (!answer || !leadsIn(sentIn)) return;
-    follower.next = answer.index + 1;
-    if (!answer.success) return;
-    follower.match = answer.index;
-    // The leader has stored its whole log, so one follower completes the majority.
-    if (termAt(follower.match) === term) commitUpTo(follower.match);
-    await replicate(follower);
-  }
-
-  function tick(): void {
-    if (role === 'leader') {
-      for (const follower of followers) {
-        void heartbeat(follower);
-        void replicate(follower);
-      }
-    } else if (performance.now() >= electionAt) campaign();
-  }
-
-  function vote(request: VoteRequest): Reply {
-    observeTerm(request.term);
-    const ownTerm = termAt(lastIndex());
-    const isUpToDate =
-      request.lastTerm === ownTerm || bug === 'vote-compares-index-only'
-        ? request.lastIndex >= lastIndex()
-        : request.lastTerm > ownTerm;
-    if (request.term < term || !isUpToDate || (votedFor ?? request.from) !== request.from)
-      return reply(false);
-    saveVote(term, request.from);
+  function campaign(): void {
+    forgetLeader();
+    saveVote(term + 1, self);
     postponeElection();
-    return reply(true);
+    const request: VoteRequest = { term, from: self, last: positionOf(lastIndex()) };
+    let won = false;
+    for (const peer of others) {
+      void peer.call<VoteReply>('vote', request, RPC_MS).then((reply) => {
+        if (reply) observe(reply.term);
+        if (won || !reply?.granted || term !== request.term || leader !== undefined) return;
+        won = true;
+        lead();
+      });
+    }
   }
 
-  /** Wraps a method that only the leader of the current term may call. */
-  function fromLeader<Request extends Header>(handle: (request: Request) => Reply) {
-    return (request: Request): Reply => {
-      observeTerm(request.term);
-      if (request.term < term) return reply(false);
-      role = 'follower';
-      leader = request.from;
-      postponeElection();
-      return handle(request);
-    };
+  async function read(key: string): Promise<Outcome> {
+    const ownTerm = term;
+    const round = ++readRound;
+    conditions.notify();
+    const confirmed = (): boolean =>
+      bug === 'raft-read-without-quorum' || followers.some((progress) => progress.round >= round);
+    const current = (): boolean => bug === 'raft-read-before-first-commit' || termAt(applied) === ownTerm;
+    await conditions.wait(() => !leads(ownTerm) || (confirmed() && current()), REQUEST_MS);
+    if (leads(ownTerm) && confirmed() && current()) return { type: 'ok', value: data.get(key) ?? null };
+    return { type: 'fail', error: 'leadership is not confirmed' };
   }
 
-  function append({ previous, previousTerm, entries, commit: leaderCommit }: AppendRequest): Reply {
-    if (previous >= snapshot.index && termAt(previous) !== previousTerm) return reply(false);
-    const firstNew = entries.findIndex(
-      (entry, offset) => previous + offset >= snapshot.index && termAt(previous + offset + 1) !== entry.term,
+  async function submit(op: Operation): Promise<Outcome> {
+    if (leader !== self) return { type: 'fail', error: 'not the leader' };
+    if (op.f === 'get') return read(op.key);
+    store(lastIndex() + 1, { term, op });
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve({ type: 'info', error: 'not committed in time' }), REQUEST_MS);
+      proposals.set(lastIndex(), (outcome) => {
+        clearTimeout(timer);
+        resolve(outcome);
+      });
+      conditions.notify();
+    });
+  }
+
+  async function invoke(op: Operation): Promise<Outcome> {
+    const target = leader === undefined || leader === self ? undefined : nodes[leader];
+    if (!target) return submit(op);
+    return (
+      (await target.call<Outcome>('submit', op, REQUEST_MS + 500)) ?? { type: 'info', error: 'no reply' }
     );
-    if (firstNew >= 0) {
-      if (previous + firstNew < lastIndex()) {
-        log = log.slice(0, previous + firstNew - snapshot.index);
-        if (bug !== 'truncation-not-stored') logFile.replace([snapshot, ...log]);
-      }
-      store(entries.slice(firstNew));
+  }
+
+  journal.replay((item) => {
+    if (item.kind === 'vote') ({ term, votedFor } = item);
+    else if (item.kind === 'entry') place(item.index, item.entry);
+    else {
+      ({ base, log, applied } = item);
+      data = new Map(item.pairs);
     }
-    commitUpTo(Math.min(leaderCommit, previous + entries.length));
-    return reply(true, previous + entries.length);
-  }
-
-  function install({ snapshot: received }: InstallRequest): Reply {
-    if (received.index > commit) {
-      saveSnapshot(received);
-      data = new Map(bug === 'snapshot-merged-into-state' ? [...data, ...received.data] : received.data);
-      commit = received.index;
-    }
-    return reply(true, received.index);
-  }
-
-  function read(key: string): Outcome | Promise<Outcome> {
-    if (termAt(commit) !== term && bug !== 'read-before-first-commit') return fail('the leader is not ready');
-    const outcome = ok(data.get(key) ?? null);
-    if (bug === 'read-without-majority') return outcome;
-    return new Promise((resolve) => {
-      const calls = followers.map(async (follower) => (await heartbeat(follower)) && resolve(outcome));
-      void Promise.all(calls).then(() => resolve(fail('no majority confirmed the leader')));
-    });
-  }
-
-  function execute(operation: Operation): Outcome | Promise<Outcome> {
-    if (role !== 'leader') return fail('not the leader');
-    if (operation.f === 'get') return read(operation.key);
-    store([{ term, operation }]);
-    return new Promise((resolve) => {
-      waiters.set(lastIndex(), { term, resolve });
-      setTimeout(() => resolve(unknown('not committed in time')), COMMIT_TIMEOUT_MS);
-      for (const follower of followers) void replicate(follower);
-    });
-  }
-
+  });
   postponeElection();
-  setInterval(tick, HEARTBEAT_MS);
-  return {
-    vote,
-    append: fromLeader(append),
-    install: fromLeader(install),
-    heartbeat: fromLeader((request: Heartbeat) => {
-      commitUpTo(request.commit);
-      return reply(true);
-    }),
-    execute,
-    invoke: (operation: Operation) =>
-      role === 'leader' ? execute(operation) : forward(links.get(leader), operation),
-    status: (): Status => ({ isLeader: role === 'leader', term }),
-  };
+  setInterval(() => {
+    const now = performance.now();
+    if (leader !== self) {
+      if (now >= electionAt) campaign();
+    } else if (followers.every(({ heardAt }) => now - heardAt > 2 * ELECTION_MS)) forgetLeader();
+  }, 20);
+
+  const status = (): Status => ({ role: leader === self ? 'leader' : 'follower', term });
+  return { invoke, submit, vote, append, install, status };
 }

@@ -1,6 +1,4 @@
-export const LEASE_MS = 10_000;
-
-export type Json = null | boolean | number | string | Json[];
+export const LEASE_MS = 2000;
 
 export interface Address {
   readonly host: string;
@@ -8,7 +6,6 @@ export interface Address {
 }
 
 export interface Settings {
-  /** The position of this node in `addresses`. */
   readonly self: number;
   readonly addresses: readonly Address[];
   readonly dataDir: string;
@@ -18,19 +15,15 @@ export interface Settings {
 export interface Operation {
   readonly f: string;
   readonly key: string;
-  readonly value?: Json;
+  readonly value?: unknown;
 }
 
-export type Outcome = { type: 'ok'; value?: Json } | { type: 'fail' | 'info'; error: string };
+export type Outcome = { type: 'ok'; value?: unknown } | { type: 'fail' | 'info'; error: string };
 
 export interface Status {
-  readonly isLeader: boolean;
+  readonly role: 'leader' | 'follower';
   readonly term: number;
 }
 
-/** The methods that a server offers to clients and to other nodes. */
-export type Methods = Record<string, (request: never) => unknown>;
-
-export const ok = (value?: Json): Outcome => (value === undefined ? { type: 'ok' } : { type: 'ok', value });
-export const fail = (error: string): Outcome => ({ type: 'fail', error });
-export const unknown = (error: string): Outcome => ({ type: 'info', error });
+/** Each method declares its own request type, which the transport does not check. */
+export type Methods = Record<string, (body: never) => unknown>;
