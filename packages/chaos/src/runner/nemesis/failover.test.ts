@@ -11,8 +11,14 @@ import { laterTurn } from './turns.ts';
 
 useVirtualTime();
 
-/** A cluster in virtual time, in which n2 takes over from n1 at `failoverMs`. */
-function cluster(leadership: Leadership, failoverMs: number, isLeaderKnown = true, firstWriteMs = 0) {
+/** A cluster in virtual time, in which n2 takes over from n1 at `failoverMs`. `claimant` always claims to lead. */
+function cluster(
+  leadership: Leadership,
+  failoverMs: number,
+  isLeaderKnown = true,
+  firstWriteMs = 0,
+  claimant = '',
+) {
   const clock = { nowMs: 0 };
   const current = (): string => (clock.nowMs < failoverMs ? 'n1' : 'n2');
   const environment = new ScriptedEnvironment();
@@ -22,7 +28,7 @@ function cluster(leadership: Leadership, failoverMs: number, isLeaderKnown = tru
     electionTimeoutMs: 1000,
     status: async (_url, _signal, node) => ({
       node: '',
-      role: node?.id === current() ? 'leader' : 'member',
+      role: [current(), claimant].includes(node?.id ?? 'none') ? 'leader' : 'member',
       term: 0,
     }),
   };
@@ -77,6 +83,12 @@ it('a fault on the leader is held although its last status came too late', async
 it('a fault on the leader is held until the new one has taken a write, but not for ever', async () => {
   expect((await cluster('elected', 2000, true, 7000)('partition-leader', 'n1')).lastedMs).toBe(7000);
   expect((await cluster('elected', 4000, true, Infinity)('partition-leader', 'n1')).lastedMs).toBe(14_000);
+});
+
+it('only one isolation is held for a deposed leader that goes on claiming to lead', async () => {
+  const play = cluster('elected', 2000, false, 0, 'n1');
+  expect((await play('partition-leader', 'n1')).lastedMs).toBe(15_000);
+  expect((await play('partition-one', 'n1')).lastedMs).toBe(3000);
 });
 
 it('a fault is not held for a primary that never fails over', async () => {

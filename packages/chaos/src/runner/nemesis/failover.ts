@@ -29,6 +29,8 @@ export class FailoverWatch {
   readonly #run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>;
   readonly #seen = new Set<string>();
   #hasTimedOut = false;
+  /** Once is enough to see what a deposed leader answers. */
+  #hasSeenTwoLeaders = false;
 
   constructor(run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>) {
     this.#run = run;
@@ -80,11 +82,13 @@ export class FailoverWatch {
     const { environment, recorder } = this.#run;
     const end = recorder.now() + TWO_LEADERS_MS * 1e6;
     while (
+      !this.#hasSeenTwoLeaders &&
       !context.signal.aborted &&
-      recorder.now() < end &&
       (await findRoles(environment)).leaders.length > 1
-    )
+    ) {
       await context.wait(POLL_MS);
+      this.#hasSeenTwoLeaders = recorder.now() >= end;
+    }
   }
 
   /** Until its first write, a new leader may still fetch what only the old one has, as MongoDB's does. A heal would let it. */

@@ -41,8 +41,8 @@ export interface FaultContext {
   choose(target: Target): Promise<{ readonly node: string; readonly note: string }>;
   /** @internal The node that the run last saw become the leader, which decides between claims without terms. */
   latestLeader?(): string | undefined;
-  /** @internal Resolves as soon as the system answers a write, and at the latest after `timeoutMs`. Missing outside a run. */
-  readonly awaitWrite?: ((timeoutMs: number) => Promise<void>) | undefined;
+  /** @internal Resolves as soon as the system answers a write, or with false after `timeoutMs`. Missing outside a run. */
+  readonly awaitWrite?: ((timeoutMs: number) => Promise<boolean>) | undefined;
   /** @internal Missing outside a run. */
   readonly clients?: ClientControl | undefined;
   /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */

@@ -33,8 +33,8 @@ export interface RunFeedback {
   readonly clients: ClientControl;
   /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
   awaitService(): Promise<boolean>;
-  /** Resolves as soon as a write is answered, and at the latest after `timeoutMs`. */
-  awaitWrite(timeoutMs: number): Promise<void>;
+  /** Resolves as soon as a write is answered, or with false after `timeoutMs`. */
+  awaitWrite(timeoutMs: number): Promise<boolean>;
   /** Waits until all nodes serve again after the fault with this description. False if one does not, which ends the faults. */
   awaitRecovery(description: string): Promise<boolean>;
   /** The names of the goals for which the run is to go on. A run with a time limit has none. */

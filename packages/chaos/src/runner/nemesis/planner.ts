@@ -130,13 +130,14 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   const { on, effect, isEarly = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
   const extraMs = leastMs - SHORTEST_MS;
   const able = faults.filter(({ effects = [] }) => effects.includes(effect));
+  const single = able.filter((fault) => !isSequence(fault));
   if (on === 'any node') {
     // Sequences have little in common, so none stands for another.
-    const kinds = able.every(isSequence) ? able : shuffle(able, random).slice(0, 1);
+    const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
     return kinds.map((fault) => ({ ...draftOf(fault), goal: nameOfGoal(goal) }));
   }
   const [fault] = REACHES[typeof on === 'string' ? on : 'one node'].flatMap((wanted) =>
-    able.filter((one) => (one.reach ?? 'node') === wanted && !isSequence(one)),
+    single.filter(({ reach = 'node' }) => reach === wanted),
   );
   if (fault === undefined) return [];
   const target: Target =

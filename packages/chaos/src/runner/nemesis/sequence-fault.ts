@@ -88,7 +88,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       await state.playing?.catch((cause: unknown) => {
         if (!signal.aborted) throw cause;
       });
-      return await state.steps.evidence(effects.includes('cuts-links'));
+      return await state.steps.evidence(effects);
     },
     stop: async (state) => {
       state.isDue = true;

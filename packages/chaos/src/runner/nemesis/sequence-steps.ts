@@ -4,6 +4,7 @@ import { formatDuration } from '../../util/temporal.ts';
 import type { CrashPoint, InterruptedWrite } from '../environment/controls/disk/disks.ts';
 import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Link } from '../environment/environment.ts';
+import type { Effect } from '../history/effects.ts';
 import { Cuts } from './cuts.ts';
 import { disksOf } from './disk/disks-of.ts';
 import type { FaultContext } from './fault.ts';
@@ -25,7 +26,7 @@ export class SequenceSteps {
   readonly nodes: readonly string[];
   /** The node that was last seen to lead. In a system without elections, each round has the next node. */
   leader: string;
-  /** Set once no leader came, so that further steps would hit a cluster that does nothing. */
+  /** Set once no leader or no write came, so that further steps would hit a cluster that does nothing. */
   isStuck = false;
   readonly #context: FaultContext;
   readonly #cuts: Cuts;
@@ -38,6 +39,7 @@ export class SequenceSteps {
   readonly #skewed = new Set<string>();
   #trafficBefore: Traffic | undefined;
   #isDelaying = false;
+  #delayedPackets = 0;
   #term = 0;
 
   constructor(context: FaultContext, nodes: readonly string[], leader: string) {
@@ -50,6 +52,10 @@ export class SequenceSteps {
   /** The most nodes that a majority can do without, and at least one. */
   get minority(): number {
     return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
+  }
+
+  get electionTimeoutMs(): number {
+    return this.#context.environment.system.electionTimeoutMs;
   }
 
   get elects(): boolean {
@@ -77,11 +83,21 @@ export class SequenceSteps {
     this.#context.signal.throwIfAborted();
   }
 
-  /** Waits until the system has acknowledged a write, and so has something to lose. Clients may need a while to find a new leader. */
-  async awaitWrite(): Promise<void> {
-    const { awaitWrite, environment, signal } = this.#context;
-    await awaitWrite?.(2 * environment.system.electionTimeoutMs);
+  /**
+   * Waits until the system has acknowledged a write, and so has something to lose. Clients may need a while to find a new leader.
+   * False if none came in so many election timeouts.
+   */
+  async awaitWrite(elections = 2): Promise<boolean> {
+    const { awaitWrite, signal } = this.#context;
+    const hasWritten = await awaitWrite?.(Math.min(elections * this.electionTimeoutMs, PATIENCE.mostMs));
     signal.throwIfAborted();
+    return hasWritten ?? true;
+  }
+
+  /** Reconnects all nodes, and waits until the system works. */
+  async recover(): Promise<void> {
+    await this.isolate([]);
+    this.isStuck ||= !(await this.awaitWrite(PATIENCE.elections));
   }
 
   /** Isolates each of these nodes, and in the same step reconnects all others. */
@@ -95,16 +111,26 @@ export class SequenceSteps {
     this.#note(`${node} cannot send`);
   }
 
+  async deafen(node: string): Promise<void> {
+    await this.#cut(oneWay(idsOf(this.#context.environment), node, 'deaf'));
+    this.#note(`${node} cannot receive`);
+  }
+
+  /** No client begins an operation while `step` runs. */
+  async holdClients(step: () => Promise<void>): Promise<void> {
+    await (this.#context.clients?.holdDuring(step) ?? step());
+  }
+
   /**
    * For a third of an election timeout, the leader receives requests but cannot send, where such a cut is possible. It then has
    * unreplicated entries from the clients of all nodes, and not only from its own. `absent` stay cut off. With `holdsClients`,
    * it gets no request while the cut is being made, which takes long enough for dozens of writes.
    */
   async withholdEntries(absent: readonly string[], holdsClients: boolean): Promise<void> {
-    const { environment, clients } = this.#context;
+    const { environment } = this.#context;
     if (lacking(environment, 'one-way-partition') !== undefined) return;
     const mute = (): Promise<void> => this.mute(this.leader, absent);
-    await (holdsClients && clients !== undefined ? clients.holdDuring(mute) : mute());
+    await (holdsClients ? this.holdClients(mute) : mute());
     await this.wait(environment.system.electionTimeoutMs / 3);
   }
 
@@ -128,6 +154,21 @@ export class SequenceSteps {
       shape,
     );
     this.#note(`all links delayed by up to ${2 * delayMs} ms`);
+  }
+
+  /** From now on the node gets every packet late, and its own are on time. */
+  async delayInbound(node: string, delayMs: number): Promise<void> {
+    const { id, environment } = this.#context;
+    this.#isDelaying = true;
+    await environment.traffic?.shape(id, oneWay(this.nodes, node, 'deaf'), { delayMs });
+    this.#note(`${node} receives ${formatDuration(delayMs)} late`);
+  }
+
+  async endDelay(): Promise<void> {
+    const { id, environment } = this.#context;
+    this.#delayedPackets += (await environment.traffic?.measure(id))?.delayed ?? 0;
+    await environment.traffic?.unshape(id);
+    this.#isDelaying = false;
   }
 
   /** Whether the node was stopped at a crash point. Its restart must then follow. */
@@ -220,8 +261,8 @@ export class SequenceSteps {
     if (!this.isStuck) this.isStuck = !(await this.#poll(PATIENCE.elections, isFound));
   }
 
-  /** The sequence counts if its kills ended processes, its pauses stopped them, and its cuts lost traffic of the nodes. */
-  async evidence(needsCuts: boolean): Promise<Evidence> {
+  /** The sequence counts if its kills ended processes, its pauses stopped them, and its cuts and delays hit traffic of the nodes. */
+  async evidence(effects: readonly Effect[]): Promise<Evidence> {
     const traffic = this.#trafficBefore && (await this.#cuts.since(this.#trafficBefore));
     const bytesLost = [...(traffic?.values() ?? [])].reduce((total, { lost }) => total + lost, 0);
     const restarts = this.#kills.filter(({ status }) => status === 'installed').length;
@@ -230,7 +271,9 @@ export class SequenceSteps {
       measured: { steps: this.#log.length, restarts, bytesLost },
     };
     if (this.#log.length === 0) return indeterminate('no node was the leader');
-    if (needsCuts && bytesLost === 0 && this.#context.environment.relay === undefined)
+    if (effects.includes('degrades-links') && this.#delayedPackets === 0)
+      return { ...indeterminate('the delayed links carried no traffic of the nodes'), ...seen };
+    if (effects.includes('cuts-links') && bytesLost === 0 && this.#context.environment.relay === undefined)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
     const failed = [this.#kills, this.#pauses].find(
       (all) => all.length > 0 && all.every(({ status }) => status !== 'installed'),

@@ -160,6 +160,50 @@ it('holds the clients while the second of three leaders is being cut off, and on
   expect(arrived.slice(0, 5).map((count) => count > 0)).toEqual([true, false, true, true, false]);
 });
 
+it('replaces no leader that is stuck, since that would hide it', async () => {
+  const leaders: (string | undefined)[] = [];
+  let isRepaired = false;
+  const refuses = ({ leader, links }: Cluster): boolean => {
+    if (leader !== leaders.at(-1)) leaders.push(leader);
+    isRepaired ||= links.filter(({ from }) => from === leaders[2]).length === 2;
+    return leaders.length >= 3 && !isRepaired;
+  };
+  const { results } = await run({ refuses }, { nemesis: nemesis({ faults: ['sequence-leaders'] }) });
+  expect(results.reasons[0]).toMatch(/^liveness: the system took no write/);
+  expect(results.faults.windows[0]?.evidence?.match(/cut off/g)).toHaveLength(2);
+});
+
+it('lets a leader lose what it receives, and the next what it sends', async () => {
+  const { results } = await run({}, { nemesis: nemesis({ faults: ['sequence-messages'] }) });
+  expect(results.faults.windows[0]?.evidence?.match(/cannot \w+/g)?.slice(0, 2)).toEqual([
+    'cannot receive',
+    'cannot send',
+  ]);
+});
+
+it.each([
+  [1, 'installed'],
+  [0, 'indeterminate'],
+])('delays only what a follower receives, and with %i delayed packets is %s', async (delayed, status) => {
+  const shaped: (readonly Link[])[] = [];
+  let isShaped = false;
+  const traffic = {
+    unsupported: async () => undefined,
+    shape: async (_: string, links: readonly Link[]) => void (isShaped = shaped.push(links) > 0),
+    measure: async () => ({ delayed }),
+    unshape: async () => void (isShaped = false),
+  };
+  const { results } = await run(
+    { setUp: (cluster) => Object.assign(cluster, { traffic }) },
+    { nemesis: nemesis({ faults: ['sequence-delays'] }) },
+  );
+  expect(results.faults.windows[0]?.status).toBe(status);
+  expect(new Set(shaped.map((links) => links.map(({ to }) => to).join()))).toEqual(
+    new Set(['n1,n1', 'n2,n2']),
+  );
+  expect(isShaped).toBe(false);
+});
+
 it('resumes each paused leader once it is replaced, and leaves none paused', async () => {
   let paused: ReadonlySet<string> | undefined;
   const { results } = await run(

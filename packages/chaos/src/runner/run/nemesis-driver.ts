@@ -157,7 +157,7 @@ export class NemesisDriver {
       awaitWrite: async (timeoutMs) => {
         const since = recorder.now();
         const isAnswered = (): boolean => tally.availability.servedAt >= since;
-        await poll(isAnswered, { timeoutMs, intervalMs: WRITE_POLL_MS, signal: end });
+        return (await poll(isAnswered, { timeoutMs, intervalMs: WRITE_POLL_MS, signal: end })) === true;
       },
       lacksOperations: () => this.#lacksOperations(),
       unmetGoals: () => {

@@ -32,6 +32,7 @@ import { pause } from './pause.ts';
 import { powerLoss } from './power-loss.ts';
 import {
   sequenceClock,
+  sequenceDelays,
   sequenceLagging,
   sequenceLeaders,
   sequenceMessages,
@@ -107,6 +108,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: rollingRestart, group: 'deployment', builtOn: [kill] },
   { fault: duplicate },
   { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
+  { fault: sequenceDelays, group: 'sequence', builtOn: [defaultLatency] },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -6,9 +6,12 @@ import type { Fault } from '../fault.ts';
 import { lacking } from '../lacking.ts';
 import { sequenceFault, type Round } from '../sequence-fault.ts';
 import type { SequenceSteps } from '../sequence-steps.ts';
+import { latency } from './latency.ts';
 
 /** Clients get this long to write, and to read what was lost. */
 const WORK_MS = 700;
+/** A longer delay would only break the connections. */
+const MAX_DELAY_MS = 3000;
 
 /**
  * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Of three leaders, the
@@ -27,17 +30,21 @@ export const sequenceLeaders: Fault = sequenceFault({
   unsupported: (environment) => lacking(environment, 'partition'),
   async play(steps, rounds) {
     let absent: string[] = [];
+    /** How many leaders were cut off since the cluster was last whole. */
     let turn = 0;
     await steps.delayLinks();
     for (const { draw } of rounds) {
-      const place = turn++ % 3;
-      if (place === 0 && absent.length > 0) {
-        await steps.isolate((absent = []));
+      const awaitsWrite = turn < 2 || (turn === 2 && draw > 1 / 4);
+      const lacksWrite = awaitsWrite && !(await steps.awaitWrite());
+      // A leader that takes no write may be stuck for good, which its replacement would hide.
+      if (turn === 3 || (turn === 2 && lacksWrite)) {
+        [turn, absent] = [0, []];
+        await steps.recover();
+        if (steps.isStuck) return;
         await steps.wait(WORK_MS);
         await steps.awaitLeader();
       }
-      if (place < 2 || draw > 1 / 4) await steps.awaitWrite();
-      await steps.withholdEntries(absent, place === 1);
+      await steps.withholdEntries(absent, ++turn === 2);
       absent = [...absent, steps.leader].slice(-steps.minority);
       await steps.isolate(absent);
       await steps.awaitLeader(absent);
@@ -61,7 +68,8 @@ export const sequenceLagging: Fault = sequenceFault({
     let leaderLags = false;
     await steps.delayLinks();
     for (const round of rounds) {
-      await restartWhileOthersLag(steps, round, { leaderLags });
+      // The leader is cut off while it may still wait for the lagging node, or be about to go on without it.
+      await restartWhileOthersLag(steps, round, { leaderLags, lagMs: 100 + round.delayMs / 2 });
       leaderLags = !leaderLags;
     }
   },
@@ -69,14 +77,14 @@ export const sequenceLagging: Fault = sequenceFault({
 
 async function restartWhileOthersLag(
   steps: SequenceSteps,
-  { draw, delayMs }: Round,
-  { losesPower = false, leaderLags = false },
+  { draw }: Round,
+  { losesPower = false, leaderLags = false, lagMs = WORK_MS },
 ): Promise<void> {
   const lagging = [...(leaderLags ? [steps.leader] : []), ...steps.followers(draw)].slice(0, steps.minority);
   await steps.isolate(lagging);
   if (leaderLags) await steps.awaitLeader(lagging);
   // A deposed leader should return before it steps down by itself.
-  await (leaderLags ? steps.awaitWrite() : steps.wait(WORK_MS + delayMs));
+  await (leaderLags ? steps.awaitWrite() : steps.wait(lagMs));
   const others = [steps.leader, ...steps.followers(draw)].filter((node) => !lagging.includes(node));
   // The successor of a deposed leader has learned its term in another way than the voters, so both kinds are restarted.
   const [restarted = '', ...rest] = leaderLags && draw < 0.5 ? others : others.toReversed();
@@ -125,7 +133,8 @@ export const sequencePowerLosses: Fault = sequenceFault({
       losesPower = !losesPower;
       await steps.awaitLeader();
       const former = steps.leader;
-      if (steps.canIsolateMinority) await restartWhileOthersLag(steps, round, { losesPower: true });
+      if (steps.canIsolateMinority)
+        await restartWhileOthersLag(steps, round, { losesPower: true, lagMs: WORK_MS + round.delayMs });
       // The former leader is reconnected now, and may get a snapshot.
       const victims = [...new Set([former, steps.leader, ...steps.followers(round.draw)])].slice(0, 2);
       const crashes = victims.map(async (node) => {
@@ -137,23 +146,29 @@ export const sequencePowerLosses: Fault = sequenceFault({
   },
 });
 
-/** A node has acted on a request, and its peer never learns of it. */
+/**
+ * A node has acted on a request, and its peer never learns of it. The leader in turn loses what it receives, for long enough
+ * to give up on its followers, and what it sends.
+ */
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
-  description: 'the answers of one node after another are lost, and it restarts',
+  description: 'the messages to or from one node after another are lost, and it restarts',
+  leastRounds: 2,
   effects: ['cuts-links', 'restarts'],
   reach: 'majority',
   minNodes: 2,
   unsupported: (environment) => lacking(environment, 'one-way-partition', 'kill'),
   async play(steps, rounds) {
     await steps.delayLinks(0.025);
+    let isDeaf = true;
     for (const { delayMs } of rounds) {
       await steps.wait(WORK_MS);
-      await steps.mute(steps.leader);
-      await steps.wait(200 + 2 * delayMs);
+      await (isDeaf ? steps.deafen(steps.leader) : steps.mute(steps.leader));
+      await steps.wait(isDeaf ? 1000 + delayMs : 400);
       await steps.restart(steps.leader);
       await steps.isolate([]);
       await steps.awaitLeader();
+      isDeaf = !isDeaf;
     }
   },
 });
@@ -208,6 +223,37 @@ export const sequenceClock: Fault = sequenceFault({
       await steps.setClock(steps.leader, offsetMs);
       await steps.awaitLeader(absent);
       await steps.wait(2 * WORK_MS + delayMs);
+    }
+  },
+});
+
+/**
+ * A node gives up on a request, sends another, and then gets the answer to the first. Where a leader is elected, the delay is
+ * about an election timeout, and the clients wait at first, since only a candidate whose log is current gets a vote. Elsewhere it
+ * is shorter, as the timeouts of requests are.
+ */
+export const sequenceDelays: Fault = sequenceFault({
+  name: 'sequence-delays',
+  description: 'one node after another gets its answers too late',
+  leastRounds: 2,
+  effects: ['degrades-links'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 6000,
+  unsupported: (environment) => latency().unsupported?.(environment),
+  async play(steps, rounds) {
+    for (const { draw } of rounds) {
+      const share = steps.elects ? 0.8 + draw : 0.2 + 0.2 * draw;
+      const delayMs = Math.min(Math.round(share * steps.electionTimeoutMs), MAX_DELAY_MS);
+      const node = (steps.elects ? steps.followers(draw)[0] : undefined) ?? steps.leader;
+      await steps.holdClients(async () => {
+        await steps.delayInbound(node, delayMs);
+        if (steps.elects) await steps.wait(0.7 * delayMs);
+      });
+      await steps.wait(Math.max(1.3 * delayMs + 300, 2 * WORK_MS));
+      await steps.endDelay();
+      await steps.awaitLeader();
+      await steps.awaitWrite();
     }
   },
 });
