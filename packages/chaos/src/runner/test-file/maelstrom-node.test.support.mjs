@@ -116,7 +116,8 @@ const ECHOES = {
   'no-reply-id': (echo) => ({ echo, in_reply_to: undefined }),
   surplus: (echo) => ({ echo, extra: 1 }),
   exits: () => process.exit(3),
-  floods: () => new Promise(() => setInterval(() => process.stdout.write('x'.repeat(1 << 20)), 1)),
+  // Endless writes would pile up in the node, and crash it, if the runner is slow to read them.
+  floods: () => new Promise(() => process.stdout.write('x'.repeat(17 << 20))),
 };
 
 // As doubles, these ids would be equal.
