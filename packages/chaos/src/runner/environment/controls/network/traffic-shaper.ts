@@ -53,6 +53,8 @@ export class TrafficShaper {
   }
 
   async unsupported(shape: LinkShape): Promise<string | undefined> {
+    // A trial in no namespace would succeed, and its result is kept.
+    if (this.#live.length === 0) return undefined;
     const noQueue = needsQueue(shape) ? await (this.#queueSupport ??= this.#chooseMethod()) : undefined;
     if (noQueue !== undefined || (shape.loss ?? 0) === 0) return noQueue;
     this.#lossSupport ??= this.#tryEverywhere((session) => this.#tryRules(session, TRIAL, false)).then(
