@@ -70,6 +70,15 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await rm(programs, { recursive: true });
   });
 
+  it('are delayed by a method that works, although support was asked for before any node ran', async () => {
+    await network.clear();
+    network = new PacketNetwork({});
+    await network.traffic.unsupported({ delayMs: 1 });
+    await network.attach(hosts);
+    await network.traffic.shape('f1', [N1_N2], { delayMs: 1 });
+    expect((await network.traffic.measure('f1')).method).toBe('delay line');
+  });
+
   it('are cut one way, over IPv4 and IPv6, and counted without the probes', async () => {
     await network.cut([N1_N2]);
     expect(await Promise.all([N1_N2, N2_N1, N3_N2].map((link) => network.probe(link)))).toEqual([
