@@ -106,14 +106,10 @@ export class SequenceSteps {
     this.#note(nodes.length === 0 ? 'all reconnected' : `only ${nodes.join(', ')} cut off`);
   }
 
-  async mute(node: string, absent: readonly string[] = []): Promise<void> {
-    await this.#cut([...oneWay(idsOf(this.#context.environment), node, 'mute'), ...this.#linksOf(absent)]);
-    this.#note(`${node} cannot send`);
-  }
-
-  async deafen(node: string): Promise<void> {
-    await this.#cut(oneWay(idsOf(this.#context.environment), node, 'deaf'));
-    this.#note(`${node} cannot receive`);
+  /** Drops what the node sends (`mute`) or what it receives (`deaf`). `absent` stay cut off. */
+  async cutOneWay(node: string, way: 'mute' | 'deaf', absent: readonly string[] = []): Promise<void> {
+    await this.#cut([...oneWay(idsOf(this.#context.environment), node, way), ...this.#linksOf(absent)]);
+    this.#note(`${node} cannot ${way === 'mute' ? 'send' : 'receive'}`);
   }
 
   /** No client begins an operation while `step` runs. */
@@ -129,7 +125,7 @@ export class SequenceSteps {
   async withholdEntries(absent: readonly string[], holdsClients: boolean): Promise<void> {
     const { environment } = this.#context;
     if (lacking(environment, 'one-way-partition') !== undefined) return;
-    const mute = (): Promise<void> => this.mute(this.leader, absent);
+    const mute = (): Promise<void> => this.cutOneWay(this.leader, 'mute', absent);
     await (holdsClients ? this.holdClients(mute) : mute());
     await this.wait(environment.system.electionTimeoutMs / 3);
   }

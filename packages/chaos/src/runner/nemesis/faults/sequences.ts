@@ -31,20 +31,23 @@ export const sequenceLeaders: Fault = sequenceFault({
   async play(steps, rounds) {
     let absent: string[] = [];
     /** How many leaders were cut off since the cluster was last whole. */
-    let turn = 0;
+    let deposed = 0;
     await steps.delayLinks();
     for (const { draw } of rounds) {
-      const awaitsWrite = turn < 2 || (turn === 2 && draw > 1 / 4);
+      const awaitsWrite = deposed < 2 || (deposed === 2 && draw > 1 / 4);
       const lacksWrite = awaitsWrite && !(await steps.awaitWrite());
       // A leader that takes no write may be stuck for good, which its replacement would hide.
-      if (turn === 3 || (turn === 2 && lacksWrite)) {
-        [turn, absent] = [0, []];
+      if (deposed === 3 || (deposed === 2 && lacksWrite)) {
+        deposed = 0;
+        absent = [];
         await steps.recover();
         if (steps.isStuck) return;
         await steps.wait(WORK_MS);
         await steps.awaitLeader();
       }
-      await steps.withholdEntries(absent, ++turn === 2);
+      const holdsClients = deposed === 1;
+      await steps.withholdEntries(absent, holdsClients);
+      deposed++;
       absent = [...absent, steps.leader].slice(-steps.minority);
       await steps.isolate(absent);
       await steps.awaitLeader(absent);
@@ -78,7 +81,7 @@ export const sequenceLagging: Fault = sequenceFault({
 async function restartWhileOthersLag(
   steps: SequenceSteps,
   { draw }: Round,
-  { losesPower = false, leaderLags = false, lagMs = WORK_MS },
+  { losesPower, leaderLags, lagMs }: { losesPower?: boolean; leaderLags?: boolean; lagMs: number },
 ): Promise<void> {
   const lagging = [...(leaderLags ? [steps.leader] : []), ...steps.followers(draw)].slice(0, steps.minority);
   await steps.isolate(lagging);
@@ -160,15 +163,15 @@ export const sequenceMessages: Fault = sequenceFault({
   unsupported: (environment) => lacking(environment, 'one-way-partition', 'kill'),
   async play(steps, rounds) {
     await steps.delayLinks(0.025);
-    let isDeaf = true;
+    let isInbound = true;
     for (const { delayMs } of rounds) {
       await steps.wait(WORK_MS);
-      await (isDeaf ? steps.deafen(steps.leader) : steps.mute(steps.leader));
-      await steps.wait(isDeaf ? 1000 + delayMs : 400);
+      await steps.cutOneWay(steps.leader, isInbound ? 'deaf' : 'mute');
+      await steps.wait(isInbound ? 1000 + delayMs : 400);
       await steps.restart(steps.leader);
       await steps.isolate([]);
       await steps.awaitLeader();
-      isDeaf = !isDeaf;
+      isInbound = !isInbound;
     }
   },
 });
