@@ -5,7 +5,8 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { withDeadline } from '../../util/deadline.ts';
 
 const POLL_MS = 100;
-const LIST_MS = 2000;
+/** The deadline of a list doubles whenever it expires, since on a busy machine no attempt may be quick enough. */
+const LIST_MS = { least: 2000, most: 8000 };
 /** The cluster may wait for another change to finish, and for a new node to respond. */
 const CHANGE_MS = 15_000;
 /** Error codes of a legitimate rejection, which indicate no fault of the cluster or the caller. */
@@ -25,6 +26,8 @@ export class MemberAdmin {
   readonly pool: NodePool;
   readonly #members: MemberOperations;
   readonly #signal: AbortSignal;
+  #listMs = LIST_MS.least;
+  #listFailure: string | undefined;
 
   /** Fails with `fault_unsupported` if nodes cannot be added or removed. Aborting `signal` ends all waits. */
   constructor(environment: Environment, signal: AbortSignal) {
@@ -42,8 +45,24 @@ export class MemberAdmin {
     return this.#signal.aborted;
   }
 
+  /** Why the latest list failed; undefined if it succeeded. */
+  get listFailure(): string | undefined {
+    return this.#listFailure;
+  }
+
   async list(): Promise<readonly ClusterMember[]> {
-    return await withDeadline(LIST_MS, undefined, (end) => this.#members.list(this.#urls, end));
+    const timeoutMs = this.#listMs;
+    try {
+      const members = await withDeadline(timeoutMs, undefined, (end) => {
+        end.addEventListener('abort', () => (this.#listMs = Math.min(2 * timeoutMs, LIST_MS.most)));
+        return this.#members.list(this.#urls, end);
+      });
+      this.#listFailure = undefined;
+      return members;
+    } catch (cause) {
+      this.#listFailure = `the members could not be listed: ${messageOf(cause)}`;
+      throw cause;
+    }
   }
 
   /** Fails with `fault_refused` if the cluster rejects the change. */

@@ -41,6 +41,26 @@ describe('a member fault', () => {
     expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   });
 
+  it('sees a removal although the members take seconds to list', async () => {
+    const admin = new ScriptedMembers();
+    admin.listMs = () => (admin.calls.length === 0 ? 0 : 3000);
+    const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
+    expect(lines[1]?.value).toMatchObject({ status: 'installed' });
+  });
+
+  it.each(['member-remove', 'member-replace'] as const)(
+    'claims nothing about members that could not be listed: %s',
+    async (kind) => {
+      const admin = new ScriptedMembers();
+      admin.listMs = () => (admin.calls.some((call) => /^re(move|place)/.test(call)) ? 60_000 : 0);
+      const { lines } = await play(admin, one({ kind, target: LEADER }));
+      expect(lines[1]?.value).toMatchObject({
+        status: 'indeterminate',
+        reason: 'the members could not be listed: no answer within 8000 ms',
+      });
+    },
+  );
+
   it('puts a new node in the place of a dead one, which has to see that it is out', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-replace', target: ANYBODY }));

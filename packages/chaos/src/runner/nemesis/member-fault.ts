@@ -1,6 +1,6 @@
 import type { Environment } from '../environment/environment.ts';
 import type { ClusterMember } from '../environment/system.ts';
-import { ChaosError, messageOf } from '../../errors.ts';
+import { ChaosError } from '../../errors.ts';
 import type { FaultContext, FaultState, PlanContext, TargetPlan } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
 import { canSpare, MemberAdmin, whyFixedMembers } from './member-admin.ts';
@@ -66,20 +66,18 @@ export async function newName({ pool, environment }: MemberAdmin): Promise<strin
  */
 export async function awaitExpendable(admin: MemberAdmin, node: string): Promise<ClusterMember> {
   let mark: number | undefined;
-  let reason = '';
   const spared = await admin.until(SPARE_MS, async () => {
-    const members = await admin.list().catch((cause: unknown) => {
-      reason = `the members could not be listed: ${messageOf(cause)}`;
-      throw cause;
-    });
-    reason = `${node} is needed: without it, no majority of the voters has all data`;
+    const members = await admin.list();
     const member = members.find(({ name, votes }) => name === node && votes);
     mark ??= members[0]?.last;
     if (member === undefined || mark === undefined) return undefined;
     return canSpare(members, member.id, mark) ? member : undefined;
   });
   if (spared !== undefined) return spared;
-  throw new ChaosError('fault_refused', reason);
+  throw new ChaosError(
+    'fault_refused',
+    admin.listFailure ?? `${node} is needed: without it, no majority of the voters has all data`,
+  );
 }
 
 /**
@@ -117,7 +115,9 @@ export async function proveVote(
   });
   if (member === undefined)
     return indeterminate(
-      admin.isOver ? `the run ended before ${node} voted` : `${node} did not become a voter`,
+      admin.isOver
+        ? `the run ended before ${node} voted`
+        : (admin.listFailure ?? `${node} did not become a voter`),
       measured,
     );
   const instead = predecessor === undefined ? '' : `, and no longer lists ${predecessor.id}`;

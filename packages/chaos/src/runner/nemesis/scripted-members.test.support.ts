@@ -1,3 +1,4 @@
+import { pauseFor } from '../../util/pause-for.ts';
 import type { WipeResult, ProcessStatus, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
@@ -15,6 +16,8 @@ export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
   isSlow = false;
   /** Files that a node is left with when it is emptied. */
   filesLeft = 0;
+  /** How long a list of the members takes now. */
+  listMs = (): number => 0;
   readonly #waiting = new Set<string>();
   readonly #blank = new Set<string>();
   readonly #ended = new Set<string>();
@@ -81,7 +84,10 @@ export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
       throw Object.assign(new Error('it would cost the majority'), { code: this.refusal });
     };
     return {
-      list: async () => this.members,
+      list: async () => {
+        if (this.listMs() > 0) await pauseFor(this.listMs());
+        return this.members;
+      },
       remove: async (_urls, member) => {
         refuse();
         const { name } = this.members.find(({ id }) => id === member) as ClusterMember;

@@ -36,7 +36,8 @@ export const memberRemove: Fault<TargetPlan, MemberState> = {
 
 async function proveRemoval({ admin, node, member }: MemberState): Promise<Evidence> {
   const begin = performance.now();
-  if (!(await isOut(admin, member, END_MS))) return indeterminate(`${node} is still a member`);
+  if (!(await isOut(admin, member, END_MS)))
+    return indeterminate(admin.listFailure ?? `${node} is still a member`);
   const exitCode = await awaitExit(admin, node);
   if (exitCode === undefined) return indeterminate(`${node} is not a member any more, but still runs`);
   const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
