@@ -122,7 +122,8 @@ export class Injector {
     if (this.#hang !== undefined) throw this.#hang;
   }
 
-  async start(planned: ScheduledFault): Promise<void> {
+  /** `onBegin` is called once the fault is in force. */
+  async start(planned: ScheduledFault, onBegin: () => void): Promise<void> {
     const { faults, sink } = this.#options;
     const { id, action } = planned;
     const fault = faults.find(({ name }) => name === action.kind);
@@ -163,9 +164,10 @@ export class Injector {
     const watch = effects === undefined ? new EffectWatch(context.environment) : undefined;
     const record = (status: FaultRecord['status'], reason: string): void => {
       active.effects = watch?.on(head.nodes) ?? active.effects;
-      if (active.injectMs === undefined)
-        sink.startFault({ ...head, effects: active.effects, status, reason });
-      active.injectMs ??= Math.round(performance.now() - begin);
+      if (active.injectMs !== undefined) return;
+      onBegin();
+      sink.startFault({ ...head, effects: active.effects, status, reason });
+      active.injectMs = Math.round(performance.now() - begin);
     };
     begins = () => record('indeterminate', 'no effect was observed');
     this.#options.beforeFault?.();

@@ -185,8 +185,9 @@ class PlanPlayer {
       if (what === 'start') await this.#awaitServiceAround(fault);
       if (this.#isOver) return;
       if (what === 'start') {
-        begunMs.set(fault.id, elapsedMs());
-        if (elapsedMs() + lengthMs <= untilMs) await this.#injector.start(fault);
+        // The length counts from when the fault is in force, since a busy machine takes seconds to inject it.
+        const onBegin = (): void => void begunMs.set(fault.id, elapsedMs());
+        if (elapsedMs() + lengthMs <= untilMs) await this.#injector.start(fault, onBegin);
         else this.#injector.skip(fault, 'earlier faults took too long');
         // The system may accept a moment later a change that it has just refused.
         if (!this.#injector.active.includes(fault)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
