@@ -267,9 +267,11 @@ export class SequenceSteps {
       measured: { steps: this.#log.length, restarts, bytesLost },
     };
     if (this.#log.length === 0) return indeterminate('no node was the leader');
-    if (effects.includes('degrades-links') && this.#delayedPackets === 0)
+    // Where the runner relays all messages, none can bypass a fault.
+    const needsTraffic = this.#context.environment.relay === undefined;
+    if (needsTraffic && effects.includes('degrades-links') && this.#delayedPackets === 0)
       return { ...indeterminate('the delayed links carried no traffic of the nodes'), ...seen };
-    if (effects.includes('cuts-links') && bytesLost === 0 && this.#context.environment.relay === undefined)
+    if (needsTraffic && effects.includes('cuts-links') && bytesLost === 0)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
     const failed = [this.#kills, this.#pauses].find(
       (all) => all.length > 0 && all.every(({ status }) => status !== 'installed'),

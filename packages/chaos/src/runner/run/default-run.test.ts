@@ -105,6 +105,48 @@ it('meets its goals, and says what the system survived', async () => {
   ]);
 });
 
+it('holds a fault for its whole length on a machine that injects it slowly', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const cut = cluster.cut.bind(cluster);
+    cluster.cut = async (links) => {
+      if (links.length > 0) await pauseFor(2500);
+      await cut(links);
+    };
+  };
+  const action = { kind: 'partition-one', target: { prefer: 'anybody', draw: 0.9 } };
+  const faults = [{ id: 'f1', startMs: 1000, stopMs: 13_000, action }];
+  const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
+  const { results } = await run({ setUp }, { nemesis: nemesis({ plan }) });
+  const [window] = results.faults.windows;
+  expect(((window?.to ?? 0) - (window?.from ?? 0)) / 1e6).toBeGreaterThan(11_990);
+});
+
+it('says through which node and after which fault an answer came that cannot be recorded', async () => {
+  const store = new MemoryStore('register');
+  let isGarbled = false;
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (isGarbled = true));
+  const client = clientOf((node, operation) =>
+    isGarbled && node === 'n2' ? { type: 'ok', value: { cached: true } } : store.apply(operation),
+  );
+  await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
+    code: 'bad_client',
+    message: expect.stringMatching(
+      /cached: true }\. It came through n2 after: all nodes killed at once\. .* the system is at fault/,
+    ) as string,
+  });
+});
+
+it('says so if the partitions of a relay met no message', async () => {
+  const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
+  const untested = async (talks: boolean): Promise<readonly string[] | undefined> => {
+    const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, sends: () => talks });
+    const { results } = await run({ setUp }, { nemesis: nemesis({ faults: ['partition-one'] }) });
+    return results.exposure?.notExercised;
+  };
+  expect(await untested(false)).toContain('no partition dropped a message');
+  expect(await untested(true)).not.toContain('no partition dropped a message');
+});
+
 it('speaks of no majority on one node, and counts the operations that a pause held up', async () => {
   let cluster: Cluster;
   const setUp = (made: Cluster): void => {
@@ -274,7 +316,7 @@ it('finds a store that forgets, and suggests the waiver that spares it', async (
   expect(results.verdict).toBe('invalid');
   expect(results.reasons.join()).toMatch(/Seen on n\d after: .*all nodes killed at once/);
   expect(results.remarks?.join()).toMatch(
-    /need not survive: \w.*Only if it promises no durability.*waive: \['durability'\]/,
+    /need not survive, the last being: all nodes killed at once.*Only if it promises no durability.*waive: \['durability'\]/,
   );
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });

@@ -11,6 +11,7 @@ import type { SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, describeClientError } from '../../errors.ts';
 import { isWait, type GeneratorContext } from '../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../history/completed-operation.ts';
+import { displayText } from '../history/display-text.ts';
 import type { FaultRecord, NoteRecord, OperationEvent } from '../history/event.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
@@ -93,6 +94,8 @@ export class WorkloadRunner implements ClientControl {
   readonly #misuse = new AbortController();
   readonly #readyTimeoutMs: number;
   readonly #standby: Standby | undefined;
+  /** The description of the fault that began last. */
+  #latestFault: string | undefined;
   #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
   #held: Promise<unknown> | undefined;
   #nodes = 0;
@@ -271,13 +274,14 @@ export class WorkloadRunner implements ClientControl {
         const { kind, node } = event.value as NoteRecord;
         return kind === 'leader' && node !== undefined ? this.noteLeader(node) : undefined;
       }
-      const { id, status } = event.value as FaultRecord;
+      const { id, status, description } = event.value as FaultRecord;
       let { begun, kills } = this.#faults;
       if (event.f === 'stop') {
         this.#standby?.releaseAll();
         if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
       } else if (status !== 'skipped' && !active.has(id)) {
         active.set(id, event.value as FaultRecord);
+        this.#latestFault = description;
         begun++;
       }
       const hasSteps = [...active.values()].some(
@@ -384,7 +388,7 @@ export class WorkloadRunner implements ClientControl {
     if (node !== undefined) this.#standby?.invoke(process, node);
     // The client gets a copy, so that it cannot change what was recorded.
     const outcome: Completion = await this.#clients.invoke(process, structuredClone(operation), signal).then(
-      (returned) => this.#validate(() => validator.validate(operation, returned)) ?? UNRECORDABLE,
+      (returned) => this.#validate(() => validator.validate(operation, returned), node) ?? UNRECORDABLE,
       (error: unknown) => ({ type: reads.includes(f) ? 'fail' : 'info', error: describeClientError(error) }),
     );
     const completion = completionOf(outcome);
@@ -404,12 +408,20 @@ export class WorkloadRunner implements ClientControl {
     for (const { validator } of this.#groups) this.#validate(() => validator.expectValues());
   }
 
-  #validate<Result>(validate: () => Result): Result | undefined {
+  #validate<Result>(validate: () => Result, node?: string): Result | undefined {
     try {
       return validate();
     } catch (error) {
-      this.#misuse.abort(error);
+      this.#misuse.abort(this.#locate(error, node));
       return undefined;
     }
+  }
+
+  /** A client that has worked until a fault came may only be passing on a wrong answer of the system. */
+  #locate(error: unknown, node: string | undefined): unknown {
+    if (!(error instanceof ChaosError) || node === undefined || this.#latestFault === undefined) return error;
+    const where = `It came through ${node} after: ${displayText(this.#latestFault)}`;
+    const message = `${error.message}. ${where}. If the client only passed it on, the system is at fault`;
+    return new ChaosError(error.code, message, { cause: error });
   }
 }

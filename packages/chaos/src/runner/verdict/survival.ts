@@ -69,7 +69,7 @@ export function remarkOnOutages({ run, availability }: HistoryTally, windows: Wi
   const advice =
     run?.tolerates === undefined ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
   return [
-    `No write succeeded for ${formatDuration(total / 1e6)} in all while only a minority of the nodes was away, at most for ${formatDuration(longest.outage / 1e6)} with ${longest.description}.${advice}`,
+    `No write succeeded for ${formatDuration(total / 1e6)} in all during single faults on a minority of the nodes, at most for ${formatDuration(longest.outage / 1e6)} with ${longest.description}.${advice}`,
   ];
 }
 
@@ -79,14 +79,17 @@ export function remarkOnDurability(
   windows: Windows,
   locations: readonly Location[],
 ): string[] {
-  const outage = windows.find(
-    (fault) => fault.status !== 'skipped' && reachesMajority(fault) && !hasEffect(fault, 'pauses'),
+  const outage = windows.findLast(
+    (fault) =>
+      fault.status !== 'skipped' &&
+      reachesMajority(fault) &&
+      !hasEffect(fault, 'pauses') &&
+      locations.every(({ seenAt }) => fault.from <= seenAt),
   );
   if (outage === undefined || locations.length === 0 || run?.waived.includes('durability') === true)
     return [];
-  if (locations.some(({ seenAt }) => seenAt < outage.from)) return [];
   return [
-    `The violation was proved only after faults that a system without durable storage need not survive: ${displayText(outage.description)}, and any like it that followed. Its cause may still be an earlier fault. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
+    `The violation was proved only after faults that a system without durable storage need not survive, the last being: ${displayText(outage.description)}. Its cause may still be an earlier fault. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
   ];
 }
 

@@ -51,6 +51,11 @@ export function findLeaderTerms(history: readonly HistoryEvent[], end: number): 
   }));
 }
 
+/** A leader that is elected again is no failover. */
+export function countFailovers(leaderTerms: readonly LeaderTerm[]): number {
+  return leaderTerms.filter(({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node).length;
+}
+
 /** The number of elections won and the highest term, from both the nodes' logs and status polls. */
 export function countElections(
   { leaders, highestTerm }: LogFindings,

@@ -155,7 +155,7 @@ export const sequencePowerLosses: Fault = sequenceFault({
  */
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
-  description: 'the messages to or from one node after another are lost, and it restarts',
+  description: 'the messages to or from the leader are lost, and it restarts',
   leastRounds: 2,
   effects: ['cuts-links', 'restarts'],
   reach: 'majority',

@@ -1,6 +1,8 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
+import { isPartition } from '../../nemesis/partition-evidence.ts';
+import { countFailovers } from '../timeline.ts';
 import type { HistoryTally } from '../history-tally.ts';
 import type { CheckReport, Exposure, Results } from '../results.ts';
 import { describeUnmet, findUnmetGoals } from './unmet-goals.ts';
@@ -36,15 +38,16 @@ export function describeExposure(
   const hit = new Set(installed.flatMap(({ nodes }) => nodes));
   add(hit.size || installed.length, `faults on ${plural(hit.size, 'node')}`, 'faults');
   if (installed.length > 0) {
-    const failovers = leaderTerms.filter(
-      ({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node,
-    ).length;
+    const failovers = countFailovers(leaderTerms);
     if (run.nodes.length > 1 && run.leadership === 'elected')
       add(failovers, plural(failovers, 'failover'), 'no failover seen');
     lack(
       run.nodes.filter((node) => !hit.has(node)),
       'no fault hit',
     );
+    const partitions = installed.filter(isPartition);
+    if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['bytesLost'] === 0))
+      exposure.notExercised.push('no partition dropped a message');
     exposure.notExercised.push(...describeUnmet(findUnmetGoals(run, installed, leaderTerms), installed));
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
