@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -51,6 +51,22 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     await until('the server to start', async () => pids().length > 0, { retryOnError: true });
     return { node, pids };
   }
+
+  it('report no exit of a launcher that the runner learns of only after it has killed the daemon', async () => {
+    const [go, onExit] = [join(folder, 'go'), vi.fn()];
+    const argv = ['sh', '-c', 'until [ -e "$0" ]; do :; done; setsid sleep 600 &', go];
+    const node = new NodeProcess('n1', { argv }, join(folder, 'log'), onExit);
+    nodes.push(node);
+    await node.start();
+    const launcher = node.pid ?? 0;
+    writeFileSync(go, '');
+    // The event loop stands still, so the runner has not been told of the exit when it kills the node.
+    while (stateOf(launcher) !== 'gone');
+    const killed = node.kill();
+    while (node.pids().length > 0);
+    await killed;
+    expect(onExit).not.toHaveBeenCalled();
+  });
 
   it.each(Object.entries(SCRIPTS))('are paused, resumed and killed: %s', async (_, script) => {
     const [{ node, pids }, other] = [await start(script), await start(script)];

@@ -42,6 +42,8 @@ interface Started {
   readonly tree: ProcessTree;
   /** Set once the runner has signalled a command that still ran. */
   isEnding: boolean;
+  /** Set once the runner has signalled processes that had outlived the command. */
+  hadSurvivors: boolean;
 }
 
 /** How a command ended, and whether it left processes behind. */
@@ -235,14 +237,14 @@ export class NodeProcess {
         resolve();
         if (started.isEnding) return;
         // A second listing, since the first may miss a daemon while it forks.
-        const hasSurvivors = tree.members().length > 0;
+        const hasSurvivors = started.hadSurvivors || tree.members().length > 0;
         // Without `/proc`, a daemon in a session of its own is not found.
         const mayHaveLaunched = hasSurvivors || (!HAS_PROC && performance.now() - startMs < LAUNCH_MS);
         if (code === 0 && mayHaveLaunched) return;
         this.#onExit({ hasSurvivors, ...(signal === null ? { exitCode: code ?? 0 } : { signal }) });
       });
     });
-    const started: Started = { child, exited, tree, isEnding: false };
+    const started: Started = { child, exited, tree, isEnding: false, hadSurvivors: false };
     this.#started = started;
     this.#removeAtExit(tree.record);
   }
@@ -281,5 +283,7 @@ async function stopAtOnce({ tree }: Started): Promise<void> {
 
 /** The kernel is asked, since the command may have ended before this process has been told so. */
 function markEnding(started: Started): void {
-  started.isEnding ||= started.tree.members().some(({ pid }) => pid === started.child.pid);
+  const members = started.tree.members();
+  started.isEnding ||= members.some(({ pid }) => pid === started.child.pid);
+  started.hadSurvivors ||= !started.isEnding && members.length > 0;
 }

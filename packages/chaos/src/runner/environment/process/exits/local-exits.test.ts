@@ -55,6 +55,8 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     await tell(environment, 'n1', 'pid');
     await environment.kill('n1');
     await environment.restart('n1');
+    // A daemon that exits before the runner has seen its launcher end is reported with the launcher's code.
+    await tell(environment, 'n1', 'pid');
     await tell(environment, 'n1', 1);
     await until('the end', async () => (await environment.pool?.fate('n1'))?.runs === false);
     await environment.restart('n1');
