@@ -46,12 +46,14 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
   });
 
   it('transfers leadership, and replays the election', async () => {
+    const { term } = (await (await fetch(`${live.url}/v1/status`)).json()) as { term: number };
     await live.show('Members');
     await control('Make leader').first().click();
     await see('Members', /Transferring leadership to n\d: done/);
     // It took a few milliseconds, and can be followed all the same.
     await live.show('Overview');
-    const hasText = /starts an election in term \d.*transfers leadership to/;
+    // Events of different nodes within one millisecond have no order, so only its term identifies the election.
+    const hasText = `starts an election in term ${term + 1}`;
     await live.page.getByRole('log', { name: 'Events' }).filter({ hasText }).waitFor();
     // A message is shown for half a second, which a locator's polls can miss. This function runs at every frame.
     await Promise.all([
