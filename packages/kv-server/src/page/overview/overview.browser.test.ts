@@ -53,8 +53,8 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     // It took a few milliseconds, and can be followed all the same.
     await live.show('Overview');
     // Events of different nodes within one millisecond have no order, so only its term identifies the election.
-    const hasText = `starts an election in term ${term + 1}`;
-    await live.page.getByRole('log', { name: 'Events' }).filter({ hasText }).waitFor();
+    for (const hasText of ['transfers leadership to', `starts an election in term ${term + 1}`])
+      await live.page.getByRole('log', { name: 'Events' }).filter({ hasText }).waitFor();
     // A message is shown for half a second, which a locator's polls can miss. This function runs at every frame.
     await Promise.all([
       live.page.waitForFunction(() =>

@@ -27,6 +27,12 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     : {}),
 };
 
+/** Waits without returning to the event loop. */
+function blockUntil(what: string, isSo: () => boolean): void {
+  const deadline = performance.now() + 20_000;
+  while (!isSo()) if (performance.now() > deadline) throw new Error(`timed out waiting until ${what}`);
+}
+
 describe.runIf(process.platform === 'linux')('the processes of a node', () => {
   let folder: string;
   let nodes: NodeProcess[];
@@ -61,9 +67,9 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     const launcher = node.pid ?? 0;
     writeFileSync(go, '');
     // The event loop stands still, so the runner has not been told of the exit when it kills the node.
-    while (stateOf(launcher) !== 'gone');
+    blockUntil('the launcher has exited', () => stateOf(launcher) === 'gone');
     const killed = node.kill();
-    while (node.pids().length > 0);
+    blockUntil('the daemon has exited', () => node.pids().length === 0);
     await killed;
     expect(onExit).not.toHaveBeenCalled();
   });
