@@ -58,6 +58,19 @@ describe('a clock fault', () => {
     });
   });
 
+  it('can be read from a node that takes a second for each answer', async () => {
+    const status = async (): Promise<NodeStatus> => {
+      await new Promise((resolve) => setTimeout(resolve, 1000));
+      const clock = { wallMs: Date.now() + 5000, monotonicMs: performance.now() };
+      return { node: 'n1', role: 'leader', term: 1, clock };
+    };
+    const reading = readNodeClock({ ...new ScriptedEnvironment().system, status }, '');
+    await Promise.all([
+      expect(reading).resolves.toMatchObject({ wallOffsetMs: 5500, uncertaintyMs: 501 }),
+      vi.advanceTimersByTimeAsync(3000),
+    ]);
+  });
+
   it('counts a drift that a busy node took up late', async () => {
     const late: Report = (skewMs) => ({
       wallMs: Date.now() + skewMs,

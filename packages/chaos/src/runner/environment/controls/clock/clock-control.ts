@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { ChaosError } from '../../../../errors.ts';
 import { withDeadline } from '../../../../util/deadline.ts';
 import { poll } from '../../../../util/retry.ts';
+import { SLOW_STATUS_MS } from '../../ask-status.ts';
 import type { ClockReading, ClockSetting, NodeAddress } from '../../environment.ts';
 import type { SystemUnderTest } from '../../system.ts';
 
@@ -46,9 +47,17 @@ export function shimEnvironment(
 export async function readNodeClock(
   system: SystemUnderTest,
   clientUrl: string,
-  timeoutMs = 2000,
+  timeoutMs: number = SLOW_STATUS_MS,
 ): Promise<ClockReading> {
-  return await withDeadline(timeoutMs, undefined, (signal) => bestReading(system, clientUrl, signal));
+  const read = (): Promise<ClockReading> =>
+    withDeadline(timeoutMs, undefined, (signal) => readOnce(system, clientUrl, signal));
+  let best = await read();
+  // Only a quick answer is worth repeating: on a busy machine the next one would be as uncertain, or too late.
+  for (let more = 2; more > 0 && best.uncertaintyMs > 5 && best.uncertaintyMs < timeoutMs / 8; more--) {
+    const reading = await read();
+    if (reading.uncertaintyMs < best.uncertaintyMs) best = reading;
+  }
+  return best;
 }
 
 /** As {@link readNodeClock}, for a system whose `status` may need all ports of the node. */
@@ -57,33 +66,27 @@ export async function askClock(system: SystemUnderTest, node: NodeAddress): Prom
   return await readNodeClock({ ...system, status }, node.clientUrl);
 }
 
-async function bestReading(
+async function readOnce(
   system: SystemUnderTest,
   clientUrl: string,
   signal: AbortSignal,
 ): Promise<ClockReading> {
-  let best: ClockReading | undefined;
-  for (let attempt = 0; attempt < 3; attempt += 1) {
-    const [wallBefore, before] = [Date.now(), performance.now()];
-    const { clock } = await system.status(clientUrl, signal);
-    const halfMs = (performance.now() - before) / 2;
-    if (clock === undefined || !Number.isFinite(clock?.wallMs)) {
-      const advice =
-        'return `clock: { wallMs, monotonicMs }` as the node reads them, or leave out the clock faults';
-      throw new ChaosError('fault_unsupported', `\`status\` of ${system.name} reports no clock: ${advice}`);
-    }
-    // A system in JavaScript may report its wall clock alone.
-    const monotonicMs = Number.isFinite(clock.monotonicMs) ? clock.monotonicMs : before + halfMs;
-    const reading = {
-      wallOffsetMs: Math.round(clock.wallMs - wallBefore - halfMs),
-      monotonicOffsetMs: Math.round(monotonicMs - before - halfMs),
-      // Wall clocks are read in whole milliseconds, on both sides.
-      uncertaintyMs: Math.ceil(halfMs) + 1,
-    };
-    if (best === undefined || reading.uncertaintyMs < best.uncertaintyMs) best = reading;
-    if (best.uncertaintyMs <= 5) break;
+  const [wallBefore, before] = [Date.now(), performance.now()];
+  const { clock } = await system.status(clientUrl, signal);
+  const halfMs = (performance.now() - before) / 2;
+  if (clock === undefined || !Number.isFinite(clock?.wallMs)) {
+    const advice =
+      'return `clock: { wallMs, monotonicMs }` as the node reads them, or leave out the clock faults';
+    throw new ChaosError('fault_unsupported', `\`status\` of ${system.name} reports no clock: ${advice}`);
   }
-  return best as ClockReading;
+  // A system in JavaScript may report its wall clock alone.
+  const monotonicMs = Number.isFinite(clock.monotonicMs) ? clock.monotonicMs : before + halfMs;
+  return {
+    wallOffsetMs: Math.round(clock.wallMs - wallBefore - halfMs),
+    monotonicOffsetMs: Math.round(monotonicMs - before - halfMs),
+    // Wall clocks are read in whole milliseconds, on both sides.
+    uncertaintyMs: Math.ceil(halfMs) + 1,
+  };
 }
 
 /** Whether a node's wall clock shows what `setting`, made at `sinceMs` of the host's, asks for. */
