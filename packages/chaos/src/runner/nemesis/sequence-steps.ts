@@ -264,7 +264,12 @@ export class SequenceSteps {
     const restarts = this.#kills.filter(({ status }) => status === 'installed').length;
     const seen = {
       evidence: this.#log.join('; '),
-      measured: { steps: this.#log.length, restarts, bytesLost },
+      measured: {
+        steps: this.#log.length,
+        restarts,
+        bytesLost,
+        ...(effects.includes('degrades-links') && { packets: this.#delayedPackets }),
+      },
     };
     if (this.#log.length === 0) return indeterminate('no node was the leader');
     // Where the runner relays all messages, none can bypass a fault.

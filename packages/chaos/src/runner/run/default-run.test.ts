@@ -136,6 +136,16 @@ it('says through which node and after which fault an answer came that cannot be 
   });
 });
 
+it('does not suspect the system if the client has never worked', async () => {
+  let hasFault = false;
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (hasFault = true));
+  const client = clientOf(() => (hasFault ? { type: 'ok', value: { cached: true } } : { type: 'fail' }));
+  await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
+    code: 'bad_client',
+    message: expect.not.stringContaining('the system is at fault') as string,
+  });
+});
+
 it('says so if the partitions of a relay met no message', async () => {
   const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
   const untested = async (talks: boolean): Promise<readonly string[] | undefined> => {
@@ -145,6 +155,31 @@ it('says so if the partitions of a relay met no message', async () => {
   };
   expect(await untested(false)).toContain('no partition dropped a message');
   expect(await untested(true)).not.toContain('no partition dropped a message');
+});
+
+it.each(['latency', 'sequence-delays'])('says so if %s on a relay met no message', async (kind) => {
+  const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
+  const untested = async (packets: number): Promise<readonly string[] | undefined> => {
+    const traffic = {
+      unsupported: async () => undefined,
+      shape: async () => undefined,
+      unshape: async () => undefined,
+      measure: async () => ({ packets, delayed: packets, delayedMs: packets }),
+    };
+    const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, traffic });
+    const { results } = await run({ setUp }, { nemesis: nemesis({ faults: [kind] }) });
+    return results.exposure?.notExercised;
+  };
+  expect(await untested(0)).toContain('no degraded link carried a message');
+  expect(await untested(5)).not.toContain('no degraded link carried a message');
+});
+
+it('lists a leader that is elected again once', async () => {
+  const { experiment, results } = await run({}, { nemesis: nemesis({ faults: ['kill'] }) });
+  const reigns = ['n1', 'n1', 'n2'].map((node, at) => ({ node, term: at + 1, from: at, to: at + 1 }));
+  expect(summarize({ ...experiment, hasRaftLogs: false }, { ...results, reigns }, '')).toContain(
+    'Leaders:    n1, then n2\n',
+  );
 });
 
 it('speaks of no majority on one node, and counts the operations that a pause held up', async () => {

@@ -419,8 +419,9 @@ export class WorkloadRunner implements ClientControl {
 
   /** A client that has worked until a fault came may only be passing on a wrong answer of the system. */
   #locate(error: unknown, node: string | undefined): unknown {
-    if (!(error instanceof ChaosError) || node === undefined || this.#latestFault === undefined) return error;
-    const where = `It came through ${node} after: ${displayText(this.#latestFault)}`;
+    const fault = this.#hasSucceeded ? this.#latestFault : undefined;
+    if (!(error instanceof ChaosError) || node === undefined || fault === undefined) return error;
+    const where = `It came through ${node} after: ${displayText(fault)}`;
     const message = `${error.message}. ${where}. If the client only passed it on, the system is at fault`;
     return new ChaosError(error.code, message, { cause: error });
   }

@@ -48,6 +48,9 @@ export function describeExposure(
     const partitions = installed.filter(isPartition);
     if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['bytesLost'] === 0))
       exposure.notExercised.push('no partition dropped a message');
+    const packets = installed.flatMap(({ measured }) => measured?.['packets'] ?? []);
+    if (packets.length > 0 && packets.every((count) => count === 0))
+      exposure.notExercised.push('no degraded link carried a message');
     exposure.notExercised.push(...describeUnmet(findUnmetGoals(run, installed, leaderTerms), installed));
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
