@@ -61,7 +61,10 @@ export function countElections(
   { leaders, highestTerm }: LogFindings,
   leaderTerms: readonly LeaderTerm[],
 ): { elections: number; terms: number } {
-  const won = new Set([...leaderTerms, ...leaders].map(({ node, term }) => `${term} ${node}`));
+  // A status may pair a node's former role with its new term, so polls show at most one election in a term.
+  const winners = new Map([...leaderTerms, ...leaders].map(({ node, term }) => [term, node]));
+  const polled = leaderTerms.filter(({ node, term }) => term === 0 || winners.get(term) === node);
+  const won = new Set([...polled, ...leaders].map(({ node, term }) => `${term} ${node}`));
   const terms = leaderTerms.reduce((highest, { term }) => Math.max(highest, term), highestTerm);
   return { elections: won.size, terms };
 }
