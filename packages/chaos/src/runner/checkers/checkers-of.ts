@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
 import { isOfKeys } from '../history/event.ts';
-import { phaseOf } from '../history/run-notes.ts';
+import { phaseOf } from '../compat/stored/phases.ts';
 import { showValue } from '../../util/show-value.ts';
 import type { Checker, CheckerViolation, ReportedResult, ReportedViolation } from './checker.ts';
 import { Findings } from './findings.ts';

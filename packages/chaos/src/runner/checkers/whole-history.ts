@@ -1,6 +1,7 @@
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import { OperationPairing } from '../history/completed-operation.ts';
-import { noteOf, phaseOf, type RunStart } from '../history/run-notes.ts';
+import { phaseOf } from '../compat/stored/phases.ts';
+import { noteOf, type RunStart } from '../history/run-notes.ts';
 import type { Checker, CheckerResult } from './checker.ts';
 
 export interface WholeHistory {

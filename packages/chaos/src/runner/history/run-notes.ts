@@ -74,10 +74,3 @@ export interface FinalState {
 export function noteOf(event: HistoryEvent): NoteRecord | undefined {
   return event.process === 'nemesis' && event.f === 'note' ? (event.value as NoteRecord) : undefined;
 }
-
-/** The phase that begins with the event, if one does. Older histories name it only in the description. */
-export function phaseOf(event: HistoryEvent): Phase | undefined {
-  const note = noteOf(event);
-  if (note?.kind !== 'phase') return undefined;
-  return note.phase ?? PHASES.find((phase) => note.description.startsWith(`${phase}:`));
-}

@@ -5,7 +5,7 @@ import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
-import { phaseOf } from '../history/run-notes.ts';
+import { phaseOf } from '../compat/stored/phases.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';

@@ -5,7 +5,8 @@ import {
   type NemesisEvent,
   type OperationEvent,
 } from '../history/event.ts';
-import { noteOf, phaseOf, type Phase, type RunEnd, type RunStart } from '../history/run-notes.ts';
+import { phaseOf } from '../compat/stored/phases.ts';
+import { noteOf, type Phase, type RunEnd, type RunStart } from '../history/run-notes.ts';
 import { isWrite } from '../history/writes.ts';
 import { DEFAULT_READS } from '../workloads/workload.ts';
 import type { Counts, Results } from './results.ts';

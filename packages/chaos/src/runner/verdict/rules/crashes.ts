@@ -1,6 +1,7 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
 import type { NemesisEvent } from '../../history/event.ts';
-import { noteOf, phaseOf } from '../../history/run-notes.ts';
+import { phaseOf } from '../../compat/stored/phases.ts';
+import { noteOf } from '../../history/run-notes.ts';
 import { formatDuration } from '../../../util/temporal.ts';
 import type { Crash } from '../results.ts';
 
