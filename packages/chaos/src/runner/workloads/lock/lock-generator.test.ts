@@ -34,6 +34,25 @@ describe('a second after it got a lock between two faults, the first process', (
 });
 
 it.each([
+  [1, true, { f: 'release' }],
+  [1, false, { waitMs: 50 }],
+  [0, true, { waitMs: 50 }],
+  [2, true, { waitMs: 50 }],
+])(
+  'two seconds into a fault, process %i of six (in a sequence: %s) goes on with %o',
+  (process, hasSteps, expected) => {
+    const pool = new KeyPool({ prefix: 'l', keys: 1, operationsPerKey: 9 });
+    const generator = new LockGenerator(pool, [0, 1, 2, 3, 4, 5], Infinity);
+    const faults = { begun: 2, ended: 1, kills: 1, isInjecting: false, hasSteps };
+    const context = { process, random: new ProcessRandoms(1).of(0), unique: () => 1, timeMs: 0, faults };
+    const first = generator.next({ ...context, previous: undefined });
+    const previous = { ...first, result: true } as CompletedOperation;
+    generator.next({ ...context, previous });
+    expect(generator.next({ ...context, previous, timeMs: 2000 })).toMatchObject(expected);
+  },
+);
+
+it.each([
   ['ok', 'held_0'],
   ['info', 'held_1'],
 ])('after a release that ends as %s, a process holds %s', (type, key) => {

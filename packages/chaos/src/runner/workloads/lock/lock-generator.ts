@@ -10,6 +10,8 @@ interface Hold {
   /** It is released no earlier, and no later, in the generator's time. */
   readonly dueMs: number;
   readonly expiresMs: number;
+  /** When it is released if a sequence of faults is in force, so that the later steps meet a fresh lock too. */
+  readonly renewalMs: number;
   /** How many faults had ended when it was acquired. */
   readonly faultsBefore: number;
   /** How many faults had ended when other processes began to ask for it anew, and how often they have since. */
@@ -21,6 +23,8 @@ interface Hold {
 const POLL_MS = 50;
 /** Between faults, holds are short, so that a fault meets locks that were acquired just before it. */
 const HOLD_MS = { least: 100, spread: 300 };
+/** During a sequence, a hold is this much longer, since others must ask for the lock after a step. */
+const STEP_MS = 700;
 /** After a fault, a lock is held until this many requests for it were answered, and for this long, but no longer than `mostMs`. */
 const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
 /** A process holds a lock that it has taken over, and is then missing among those that ask for locks. */
@@ -28,7 +32,7 @@ const TAKEOVER_CHANCE = 0.1;
 
 /**
  * A third of the processes hold locks of their own into the next fault and through it; until there was a kill, the
- * first of them waits for that fault however long it takes.
+ * first of them waits for that fault however long it takes. Only that one holds a lock through a whole sequence.
  * A third keep what they acquire during a fault, when the system may have two leaders.
  * All others ask for these locks, and in between contend for the locks of `pool`, which they release at once.
  */
@@ -82,10 +86,15 @@ export class LockGenerator implements OperationSource {
     for (const [process, own] of this.#ownLocks) if (own === key) this.#ownLocks.delete(process);
   }
 
+  #thirdOf(process: number): number {
+    const { length } = this.#processes;
+    return length === 1 ? 2 : Math.floor((3 * this.#processes.indexOf(process)) / Math.max(3, length));
+  }
+
   #chooseKey(context: GeneratorContext): string {
     const { process, previous, random, faults } = context;
     const { length } = this.#processes;
-    const third = length === 1 ? 2 : Math.floor((3 * this.#processes.indexOf(process)) / Math.max(3, length));
+    const third = this.#thirdOf(process);
     const isInFault = faults !== undefined && faults.begun > faults.ended;
     // Without a nemesis that tells of its faults, nothing would end a hold.
     const keeps = faults !== undefined && (third === 0 || (third === 1 && length > 2 && isInFault));
@@ -115,10 +124,13 @@ export class LockGenerator implements OperationSource {
 
   #beginHold(key: string, { process, random, timeMs, faults }: GeneratorContext): Hold {
     const ended = faults?.ended ?? 0;
-    const isFirst = process === this.#processes[0] && faults?.kills === 0;
+    const isFirst = process === this.#processes[0];
+    const dueMs =
+      isFirst && faults?.kills === 0 ? Infinity : timeMs + HOLD_MS.least + HOLD_MS.spread * random.fraction();
     return {
       key,
-      dueMs: isFirst ? Infinity : timeMs + HOLD_MS.least + HOLD_MS.spread * random.fraction(),
+      dueMs,
+      renewalMs: isFirst || this.#thirdOf(process) > 0 ? Infinity : dueMs + STEP_MS,
       // Only within its lease does a hold show anything.
       expiresMs: (this.#askedMs.get(process) ?? timeMs) + 0.8 * this.#leaseMs - POLL_MS,
       faultsBefore: ended,
@@ -131,7 +143,7 @@ export class LockGenerator implements OperationSource {
     const hold = this.#holds.get(process);
     if (hold === undefined || faults === undefined || timeMs >= hold.expiresMs) return false;
     if (faults.begun === hold.faultsBefore) return timeMs < hold.dueMs || faults.isInjecting;
-    if (faults.begun > faults.ended) return true;
+    if (faults.begun > faults.ended) return faults.hasSteps !== true || timeMs < hold.renewalMs;
     if (hold.faultsAsked < faults.ended)
       Object.assign(hold, { faultsAsked: faults.ended, answers: 0, askedSinceMs: timeMs });
     const askedMs = timeMs - (hold.askedSinceMs ?? timeMs);
