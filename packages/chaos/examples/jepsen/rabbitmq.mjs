@@ -54,7 +54,7 @@ const workload = workloads.queue({ delivery: 'at-least-once', keys: 2 });
 const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, startTimeoutMs: 90_000 };
 
 /** INVALID: both sides of a partition confirm messages to a mirrored queue, and one drops its own as it rejoins. */
-export default defineTest({ ...test, system: system('autoheal'), client: client('classic') });
+export default defineTest({ ...test, nodes: 2, system: system('autoheal'), client: client('classic') });
 
 /** VALID: a quorum queue confirms a message only once a majority has it. */
 export const safe = defineTest({ ...test, system: system('pause_minority'), client: client('quorum') });
