@@ -114,9 +114,11 @@ function summary(options: Chart): string {
 function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
   const { title, series, period, at, recordedFrom } = options;
   const times = timesOf(period);
-  const marked = cursor.value === null ? null : nearest(times, cursor.value.at);
+  const marked = cursor.value === null ? null : nearest(times, Math.min(cursor.value.at, period.to));
   const position = marked ?? nearest(times, at);
-  const mark = (time: number | undefined): void => void (cursor.value = { title, at: time ?? at });
+  const mark = (time: number): void => void (cursor.value = { title, at: time });
+  // The last point moves with the present. A cursor that kept its time would fall back to an earlier point.
+  const markPoint = (index: number): void => mark(times.slice(0, -1)[Math.max(0, index)] ?? Infinity);
   const onPointer = (event: PointerEvent): void => {
     const { left, width } = (event.currentTarget as Element).getBoundingClientRect();
     mark(period.from + ((event.clientX - left) / width) * (period.to - period.from));
@@ -138,7 +140,7 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
       onPointerDown: onPointer,
       // A finger leaves as soon as it is lifted; its mark stays until the focus moves on.
       onPointerLeave: ({ pointerType }: PointerEvent) => pointerType === 'touch' || (cursor.value = null),
-      onFocus: () => mark(times[position]),
+      onFocus: () => markPoint(position),
       onBlur: () => (cursor.value = null),
       onKeyDown: (event: KeyboardEvent) => {
         const steps = KEY_STEPS[event.key];
@@ -146,7 +148,7 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
         event.preventDefault();
         // The same keys move the whole page through time.
         event.stopPropagation();
-        mark(times[Math.max(0, Math.min(times.length - 1, position + steps))]);
+        markPoint(position + steps);
       },
     },
     unrecorded <= 0
