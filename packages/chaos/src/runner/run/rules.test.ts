@@ -183,6 +183,31 @@ describe('the rule liveness', () => {
       reasons: [expect.stringContaining('too few writes were tried')],
     });
   });
+
+  describe.each([
+    ['before the quiet phase', 0],
+    ['in the quiet phase', 400],
+  ])('after a recovery, if the generator ends %s', (_, waitMs) => {
+    async function verdictOf(lastOutcome: Outcome): Promise<string> {
+      const adds = gen.limit(450, ({ unique }) => ({ f: 'add', value: unique() }));
+      const last = gen.limit(5, { f: 'cas', value: [1, 2] });
+      const { results } = await runInMemory({
+        workload: { name: 'own', generator: gen.phases(adds, gen.sleep(waitMs), last), checker: () => [] },
+        client: clientOf((_node, { f }) => (f === 'cas' ? lastOutcome : { type: 'ok' })),
+        timeLimitSeconds: 0.4,
+        quietMs: 1000,
+      });
+      return results.verdict;
+    }
+
+    it('holds although the last compare-and-sets did not match', async () => {
+      expect(await verdictOf({ type: 'ok', value: false })).toBe('valid');
+    });
+
+    it('is inconclusive if the last writes failed', async () => {
+      expect(await verdictOf(READ_ONLY)).toBe('unknown');
+    });
+  });
 });
 
 describe('the rule crashes', () => {

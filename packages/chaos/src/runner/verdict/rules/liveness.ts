@@ -13,13 +13,20 @@ class Streak {
   first: OperationEvent | undefined;
   last: OperationEvent | undefined;
   error: string | undefined;
+  /** Of those that the system did not merely refuse: their number, and the time of the last. */
+  errors = 0;
+  errorAt = -1;
 
-  add(invocation: OperationEvent, isTaken: boolean, error: string | undefined): void {
+  add(invocation: OperationEvent, outcome: WriteOutcome, error: string | undefined): void {
     if (invocation.time < this.takenAt) return;
-    if (isTaken) {
+    if (outcome === 'taken') {
       this.takenAt = invocation.time;
-      this.failures = 0;
+      this.failures = this.errors = 0;
       return;
+    }
+    if (outcome === 'failed') {
+      this.errors++;
+      this.errorAt = invocation.time;
     }
     if (this.failures++ === 0) this.first = invocation;
     this.last = invocation;
@@ -48,16 +55,16 @@ export class Liveness {
 
   add(invocation: OperationEvent, outcome: WriteOutcome, error: string | undefined): void {
     const { f, node, request, beside } = invocation;
-    this.#all.add(invocation, outcome === 'taken', error);
+    this.#all.add(invocation, outcome, error);
     if (outcome === 'refused' || request !== undefined || beside === true) return;
-    streakOf(this.#byFunction, f).add(invocation, outcome === 'taken', error);
-    if (node !== undefined) streakOf(this.#byNode, node).add(invocation, outcome === 'taken', error);
+    streakOf(this.#byFunction, f).add(invocation, outcome, error);
+    if (node !== undefined) streakOf(this.#byNode, node).add(invocation, outcome, error);
   }
 
   addRead(invocation: OperationEvent, { type, error }: OperationEvent): void {
     const { node, request, beside } = invocation;
     if (node !== undefined && request === undefined && beside !== true)
-      streakOf(this.#readsByNode, node).add(invocation, type === 'ok', error);
+      streakOf(this.#readsByNode, node).add(invocation, type === 'ok' ? 'taken' : 'failed', error);
   }
 
   /** The nodes through which a write was taken that began after `time`; undefined if no node was asked for one. */
@@ -153,11 +160,14 @@ export class Liveness {
     return this.#lacksQuietSuccess(streak) && streak.failures > 0;
   }
 
-  /** A quiet phase may be too short for another write. A last one that failed before it does not undo a recovery that was seen. */
+  /**
+   * The writes may end before one is taken in the quiet phase. A recovery that was seen still stands after refusals, which a
+   * healthy system gives too, and after one error before that phase.
+   */
   #isInDoubt(streak: Streak): boolean {
-    const { takenAt, failures, last } = streak;
-    const isBeforeQuiet = (last?.time ?? 0) < (this.quietAt ?? 0);
-    return this.#isStuck(streak) && !(takenAt >= this.healedAt && failures === 1 && isBeforeQuiet);
+    const { takenAt, errors, errorAt } = streak;
+    const isHealthy = errors === 0 || (errors === 1 && errorAt < (this.quietAt ?? 0));
+    return this.#isStuck(streak) && !(takenAt >= this.healedAt && isHealthy);
   }
 
   /** Whether the attempts went on long enough: those of a generator that ended early say nothing of the recovery. */
