@@ -71,6 +71,20 @@ describe('a clock fault', () => {
     ]);
   });
 
+  it('keeps the first reading of a clock if its repetition fails', async () => {
+    const status = vi
+      .fn<() => Promise<NodeStatus>>()
+      .mockRejectedValue(new Error('connection reset'))
+      .mockImplementationOnce(() => {
+        const clock = { wallMs: Date.now() + 5000, monotonicMs: performance.now() };
+        vi.advanceTimersByTime(100);
+        return Promise.resolve({ node: 'n1', role: 'leader', term: 1, clock });
+      });
+    const reading = await readNodeClock({ ...new ScriptedEnvironment().system, status }, '');
+    expect(reading).toMatchObject({ wallOffsetMs: 4950, uncertaintyMs: 51 });
+    expect(status).toHaveBeenCalledTimes(2);
+  });
+
   it('counts a drift that a busy node took up late', async () => {
     const late: Report = (skewMs) => ({
       wallMs: Date.now() + skewMs,

@@ -54,7 +54,8 @@ export async function readNodeClock(
   let best = await read();
   // Only a quick answer is worth repeating: on a busy machine the next one would be as uncertain, or too late.
   for (let more = 2; more > 0 && best.uncertaintyMs > 5 && best.uncertaintyMs < timeoutMs / 8; more--) {
-    const reading = await read();
+    const reading = await read().catch(() => undefined);
+    if (reading === undefined) break;
     if (reading.uncertaintyMs < best.uncertaintyMs) best = reading;
   }
   return best;
