@@ -116,9 +116,11 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
   const times = timesOf(period);
   const marked = cursor.value === null ? null : nearest(times, Math.min(cursor.value.at, period.to));
   const position = marked ?? nearest(times, at);
-  const mark = (time: number): void => void (cursor.value = { title, at: time });
-  // The last point moves with the present. A cursor that kept its time would fall back to an earlier point.
-  const markPoint = (index: number): void => mark(times.slice(0, -1)[Math.max(0, index)] ?? Infinity);
+  const mark = (time: number): void => {
+    // The last point moves with the present. A cursor that kept its time would fall back to an earlier point.
+    cursor.value = { title, at: nearest(times, time) === times.length - 1 ? Infinity : time };
+  };
+  const markPoint = (index: number): void => mark(times[Math.max(0, index)] ?? period.to);
   const onPointer = (event: PointerEvent): void => {
     const { left, width } = (event.currentTarget as Element).getBoundingClientRect();
     mark(period.from + ((event.clientX - left) / width) * (period.to - period.from));

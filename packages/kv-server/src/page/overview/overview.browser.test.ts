@@ -37,9 +37,15 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await plot.press('End');
     await chart.locator('.chart-values').getByText('2.0 KiB').waitFor();
     const end = async (): Promise<number> => Number(await plot.getAttribute('aria-valuemax'));
-    const pressedAt = await end();
-    await until('the chart to advance', async () => (await end()) > pressedAt + 1_000);
-    expect(await plot.evaluate((slider) => slider.ariaValueNow === slider.ariaValueMax)).toBe(true);
+    const expectCursorToStayAtEnd = async (): Promise<void> => {
+      const markedAt = await end();
+      await until('the chart to advance', async () => (await end()) > markedAt + 1_000);
+      expect(await plot.evaluate((slider) => slider.ariaValueNow === slider.ariaValueMax)).toBe(true);
+    };
+    await expectCursorToStayAtEnd();
+    const { x = 0, width = 0 } = (await plot.boundingBox()) ?? {};
+    await plot.dispatchEvent('pointerdown', { clientX: Math.ceil(x + width), pointerType: 'touch' });
+    await expectCursorToStayAtEnd();
     // The key moves the chart's cursor, and not the page's moment.
     await plot.press('Home');
     expect(await chart.locator('dd').textContent()).toBe('2.0 KiB');
