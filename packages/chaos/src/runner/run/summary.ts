@@ -4,6 +4,7 @@ import { describeIsolation, explainReasons } from '../verdict/describe-findings.
 import { describeFigures } from '../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
 import { describeCrash } from '../verdict/rules/crashes.ts';
+import { listLeaders } from '../verdict/timeline.ts';
 import { firstFew } from '../report/finished-run.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { formatMegabytes } from './memory-monitor.ts';
@@ -161,7 +162,7 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
   if (hasRaftLogs !== false)
     return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
   if (hasLeader === false || leaderTerms.length === 0) return [];
-  const names = leaderTerms.map(({ node }) => node).filter((node, at, all) => node !== all[at - 1]);
+  const names = listLeaders(leaderTerms);
   return [
     `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}`,
   ];

@@ -51,9 +51,13 @@ export function findLeaderTerms(history: readonly HistoryEvent[], end: number): 
   }));
 }
 
-/** A leader that is elected again is no failover. */
+/** The leaders in their order. One that is elected again stands once, since that is no failover. */
+export function listLeaders(leaderTerms: readonly LeaderTerm[]): string[] {
+  return leaderTerms.map(({ node }) => node).filter((node, at, all) => node !== all[at - 1]);
+}
+
 export function countFailovers(leaderTerms: readonly LeaderTerm[]): number {
-  return leaderTerms.filter(({ node }, at) => at > 0 && node !== leaderTerms[at - 1]?.node).length;
+  return Math.max(0, listLeaders(leaderTerms).length - 1);
 }
 
 /** The number of elections won and the highest term, from both the nodes' logs and status polls. */
