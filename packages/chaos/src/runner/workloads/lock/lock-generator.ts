@@ -32,7 +32,8 @@ const TAKEOVER_CHANCE = 0.1;
 
 /**
  * A third of the processes hold locks of their own into the next fault and through it; until there was a kill, the
- * first of them waits for that fault however long it takes. Only that one holds a lock through a whole sequence.
+ * first of them waits for that fault however long it takes. It also holds its lock through a whole sequence,
+ * during which the others of that third renew theirs.
  * A third keep what they acquire during a fault, when the system may have two leaders.
  * All others ask for these locks, and in between contend for the locks of `pool`, which they release at once.
  */
