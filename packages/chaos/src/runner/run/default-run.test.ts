@@ -510,15 +510,15 @@ it('finds lost writes although no read succeeds until the busy keys are overwrit
   const store = new MemoryStore('register');
   const client = clientOf((_, operation) => {
     if (store.count === 100) store.forget();
-    const isBlind = store.count >= 100 && store.count < 200 && operation.f !== 'write';
+    const isBlind = store.count >= 100 && store.count < 600 && operation.f !== 'write';
     return isBlind ? { type: 'fail' } : store.apply(operation);
   });
-  const workload = workloads.register({ keys: 2 });
+  const workload = workloads.register();
   const { results } = await run(
     {},
     { client, workload, nemesis: nemesis({ faults: [] }), ratePerSecond: 30 },
   );
-  expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r2\./);
+  expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r8\./);
 });
 
 it('finds that an add of unknown outcome was read and then lost', async () => {

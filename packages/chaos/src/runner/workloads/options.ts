@@ -6,7 +6,10 @@ import { parseDefinition } from '../../util/parse-definition.ts';
 import { showValue } from '../../util/show-value.ts';
 
 export interface KeyOptions {
-  /** How many keys are in use at a time. Default: the run's option `keys`, or that of the workload. */
+  /**
+   * How many keys are in use at a time. Default: the run's option `keys`, or that of the workload. Without either option, and
+   * without `operationsPerKey`, `kv` and `register` add keys on which a lost write stays visible.
+   */
   readonly keys?: number;
   /** A key is retired after this many operations, so that reads and histories stay short. */
   readonly operationsPerKey?: number;

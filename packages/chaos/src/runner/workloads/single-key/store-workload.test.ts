@@ -4,11 +4,16 @@ import { describe, expect, it } from 'vitest';
 import { startGenerator, type GeneratorContext } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Operation } from '../../history/operation.ts';
+import type { KeyOptions } from '../options.ts';
 import { kvWorkload, registerWorkload } from './store-workload.ts';
 
 /** One process for each of three nodes, during a fault. */
-function clientsOf(workload: typeof kvWorkload) {
-  const source = startGenerator(workload({ cas: false }).generator, { seed: 1, processes: [0, 1, 2] });
+function clientsOf(workload: typeof kvWorkload, options: KeyOptions = {}, keys?: number) {
+  const source = startGenerator(workload({ cas: false, ...options }).generator, {
+    seed: 1,
+    processes: [0, 1, 2],
+    keys,
+  });
   const faults = { begun: 1, ended: 0, kills: 0, isInjecting: false, leader: 'n0' };
   const random = new SeededRandom(1);
   let count = 0;
@@ -39,6 +44,19 @@ describe.each([
     const first = perform(1);
     expect(first.f).not.toBe(read);
     expect([0, 2].map(perform)).toEqual([0, 2].map(() => ({ f: read, key: first.key })));
+  });
+
+  it.each([
+    [{ keys: 1, operationsPerKey: 10_000 }, undefined, 1],
+    [{ operationsPerKey: 10_000 }, undefined, 8],
+    [{ keys: 1 }, undefined, 1],
+    [{}, 1, 1],
+  ])('keeps to the keys of %j, or of the run (%s), also when a write stalls', (options, keys, expected) => {
+    const { state, next, many } = clientsOf(workload, options, keys);
+    while (next(0).f === read);
+    state.timeMs = 1000;
+    const operations = many('operationsPerKey' in options ? 2000 : 50);
+    expect(new Set(operations.map(({ key }) => key)).size).toBe(expected);
   });
 
   it('only reads a key once a write to it has stalled', () => {

@@ -52,8 +52,11 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
     generator: {
       start: ({ seed, keys, processes }) => {
         const settings = { seed, keys: keys ?? 8, ...options };
-        const all = storeSource(name, settings);
-        const source = keepEvidence(options.cas === false ? withoutCas(all, name) : all, name, settings.keys);
+        // A test that says which keys to use may have a system that holds no others.
+        const choosesKeys = (keys ?? options.keys ?? options.operationsPerKey) === undefined;
+        const all = storeSource(name, settings, choosesKeys);
+        const allowed = options.cas === false ? withoutCas(all, name) : all;
+        const source = choosesKeys ? keepEvidence(allowed, name, settings.keys) : allowed;
         return probeFailovers(reserveReaders(source, processes.length, read), source, read);
       },
     },
@@ -62,7 +65,12 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
   };
 }
 
-export function storeSource(name: SingleKeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
+/** `choosesKeys`: whether it may replace a key sooner than `options` say. */
+export function storeSource(
+  name: SingleKeyWorkloadName,
+  options: StoreGeneratorOptions,
+  choosesKeys = true,
+): OperationSource {
   const generator = makeStoreGenerator(name, {
     indeterminatePerKey: INDETERMINATE_PER_KEY,
     repeatChance: REPEAT_CHANCE[name],
@@ -81,6 +89,7 @@ export function storeSource(name: SingleKeyWorkloadName, options: StoreGenerator
         { ...operation, value: operation.result } as Completion,
       ),
   };
+  if (!choosesKeys) return source;
   return keepStalledKeys(source, (key) => generator.retire?.(key), name === 'kv' ? 'get' : 'read');
 }
 
