@@ -76,7 +76,7 @@ export function addRun(program: Command): Command {
     )
     .option(
       '--time-limit <duration>',
-      'duration of the faults, such as 60, 2m or 6h (default: until the goals of the run are met)',
+      'duration of the faults, such as 60, 2m or 6h (default: until the goals of the run are met; with --nemesis, 6 s for each kind and at least 30 s)',
     )
     .option(
       '--interval <duration>',

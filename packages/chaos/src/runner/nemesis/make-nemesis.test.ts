@@ -178,6 +178,23 @@ describe('nemesis()', () => {
     expect(new Set(plan.required)).toEqual(kindsOf(plan));
   });
 
+  it('overlaps named faults that do not fit into the time one by one', async () => {
+    const faults = ['partition-one', 'kill', 'pause'];
+    for (let seed = 1; seed <= 20; seed++) {
+      const plan = await planOf({ faults, overlap: 2 }, undefined, 15, seed);
+      expect(kindsOf(plan)).toEqual(new Set(faults));
+      expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(15_000);
+      expect(together(plan).filter((kinds) => kinds.includes('kill') && kinds.includes('pause'))).toEqual([]);
+    }
+  });
+
+  it('prolongs a run without a time limit for the kinds that it names, and not for its goals', async () => {
+    const lengthOf = async (seconds: number): Promise<number> =>
+      (await planOf({ faults: ['partition-one', 'kill', 'pause'] }, undefined, seconds, 1, OPEN))
+        .timeLimitSeconds;
+    expect([await lengthOf(30), await lengthOf(10)]).toEqual([30, 16]);
+  });
+
   it('requires a named fault that does not fit', async () => {
     const plan = await planOf({ faults: ['kill', 'latency'] });
     expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);

@@ -12,7 +12,7 @@ import { fitPlan, type FittedPlan } from './fit-plan.ts';
 import { followPlan } from './follow-plan.ts';
 import type { Nemesis } from './nemesis.ts';
 import { peersOf, targetsOf } from './nodes.ts';
-import { planFromGoals, timeForGoals } from './planner.ts';
+import { durationOfOpenRun, planFromGoals } from './planner.ts';
 import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 
@@ -62,11 +62,12 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   const selection = selectFaults(options.faults, except);
   const { faults, named, groups } = selection;
   if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
+  const isDefault = options.faults === undefined;
   const optional = isStrict ? [] : selection.optional.map(({ name }) => name);
   return followPlan({
     names: faults.map(({ name }) => name),
     // The group `single` must not change how the nodes store data or read clocks.
-    facilities: facilitiesOf(options.faults === undefined ? faults : [...named, ...groups.flat()]),
+    facilities: facilitiesOf(isDefault ? faults : [...named, ...groups.flat()]),
     faults,
     repeats: REPEATS,
     reacts: true,
@@ -93,10 +94,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         named: [named, groups.flat()],
         callTimeoutMs: run?.callTimeoutMs,
       };
-      const needed =
-        options.faults === undefined
-          ? await withoutFallbacks(faults, environment, run?.callTimeoutMs)
-          : faults;
+      const needed = isDefault ? await withoutFallbacks(faults, environment, run?.callTimeoutMs) : faults;
       const allowed = needed.map((fault) => {
         const obstacle = selection.optional.includes(fault)
           ? obstacleOfDefault(fault, environment, keepsMajority)
@@ -109,7 +107,8 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         environment,
         planner,
         isOpenEnded && given.timeLimitSeconds === undefined
-          ? (some) => timeForGoals(some, planner, isStrict || options.faults !== undefined)
+          ? (some) =>
+              durationOfOpenRun(some, planner, { goals: isDefault, everyKind: isStrict || !isDefault })
           : undefined,
       );
       return {
@@ -123,8 +122,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
           optional.includes(fault.action.kind) ? { ...fault, isOptional: true } : fault,
         ),
         implied: impliedKinds(selection, fitted),
-        dispensable:
-          options.faults === undefined ? dispensableKinds(selection, fitted, environment, isOpenEnded) : [],
+        dispensable: isDefault ? dispensableKinds(selection, fitted, environment, isOpenEnded) : [],
       };
     },
   });

@@ -59,9 +59,7 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
   let leftMs = durationMs - LEAD_MS - TAIL_MS;
   if (leftMs < PITCH_MS.alone * stretch) return [];
   const drafts: Draft[] = [];
-  let round = choose(draftsByPriority(faults, options, random), Math.max(leftMs, pitchOf(options)), (draft) =>
-    costOf(draft, options),
-  );
+  let round = firstRound(draftsByPriority(faults, options, random), leftMs, options);
   while (round.length > 0) {
     drafts.push(...fromMildToHarsh(round, random));
     leftMs -= sum(round.map(usualCost));
@@ -70,27 +68,59 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
   return takeTurns(assignTimes(drafts, faults, options, random), shuffle(options.nodes, random));
 }
 
-/** The duration, not less than that of `options`, in which the plan serves every goal and has every named kind. */
-export function timeForGoals(
+/**
+ * The duration of a run without a time limit, which is not less than that of `options`. The default faults get the time to serve
+ * every goal. A test that lists its faults has chosen what to test, and gets only the time in which each kind comes once.
+ */
+export function durationOfOpenRun(
   among: readonly Fault[],
   options: PlannerOptions,
-  hasEveryKind: boolean,
+  needs: { readonly goals: boolean; readonly everyKind: boolean },
 ): number {
   const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const drafts = draftsByPriority(faults, options, new SeededRandom(options.seed));
-  const cost = (draft: Draft): number => costOf(draft, options);
-  const last = drafts.findLastIndex(
-    ({ goal, fault }) => goal !== undefined || options.named.flat().includes(fault),
-  );
-  const needed = choose(drafts.slice(0, last + 1 + (hasEveryKind ? 0 : FURTHER_KINDS)), Infinity, cost);
+  const furtherKinds = needs.everyKind ? 0 : FURTHER_KINDS;
   const durationMs = Math.max(
     options.durationMs,
-    1000 * Math.ceil((LEAD_MS + sum(needed.map(cost)) + TAIL_MS) / 1000),
+    needs.goals ? timeForGoals(faults, options, furtherKinds) : 0,
   );
-  if (!hasEveryKind) return durationMs;
+  if (!needs.everyKind) return durationMs;
   // Some kinds need no time of their own, because they can overlap others.
   const planner: Planner = (some, times) => planFromGoals(some, { ...options, ...times });
   return lackingTime(planner, faults, { ...options, durationMs }).neededMs;
+}
+
+function timeForGoals(faults: readonly Fault[], options: PlannerOptions, furtherKinds: number): number {
+  const drafts = draftsByPriority(faults, options, new SeededRandom(options.seed));
+  const cost = (draft: Draft): number => costOf(draft, options);
+  const last = drafts.findLastIndex(({ goal }) => goal !== undefined);
+  const needed = choose(drafts.slice(0, last + 1 + furtherKinds), Infinity, cost);
+  return 1000 * Math.ceil((LEAD_MS + sum(needed.map(cost)) + TAIL_MS) / 1000);
+}
+
+/** The first drafts that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
+function firstRound(drafts: readonly Draft[], withinMs: number, options: PlannerOptions): Draft[] {
+  const {
+    overlap = 1,
+    named: [kinds = []],
+  } = options;
+  const fitting = (some: readonly Draft[]): Draft[] =>
+    choose(some, Math.max(withinMs, pitchOf(options)), (draft) => costOf(draft, options));
+  const named = kinds.flatMap((kind) => drafts.find(({ fault }) => fault === kind) ?? []);
+  if (overlap === 1 || fitting(named).length === named.length) return fitting(drafts);
+  // A kind with few possible partners is placed first, while there is still a choice.
+  const partners = ({ fault }: Draft): number =>
+    named.filter((other) => mayOverlap(fault, other.fault)).length;
+  named.sort((a, b) => partners(a) - partners(b));
+  const alone = fitting(named);
+  const round = alone.map((draft) => ({ ...draft, joined: [] as Fault[] }));
+  for (const { fault } of named.filter((draft) => !alone.includes(draft)))
+    round
+      .map((draft) => ({ together: [draft.fault, ...draft.joined], joined: draft.joined }))
+      .find(
+        ({ together }) => together.length < overlap && together.every((other) => mayOverlap(fault, other)),
+      )
+      ?.joined.push(fault);
+  return round;
 }
 
 function pitchOf({ stretch = 1, overlap = 1, named, isOpenEnded = false }: PlannerOptions): number {

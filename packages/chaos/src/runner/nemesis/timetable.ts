@@ -35,6 +35,8 @@ export interface Draft {
   readonly goal?: string;
   /** As its goal says. */
   readonly isEarly?: boolean;
+  /** The faults that overlap it because they have no time of their own. */
+  readonly joined?: readonly Fault[];
 }
 
 /** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
@@ -114,10 +116,11 @@ function addOverlaps(
   random: Random,
 ): Draft[][] {
   const uses = new Map(faults.map((fault) => [fault, 0]));
-  const unplanned = new Set(faults.filter((fault) => !drafts.some((draft) => draft.fault === fault)));
+  const planned = new Set(drafts.flatMap(({ fault, joined = [] }) => [fault, ...joined]));
+  const unplanned = new Set(faults.filter((fault) => !planned.has(fault)));
   let eligible = 0;
-  return drafts.map((draft) => {
-    const together = [draft];
+  const windows = drafts.map((draft) => {
+    const together: Draft[] = [draft, ...(draft.joined ?? []).map((fault) => ({ fault }))];
     const fits = (fault: Fault): boolean => together.every((other) => mayOverlap(fault, other.fault));
     if (overlap === 1 || !faults.some(fits)) return together;
     const isDue = eligible++ % 2 === 0 || (drafts.length > 2 * unplanned.size && [...unplanned].some(fits));
@@ -130,8 +133,9 @@ function addOverlaps(
       uses.set(fault, (uses.get(fault) ?? 0) + 1);
       unplanned.delete(fault);
     }
-    return together.sort((a, b) => nestingDepth(a.fault) - nestingDepth(b.fault));
+    return together;
   });
+  return windows.map((together) => together.sort((a, b) => nestingDepth(a.fault) - nestingDepth(b.fault)));
 }
 
 /** Lets a fault draw its parameters. */

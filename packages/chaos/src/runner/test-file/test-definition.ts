@@ -57,7 +57,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly ssh?: SshOptions;
   /** Where the nodes run without `compose` and `ssh`. Default `auto`. */
   readonly env?: EnvironmentChoice;
-  /** How long faults are injected. Default: until the goals of the run are met. */
+  /** How long faults are injected. Default: until the goals of the run are met; with `nemesis`, 6 s for each kind and at least 30 s. */
   readonly timeLimit?: Duration;
   /** About how long a fault, and the gap after it, lasts. Default 3 s. */
   readonly interval?: Duration;
