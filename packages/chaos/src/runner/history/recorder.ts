@@ -46,6 +46,8 @@ export interface Completion {
   readonly answer?: KeysAnswer;
 }
 
+type Revision = (event: HistoryEvent) => HistoryEvent;
+
 /** Nanoseconds from a fixed moment; never goes back. */
 export type MonotonicNanoseconds = () => bigint;
 
@@ -90,6 +92,7 @@ export class Recorder {
   #lastTime = 0;
   readonly #open = new Map<number, OperationEvent>();
   readonly #listeners = new Set<(event: HistoryEvent) => void>();
+  #heldBack: HistoryEvent[] | undefined;
   #ended = false;
 
   /**
@@ -181,6 +184,23 @@ export class Recorder {
     this.#recordNemesis('note', note);
   }
 
+  /**
+   * Keeps the events of `step` from the file and the listeners until it has ended, and then records them as the function that it
+   * returns has changed them. `held` grows while `step` runs.
+   * @internal
+   */
+  async revise(step: (held: readonly HistoryEvent[]) => Promise<Revision | undefined>): Promise<void> {
+    assert(this.#heldBack === undefined, 'events are held back already');
+    const held: HistoryEvent[] = (this.#heldBack = []);
+    let revision: Revision | undefined;
+    try {
+      revision = await step(held);
+    } finally {
+      this.#heldBack = undefined;
+      for (const event of held) this.#record(revision?.(event) ?? event);
+    }
+  }
+
   /** Completes every pending operation as `info` (indeterminate). */
   abandonOpen(error: string): void {
     for (const process of [...this.#open.keys()]) this.complete(process, { type: 'info', error });
@@ -205,6 +225,7 @@ export class Recorder {
 
   #record(event: HistoryEvent): void {
     assert(!this.#ended, 'an event came in after the recording had ended');
+    if (this.#heldBack !== undefined) return void this.#heldBack.push(event);
     if (this.#keeps !== false) this.#events.push(event);
     const sink = this.#keysSink !== null && isCheckedApart(event) ? this.#keysSink : this.#sink;
     if (sink !== null) this.#write(sink, JSON.stringify(event));

@@ -32,7 +32,7 @@ import { NemesisDriver } from './nemesis-driver.ts';
 import type { Groups } from './plan-groups.ts';
 import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
-import { settle } from './settle.ts';
+import { settleAndRead } from './settle.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
@@ -414,17 +414,14 @@ export class Run {
   async #finalReads(): Promise<void> {
     if (this.#decided.signal.aborted) return;
     this.#phase('final reads', 'final reads of all keys');
-    const onWaiting = (): void => this.awaits('the system to settle');
-    await settle(
-      { workload: this.#workload, clients: this.#clients, recorder: this.recorder, onWaiting },
-      this.#decided.signal,
-    );
-    this.#progress.phase('final reads');
     const { nodes } = this.#network;
     const compares = nodes.length > 1 && !this.#waives('convergence') && !this.#workload.readsEveryNode;
     const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;
-    const unread = await this.#clients.finalReads(this.#decided.signal, compared);
-    if (unread > 0 && !this.#decided.signal.aborted)
+    const { signal } = this.#decided;
+    const parts = { workload: this.#workload, clients: this.#clients, recorder: this.recorder, signal };
+    const onWaiting = (): void => this.awaits('the system to settle');
+    const unread = await settleAndRead({ ...parts, check: this.#check, compared, onWaiting });
+    if (unread > 0 && !signal.aborted)
       this.#report(
         'not_recovered',
         `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,

@@ -1,79 +1,134 @@
 // An application may still work off its jobs when the clients have stopped. The built-in workloads repeat their final reads
-// until nothing is missing. A test's own checker gets the same time here, before the final reads that count.
+// until nothing is missing. For a test's own checker the runner does that here. A checker may keep state outside its calls,
+// so it is called only once if it accepts the first final reads.
 import { pauseFor } from '../../util/pause-for.ts';
-import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
-import type { HistoryEvent } from '../history/event.ts';
+import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../history/event.ts';
+import type { Json } from '../history/operation.ts';
 import type { Recorder } from '../history/recorder.ts';
-import { phaseOf } from '../compat/stored/phases.ts';
-import { HistoryCheck } from '../verdict/history-check.ts';
+import type { HistoryCheck } from '../verdict/history-check.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
-import type { WorkloadRunner } from './workload-runner.ts';
+import { EarlyCheck } from './early-check.ts';
+import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
 
 const PAUSE_MS = 500;
+/** The share by which a wait that may be needless is allowed to prolong a run. */
+const WAIT_SHARE = 0.25;
 
 interface SettleParts {
   readonly workload: Workload;
   readonly clients: WorkloadRunner;
   readonly recorder: Recorder;
+  readonly check: HistoryCheck;
+  readonly compared: ComparedNodes | undefined;
   readonly onWaiting: () => void;
+  readonly signal: AbortSignal;
 }
 
-/** Resolves once the checkers would accept the final reads, or have found no fewer violations for `convergenceMs`. */
-export async function settle(
-  { workload, clients, recorder, onWaiting }: SettleParts,
-  signal: AbortSignal,
-): Promise<void> {
+/** Performs the final operations, again if the system needs time to settle. Returns how many of the last ones did not succeed. */
+export async function settleAndRead(parts: SettleParts): Promise<number> {
+  const { workload, clients, recorder, check } = parts;
   const { convergenceMs = CONVERGENCE_MS } = workload;
   // Waiting makes no history linearizable.
-  const checkers = checkersOf(workload).filter(({ model }) => model === undefined);
-  if (builtInOptions(workload) !== undefined || checkers.length === 0 || clients.listedFinals === 'none')
-    return;
-  onWaiting();
+  const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
+  const finals = mayHelp ? clients.listedFinals : 'none';
+  if (finals === 'none') return await performFinals(parts);
+  const mayWait =
+    workload.convergenceMs !== undefined ||
+    convergenceMs <= (WAIT_SHARE * recorder.now()) / 1e6 ||
+    // A model would refuse the joined answers of a drain.
+    checkersOf(workload).some(({ model }) => model !== undefined);
+  // Only a history that is in memory can be checked again.
+  if (!recorder.isComplete || (finals === 'writes' && mayWait)) {
+    await wait(parts, convergenceMs);
+    return await performFinals(parts);
+  }
+  const early = new EarlyCheck(check, recorder, parts.signal);
+  return await (finals === 'reads' ? repeatReads : repeatWrites)(parts, early, convergenceMs);
+}
+
+/** Ends once the checkers accept the final reads, or have found no fewer violations for `convergenceMs`. */
+async function repeatReads(parts: SettleParts, early: EarlyCheck, convergenceMs: number): Promise<number> {
+  const { recorder, signal } = parts;
   let [fewest, end] = [Infinity, performance.now() + convergenceMs];
-  while (performance.now() < end && !signal.aborted) {
-    // A final operation that writes might take away what the checkers must see, and a long history is not in memory.
-    if (clients.listedFinals === 'writes' || !recorder.isComplete)
-      return await pauseFor(end - performance.now(), signal);
-    const before = [...recorder.events];
-    const preview: HistoryEvent[] = [];
-    const unsubscribe = recorder.subscribe((event) => void preview.push(asFinal(event)));
-    await clients.previewFinals(signal).finally(unsubscribe);
-    const violations = signal.aborted ? 0 : await countViolations(checkers, [...before, ...preview]);
-    if (violations === 0) return;
-    if (violations < fewest) [fewest, end] = [violations, performance.now() + convergenceMs];
-    await pauseFor(PAUSE_MS, signal);
-  }
+  const round = { unread: 0, isLast: false };
+  while (!round.isLast)
+    await recorder.revise(async (held) => {
+      round.unread = await performFinals(parts);
+      const violations = round.unread > 0 ? Infinity : await early.countViolations(held);
+      if (violations < fewest) [fewest, end] = [violations, performance.now() + convergenceMs];
+      if (violations > 0) await wait(parts, PAUSE_MS);
+      round.isLast = violations === 0 || performance.now() >= end || signal.aborted;
+      return round.isLast ? undefined : supersede;
+    });
+  return round.unread;
 }
 
-function asFinal(event: HistoryEvent): HistoryEvent {
-  if (event.process === 'nemesis') return event;
-  const { comparison: _, ...rest } = event;
-  return { ...rest, final: true };
+/**
+ * For final operations that are not known to be reads, and so may take away what they return, as a drain does. If the checkers
+ * reject them, an immediate repetition shows whether they do, and a last one follows after `convergenceMs`.
+ */
+async function repeatWrites(parts: SettleParts, early: EarlyCheck, convergenceMs: number): Promise<number> {
+  const { recorder, signal } = parts;
+  let unread = 0;
+  // A list of pending jobs that a quick worker empties would look like a drain.
+  await wait(parts, 2 * PAUSE_MS);
+  await recorder.revise(async (held) => {
+    unread = await performFinals(parts);
+    if (unread > 0 || (await early.countViolations(held)) === 0) return undefined;
+    const firstAnswers = held.filter(isAnswer);
+    const secondFrom = held.length;
+    await performFinals(parts);
+    const second = new Set(held.slice(secondFrom));
+    const drains = 2 * sizeOf([...second].filter(isAnswer)) < sizeOf(firstAnswers);
+    // Only lists can be joined. Any other first answer has what the later ones lack, so it stands.
+    const isRepeatable = !drains || firstAnswers.every(({ value }) => Array.isArray(value ?? []));
+    if (isRepeatable) await wait(parts, convergenceMs);
+    if (!isRepeatable || signal.aborted) return (event) => (second.has(event) ? supersede(event) : event);
+    const earlier = new Set(held);
+    const taken = drains ? held.filter(isAnswer) : [];
+    unread = await performFinals(parts);
+    return (event) => (earlier.has(event) ? supersede(event) : withTaken(event, taken));
+  });
+  return unread;
 }
 
-/** Infinite if a read failed. A checker that fails counts none, so that the real check reports its error. */
-async function countViolations(
-  checkers: readonly Checker<ReportedResult>[],
-  events: readonly HistoryEvent[],
-): Promise<number> {
-  const finals = events.flatMap((event) =>
-    event.process !== 'nemesis' && event.final === true ? [[event.process, event.type] as const] : [],
-  );
-  if ([...new Map(finals).values()].some((type) => type !== 'ok')) return Infinity;
-  try {
-    const check = new HistoryCheck(checkers);
-    // A history that ends in the phase of the final reads would count as interrupted.
-    for (const event of events) if (phaseOf(event) !== 'final reads') check.observe(event);
-    return (await check.finish())
-      .filter(({ verdict }) => verdict === 'invalid')
-      .reduce(
-        (all, { counts, violations }) => all + Math.max(1, counts?.['violations'] ?? violations.length),
-        0,
-      );
-  } catch {
-    return 0;
-  }
+function performFinals({ clients, compared, signal }: SettleParts): Promise<number> {
+  return clients.finalReads(signal, compared);
+}
+
+async function wait({ onWaiting, signal }: SettleParts, milliseconds: number): Promise<void> {
+  onWaiting();
+  await pauseFor(milliseconds, signal);
+}
+
+/** An event of final operations that are repeated, as that of a read which the runner made for itself. */
+function supersede(event: HistoryEvent): HistoryEvent {
+  if (event.process === 'nemesis' || isCheckedApart(event)) return event;
+  const { final: _, ...rest } = event;
+  return { ...rest, comparison: 'early' };
+}
+
+function isAnswer(event: HistoryEvent): event is OperationEvent {
+  return event.type === 'ok' && event.final === true && !isCheckedApart(event);
+}
+
+/** The number of values in the answers, without zeros and the like. */
+function sizeOf(answers: readonly OperationEvent[]): number {
+  const size = (value: Json): number =>
+    typeof value === 'object' && value !== null
+      ? Object.values(value).reduce<number>((all, part) => all + size(part), 0)
+      : Number(Boolean(value));
+  return size(answers.map(({ value }) => value));
+}
+
+/** The answer of a drain, preceded by what earlier calls of it have `taken`. */
+function withTaken(event: HistoryEvent, taken: readonly OperationEvent[]): HistoryEvent {
+  if (!isAnswer(event)) return event;
+  const earlier = taken.filter(({ f, key }) => f === event.f && key === event.key);
+  return earlier.length === 0
+    ? event
+    : { ...event, value: [...earlier, event].flatMap(({ value }) => value ?? []) };
 }

@@ -101,6 +101,7 @@ export class WorkloadRunner implements ClientControl {
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
+  #hasReadFinals = false;
 
   constructor(options: WorkloadRunnerOptions) {
     const { connector, readyTimeoutMs = 30_000, seed, system } = options;
@@ -174,7 +175,7 @@ export class WorkloadRunner implements ClientControl {
 
   /**
    * Performs the final operations, spread over all processes; returns the number of those that did not succeed. Each of
-   * them that only reads is first compared on the nodes of `compared`.
+   * them that only reads is first compared on the nodes of `compared`. A further call repeats those that are listed.
    */
   async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
@@ -182,6 +183,8 @@ export class WorkloadRunner implements ClientControl {
     // A client that never worked will not begin to.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
     let unread = 0;
+    if (this.#hasReadFinals) this.#main.running.rewindFinal();
+    this.#hasReadFinals = true;
     const run = async (running: RunningWorkload, process: number): Promise<void> => {
       while (!signal.aborted && !this.misuse.aborted) {
         const next = running.nextFinal(process);
@@ -210,18 +213,6 @@ export class WorkloadRunner implements ClientControl {
     const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
     if (all.length === 0) return 'none';
     return all.every((operation) => this.#onlyReads(operation)) ? 'reads' : 'writes';
-  }
-
-  /** Performs the listed final reads ahead of time, marked as reads of the runner. */
-  async previewFinals(signal: AbortSignal): Promise<void> {
-    const reads = this.#main.running.listedFinals().values();
-    const run = async (process: number): Promise<void> => {
-      for (const read of reads) {
-        if (signal.aborted) return;
-        if ((await this.#retry(process, read, { comparison: 'early' }, 0, signal)).type !== 'ok') return;
-      }
-    };
-    await Promise.all(this.#main.processes.map(run));
   }
 
   /** Waits for leases to expire and watches to catch up; returns false on timeout. */

@@ -43,11 +43,13 @@ const SANDBOX = createContext({ act: undefined });
 /** One check by a test's checker. Every method fails with `bad_test` if the checker throws, hangs or answers nonsense. */
 export class GuardedCheck {
   readonly #checker: Checker<ReportedResult>;
-  readonly #check: Check<ReportedResult>;
+  #check: Check<ReportedResult>;
   readonly #callTimeoutMs: number;
   readonly #timeLimitMs: number;
   #milliseconds = 0;
   #wasViolated = false;
+  #isFinished = false;
+  #decision: CheckReport | undefined;
 
   constructor(
     checker: Checker<ReportedResult>,
@@ -56,15 +58,27 @@ export class GuardedCheck {
     this.#checker = checker;
     this.#callTimeoutMs = callTimeoutMs;
     this.#timeLimitMs = timeLimitMs;
-    const check = this.#call<Partial<Check<ReportedResult>> | undefined>('start()', () =>
-      checker.start({ timeLimitMs }),
-    );
-    if (typeof check?.observe !== 'function' || typeof check.finish !== 'function')
-      throw this.#mistake(`start() must return { observe, finish }, but returned ${show(check)}`);
-    this.#check = check as Check<ReportedResult>;
+    this.#check = this.#start();
+  }
+
+  get hasModel(): boolean {
+    return this.#checker.model !== undefined;
+  }
+
+  /** Replaces a check that was finished too early by a new one, which has seen `history`. */
+  restart(history: readonly HistoryEvent[]): void {
+    this.#check = this.#start();
+    this.#isFinished = this.#wasViolated = false;
+    this.observe(history);
+  }
+
+  /** Makes this the result of {@link finish}, without a further call of the checker. */
+  decide(report: CheckReport): void {
+    this.#decision = report;
   }
 
   observe(events: readonly HistoryEvent[]): void {
+    if (this.#isFinished) return;
     const observe: (event: HistoryEvent) => unknown = this.#check.observe.bind(this.#check);
     this.#call('observe()', () => {
       for (const event of events) {
@@ -77,6 +91,7 @@ export class GuardedCheck {
   }
 
   isViolated(): boolean {
+    if (this.#isFinished) return this.#wasViolated;
     const answer: unknown = this.#call('isViolated()', () => this.#check.isViolated?.() ?? false);
     if (answer instanceof Promise) answer.catch(() => undefined);
     if (typeof answer !== 'boolean')
@@ -85,6 +100,8 @@ export class GuardedCheck {
   }
 
   async finish(): Promise<CheckReport> {
+    if (this.#decision !== undefined) return this.#decision;
+    this.#isFinished = true;
     const timeoutMs = Math.min(this.#timeLimitMs + this.#callTimeoutMs, MAX_TIMER_MS);
     const pending = this.#call('finish()', () => this.#check.finish(), timeoutMs);
     const start = performance.now();
@@ -100,6 +117,15 @@ export class GuardedCheck {
   /** Like {@link finish}, for a checker that answers at once, as the built-in ones do. */
   finishNow(): CheckReport {
     return this.#report(this.#call('finish()', () => this.#check.finish(), MAX_TIMER_MS));
+  }
+
+  #start(): Check<ReportedResult> {
+    const check = this.#call<Partial<Check<ReportedResult>> | undefined>('start()', () =>
+      this.#checker.start({ timeLimitMs: this.#timeLimitMs }),
+    );
+    if (typeof check?.observe !== 'function' || typeof check.finish !== 'function')
+      throw this.#mistake(`start() must return { observe, finish }, but returned ${show(check)}`);
+    return check as Check<ReportedResult>;
   }
 
   #report(returned: unknown): CheckReport {

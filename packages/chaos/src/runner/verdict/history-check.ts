@@ -61,6 +61,12 @@ export class HistoryCheck {
     if (beside.length > 0) for (const check of this.#besideChecks) check.observe(beside);
   }
 
+  /** The checks of the workload that are not of linearizability. They have seen all events so far. */
+  withoutModel(): readonly GuardedCheck[] {
+    this.flush();
+    return this.#checks.filter(({ hasModel }) => !hasModel);
+  }
+
   isViolated(): boolean {
     this.flush();
     return (

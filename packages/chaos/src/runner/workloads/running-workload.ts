@@ -30,6 +30,7 @@ export class RunningWorkload {
   #final: FinalSource | undefined;
   #drain: Required<OperationSource> | undefined;
   #startedAt: number | undefined;
+  #isFinalAbandoned = false;
   #lastUnique = 0;
   #faults: GeneratorContext['faults'];
 
@@ -64,7 +65,7 @@ export class RunningWorkload {
   }
 
   nextFinal(process: number): Operation | Wait | null {
-    return this.#ask(this.#final, process);
+    return this.#isFinalAbandoned ? null : this.#ask(this.#final, process);
   }
 
   /** Empty if a generator gives them. */
@@ -77,7 +78,15 @@ export class RunningWorkload {
   }
 
   abandonFinal(): void {
-    this.#final = undefined;
+    this.#isFinalAbandoned = true;
+  }
+
+  /** Gives listed final operations again from the first one. A generator goes on where it was. */
+  rewindFinal(): void {
+    const list = this.listedFinals();
+    if (list.length === 0) return;
+    this.#final = startFinal(list, this.#setting);
+    this.#isFinalAbandoned = false;
   }
 
   endlessFinal(): ChaosError {
