@@ -11,6 +11,8 @@ declare -A PACKAGE_OF=(
   [sshd]=openssh-server [faketime]=faketime [python3]=python3 [jq]=jq
   [mariadbd]=mariadb-server-core [mariadb]=mariadb-client-core [erl]=erlang-base [zookeeper]=zookeeper
 )
+# The nightly programs of earlier releases test servers in these languages.
+declare -A LANGUAGES=([go]=golang-go [javac]=default-jdk-headless [ruby]=ruby [rustc]=rustc)
 # Kubernetes, Helm, Bun and Deno come from conda-forge, and systemd is not added to a machine that has none.
 OTHER_PROGRAMS=(promtool kube-apiserver kube-controller-manager kube-scheduler kubectl helm bun deno systemd-analyze)
 
@@ -42,11 +44,16 @@ as_root() {
 # Installs only what is missing: docker.io would replace a Docker engine from another source.
 install_packages() {
   local program packages=()
-  for program in "${!PACKAGE_OF[@]}"; do has "$program" || packages+=("${PACKAGE_OF[$program]}"); done
+  local -n package_of=${1:-PACKAGE_OF}
+  for program in "${!package_of[@]}"; do has "$program" || packages+=("${package_of[$program]}"); done
   [ "${#packages[@]}" -gt 0 ] || return 0
   # Runlevel 1 keeps servers from being started.
   as_root apt-get update &&
     as_root env RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "${packages[@]}"
+}
+
+install_languages() {
+  install_packages LANGUAGES
 }
 
 check_programs() {

@@ -296,6 +296,15 @@ export default tseslint.config(
   },
   { files: TESTS, rules: { 'max-lines': 'off' } },
   {
+    // These are users' programs, which need not follow the project's conventions.
+    files: ['tools/release/programs/**'],
+    rules: {
+      '@typescript-eslint/consistent-type-imports': 'off',
+      '@typescript-eslint/explicit-module-boundary-types': 'off',
+      'no-restricted-exports': 'off',
+    },
+  },
+  {
     files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**', 'packages/chaos/src/runner/run/progress*.ts'],
     rules: { 'no-console': 'off' },
   },

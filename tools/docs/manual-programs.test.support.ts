@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { ManualPage, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
+import { freePort, ManualPage, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
+import { expect } from 'vitest';
 
 const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 const RUNNER = fileURLToPath(new URL('run-programs.test.support.mjs', import.meta.url));
@@ -24,7 +25,7 @@ const redirected = (create) => (first, second) => {
 export const connect = redirected(client.connect);
 export const createClient = redirected(client.createClient);`;
 
-export interface ProgramResult {
+interface ProgramResult {
   readonly source: string;
   /** One entry for each call of `console.log`. */
   readonly printed: readonly string[];
@@ -37,16 +38,18 @@ export interface ProgramResult {
  */
 export class ManualPrograms {
   readonly #project: string;
+  readonly #pages: ReadonlyMap<string, ManualPage>;
   readonly #diagnostics: string;
   #runner: TestProcess | null = null;
 
-  private constructor(project: string, diagnostics: string) {
+  private constructor(project: string, pages: ReadonlyMap<string, ManualPage>, diagnostics: string) {
     this.#project = project;
+    this.#pages = pages;
     this.#diagnostics = diagnostics;
   }
 
-  /** Checks types against the build of the packages. */
-  static async compile(pages: readonly string[]): Promise<ManualPrograms> {
+  /** Checks the types of the pages, given by their paths, against the build of the packages. */
+  static async compile(pages: ReadonlyMap<string, ManualPage>): Promise<ManualPrograms> {
     const project = await mkdtemp(join(tmpdir(), 'seaworthy-manual-'));
     await symlink(MODULES, join(project, 'node_modules'), 'junction');
     await mkdir(join(project, 'src'));
@@ -55,24 +58,42 @@ export class ManualPrograms {
       ['tsconfig.json', TSCONFIG],
       ['client.js', CLIENT],
       ['src/globals.d.ts', GLOBALS],
-      ...pages.flatMap(programsOf).map(({ name, source }) => [`src/${name}.ts`, source] as const),
+      ...[...pages]
+        .flatMap(([path, page]) => programsOf(path, page))
+        .map(({ name, source }) => [`src/${name}.ts`, source] as const),
     ] as const;
     await Promise.all(files.map(([name, text]) => writeFile(join(project, name), text)));
     const tsc = new TestProcess(join(MODULES, '.bin', 'tsc'), ['--pretty', 'false'], { cwd: project });
     await tsc.exited();
-    return new ManualPrograms(project, tsc.output);
+    return new ManualPrograms(project, pages, tsc.output);
+  }
+
+  /** Expects the programs of a page to compile, to end, and to print what the comments after `console.log` say. */
+  async check(page: string): Promise<void> {
+    expect.soft(this.#typeErrors(page)).toEqual([]);
+    const results = await this.#run(page);
+    expect(results).not.toEqual([]);
+    for (const { source, printed, error } of results) {
+      expect(error, source).toBeUndefined();
+      // An ellipsis ends a comment that shows only the beginning.
+      for (const [, line] of source.matchAll(/console\.log\(.*; \/\/ (.*[^…\n])$/gm))
+        expect(
+          printed.map((text) => text.replaceAll(/\s*\n\s*/g, ' ')),
+          source,
+        ).toContain(line);
+    }
   }
 
   /** The compiler's messages about a page, and those that are about no page. */
-  typeErrors(page: string): string[] {
+  #typeErrors(page: string): string[] {
     return this.#diagnostics
       .split(/\n(?! )/)
       .filter((message) => message.startsWith(`src/${stemOf(page)}.`) || /^(?!src\/)./.test(message));
   }
 
   /** Runs the programs of a page in order, on one empty store. */
-  async run(page: string): Promise<ProgramResult[]> {
-    const programs = programsOf(page);
+  async #run(page: string): Promise<ProgramResult[]> {
+    const programs = programsOf(page, this.#pages.get(page) ?? ManualPage.of(''));
     const modules = await Promise.all(programs.map(({ name }) => this.#link(name)));
     const runner = (this.#runner ??= new TestProcess(process.execPath, [...NODE_FLAGS, RUNNER], {
       stdio: 'pipe',
@@ -103,16 +124,17 @@ export class ManualPrograms {
 
   async #link(name: string): Promise<string> {
     const module = join(this.#project, 'dist', `${name}.js`);
-    const code = await readFile(module, 'utf8');
+    let code = await readFile(module, 'utf8');
+    // Other tests may use the ports of the manual's replicas at the same time.
+    for (const port of new Set(code.match(/:760[1-3]\b/g)))
+      code = code.replaceAll(port, `:${await freePort()}`);
     await writeFile(module, code.replaceAll(`from '@seaworthy/client'`, `from '../client.js'`));
     return module;
   }
 }
 
-function programsOf(page: string): { name: string; source: string }[] {
-  return ManualPage.read(page)
-    .blocks('ts')
-    .map((source, at) => ({ name: `${stemOf(page)}.${at + 1}`, source }));
+function programsOf(path: string, page: ManualPage): { name: string; source: string }[] {
+  return page.blocks('ts').map((source, at) => ({ name: `${stemOf(path)}.${at + 1}`, source }));
 }
 
 function stemOf(page: string): string {

@@ -5,30 +5,8 @@ import { startTestCluster } from '@seaworthy/kv-server/testing';
 import { commandArgs, freePort, ManualPage, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
+import { STORE_PAGES } from './manual-pages.test.support.ts';
 import { ManualPrograms } from './manual-programs.test.support.ts';
-
-/**
- * The pages whose `ts` blocks are run. Each block is a module in which only `kv`, a client of the page's store, is
- * declared beforehand.
- */
-const PAGES = [
-  '../README.md',
-  '../packages/client/README.md',
-  '../packages/kv-server/README.md',
-  'start.md',
-  'concepts/data-model.md',
-  'guides/typed-scopes.md',
-  'reference/client-keys.md',
-  'guides/transactions.md',
-  'guides/watches.md',
-  'guides/local-copy.md',
-  'guides/runtimes.md',
-  'guides/leases-and-locks.md',
-  'guides/coordination.md',
-  'guides/embed-the-server.md',
-  'guides/test-an-application.md',
-  'reference/client.md',
-];
 
 const CLIENT = commandArgs('seaworthy');
 
@@ -130,19 +108,12 @@ describe('the programs of the manual compile, and print what the comments after 
   let programs: ManualPrograms;
 
   beforeAll(async () => {
-    programs = await ManualPrograms.compile(PAGES);
+    programs = await ManualPrograms.compile(
+      new Map(STORE_PAGES.map((page) => [page, ManualPage.read(page)])),
+    );
   });
 
   afterAll(() => programs.close());
 
-  it.each(PAGES)('%s', async (page) => {
-    expect.soft(programs.typeErrors(page)).toEqual([]);
-    const results = await programs.run(page);
-    expect(results).not.toEqual([]);
-    for (const { source, printed, error } of results) {
-      expect(error, source).toBeUndefined();
-      for (const [, line] of source.matchAll(/console\.log\(.*; \/\/ (.*)/g))
-        expect(printed, source).toContain(line);
-    }
-  });
+  it.each(STORE_PAGES)('%s', (page) => programs.check(page));
 });

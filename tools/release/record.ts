@@ -1,12 +1,15 @@
-// Records the public names and the stored data of this built checkout as those of a release. `release.mjs` runs it.
+// Records the public names, the examples and the stored data of this built checkout as those of a release. `release.mjs` runs it.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+
+import { ManualPage } from '@seaworthy/test-support';
 
 import { pack } from './data/archive.ts';
 import { readCounts, recordRun } from './data/chaos-run.ts';
 import { recordStore } from './data/record-store.ts';
 import { recordReplicas } from './data/replicas.ts';
+import { examplesOf } from './examples.ts';
 import { formatNames } from './names/name-list.ts';
 import { publicNames } from './names/public-names.ts';
 import { fileOf, folderOf } from './releases.ts';
@@ -19,6 +22,11 @@ await mkdir(folderOf(release));
 const scratch = await mkdtemp(join(tmpdir(), 'seaworthy-record-'));
 try {
   await writeFile(fileOf(release, 'names.txt'), formatNames(await publicNames()));
+
+  await writeFile(
+    fileOf(release, 'manual.md'),
+    examplesOf((path) => ManualPage.read(path)),
+  );
 
   const [store, backups] = [join(scratch, 'store'), join(scratch, 'backups')];
   const contents = await recordStore(store, backups);

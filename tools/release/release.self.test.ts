@@ -83,6 +83,7 @@ it('rehearses a release, and makes it', async () => {
   const recorded = `tools/release/testdata/${NEXT}`;
   expect((await git('ls-tree', '--name-only', `v${NEXT}:${recorded}`)).split('\n')).toEqual([
     'backups.json.br',
+    'manual.md',
     'names.txt',
     'replica.json.br',
     'run.json.br',

@@ -3,7 +3,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export type Part = 'names.txt' | 'store.json.br' | 'backups.json.br' | 'replica.json.br' | 'run.json.br';
+export type Part =
+  'names.txt' | 'manual.md' | 'store.json.br' | 'backups.json.br' | 'replica.json.br' | 'run.json.br';
 
 const TESTDATA = fileURLToPath(new URL('testdata', import.meta.url));
 

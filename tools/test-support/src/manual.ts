@@ -10,7 +10,11 @@ export class ManualPage {
 
   /** @param path relative to `docs/`. */
   static read(path: string): ManualPage {
-    return new ManualPage(readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8'));
+    return ManualPage.of(readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8'));
+  }
+
+  static of(markdown: string): ManualPage {
+    return new ManualPage(markdown);
   }
 
   /** The text under a heading of the second level, with its subsections. */

@@ -1,0 +1,32 @@
+/**
+ * The pages whose `ts` blocks are run. Each block is a module in which only `kv`, a client of the page's store, is
+ * declared beforehand.
+ */
+export const STORE_PAGES: readonly string[] = [
+  '../README.md',
+  '../packages/client/README.md',
+  '../packages/kv-server/README.md',
+  'start.md',
+  'concepts/data-model.md',
+  'guides/typed-scopes.md',
+  'reference/client-keys.md',
+  'guides/transactions.md',
+  'guides/watches.md',
+  'guides/local-copy.md',
+  'guides/runtimes.md',
+  'guides/leases-and-locks.md',
+  'guides/coordination.md',
+  'guides/embed-the-server.md',
+  'guides/test-an-application.md',
+  'reference/client.md',
+];
+
+/** The pages whose `ts` block is a whole program for one package. */
+export const LIBRARY_PAGES: readonly string[] = [
+  'chaos',
+  'core',
+  'porcupine',
+  'replica',
+  'storage-fs',
+  'transport-ws',
+].map((name) => `../packages/${name}/README.md`);

@@ -1,0 +1,32 @@
+// An application finishes its jobs 4 s after it has accepted them, and the runner gives it that time before the checker's verdict.
+import type { Json } from '@seaworthy/chaos/runner';
+
+import { ask, expectValid } from '../0.2.0/support/system.ts';
+
+async function test(final: string): Promise<void> {
+  const done: Json[] = [];
+  await expectValid({
+    name: final,
+    client: (node) => ({
+      async invoke({ f, value = null }, signal) {
+        if (f !== 'push') return { type: 'ok', value: f === 'drain' ? done.splice(0) : [...done] };
+        await ask(node, { f, value }, signal);
+        setTimeout(() => done.push(value), 4000);
+        return { type: 'ok' };
+      },
+    }),
+    workload: {
+      name: 'jobs',
+      generator: ({ unique }) => ({ f: 'push', value: unique() }),
+      final: { f: final },
+      checker(operations) {
+        const finished = operations.findLast((operation) => operation.final)?.result as Json[];
+        return operations
+          .filter(({ f, type, value }) => f === 'push' && type === 'ok' && !finished.includes(value))
+          .map(({ value }) => `the job ${JSON.stringify(value)} was not done`);
+      },
+    },
+  });
+}
+
+await Promise.all(['read', 'audit', 'drain'].map(test));
