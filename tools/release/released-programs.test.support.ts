@@ -68,7 +68,7 @@ export function testPrograms(kind: 'quick' | 'slow'): void {
   afterAll(() => rm(project, { recursive: true }));
 
   for (const { name, main, needs } of listPrograms().filter(({ isSlow }) => isSlow === (kind === 'slow')))
-    it.concurrent.skipIf(!needs.every(isInstalled))(name, async ({ expect: expectHere }) => {
+    it.skipIf(!needs.every(isInstalled)).concurrent(name, async ({ expect: expectHere }) => {
       const ofProgram = diagnostics.filter((message) => message.startsWith(name));
       expectHere.soft(ofProgram).toEqual([]);
       const script = main.replace(/\.ts$/, '.js');
