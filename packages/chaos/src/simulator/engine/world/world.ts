@@ -32,7 +32,7 @@ export interface InvariantChecker {
   /** A node restarted without some of its durable data, having detected disk damage. */
   lost(id: string): void;
   /** A node rejoined with a disk that may be an older copy. */
-  returned(node: Observation): void;
+  returned?(node: Observation): void;
 }
 
 /** Found by a {@link InvariantChecker}, or by the world itself. */
@@ -369,7 +369,7 @@ export class World<
     this.note(`${node.id} takes part with the disk that it has`);
     node.awaitsAdmission = false;
     this.nodeListener?.admitted(node);
-    this.check(() => this.#checker.returned(observation));
+    this.check(() => this.#checker.returned?.(observation));
     return true;
   }
 
