@@ -264,7 +264,7 @@ export interface Environment {
   cut(links: readonly Link[]): Promise<void>;
   /**
    * The nodes' own traffic since links were last cut or healed, by `from>to`. It shows whether they use the
-   * links that are cut. Without it, every partition is `indeterminate`.
+   * links that are cut. Without it, the runner warns and trusts `probe`.
    */
   witness?(): Promise<ReadonlyMap<string, LinkTraffic>>;
   /**

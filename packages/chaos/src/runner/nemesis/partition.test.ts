@@ -44,6 +44,14 @@ describe('a partition is installed', () => {
     });
   });
 
+  it('when an environment that counts no traffic shows it by probes', async () => {
+    const environment = Object.assign(cluster(), { witness: undefined });
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
+      status: 'installed',
+      evidence: expect.stringMatching(/^probes did not pass from n1→n2.*does not count/) as string,
+    });
+  });
+
   it('when no other link is in use, as in a star that is cut at its hub', async () => {
     expect(await outcome(cluster({ sends: STAR }), ISOLATE_LEADER)).toMatchObject({
       status: 'installed',
@@ -156,9 +164,14 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(doubted(/directly/));
   });
 
-  it('when the environment counts no traffic', async () => {
-    const environment = Object.assign(cluster(), { witness: undefined });
+  it('when the environment counts no traffic, and its probes cannot tell', async () => {
+    const environment = Object.assign(cluster({ probe: async () => undefined }), { witness: undefined });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/`witness`/));
+  });
+
+  it('when the environment counts no traffic, and the leader stays', async () => {
+    const environment = Object.assign(cluster({ feels: false }), { witness: undefined });
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(doubted(/still the leader/));
   });
 
   it('when the leader stays, and one of its links in use lost nothing', async () => {

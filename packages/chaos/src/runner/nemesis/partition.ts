@@ -1,3 +1,4 @@
+import { warn } from '../../util/unknown-names.ts';
 import type { Environment, Link } from '../environment/environment.ts';
 import { BypassWatch } from './bypass-watch.ts';
 import { combine, Cuts } from './cuts.ts';
@@ -29,7 +30,7 @@ export interface PartitionState extends FaultState {
   between?: Traffic;
 }
 
-/** What all partitions share. On a real network, only the nodes' own traffic can prove one. Probes can only disprove one. */
+/** What all partitions share. Where the nodes' own traffic is counted, only that can prove one, and probes can only disprove one. */
 export const PARTITION = {
   minNodes: 2,
   effects: ['cuts-links'],
@@ -86,8 +87,11 @@ async function judgePartition(
   if (leaking.length > 0) return indeterminate(`messages still pass from ${nameLinks(leaking)}`);
   const uncut = allLinks(environment).filter((link) => !includes(cuts.links(), link));
   const [counted, lateProbes] = await Promise.all([cuts.since(past.before), probe(environment, uncut)]);
-  if (counted === undefined)
-    return indeterminate("the environment does not count the nodes' traffic; give it a `witness` method");
+  if (counted === undefined) {
+    const probed = judgeProbes(environment, links, probes);
+    if (probed.status !== 'installed' || leader === undefined) return probed;
+    return await judgeLeader(context, leader, probed, false);
+  }
   const traffic: PartitionTraffic = {
     ...past,
     during: combine(counted, between, -1),
@@ -102,6 +106,26 @@ async function judgePartition(
   if (evidence.status !== 'installed' || leader === undefined) return evidence;
   const isSealed = wasSearched && sparedLinks(traffic).length === 0;
   return await judgeLeader(context, leader, evidence, isSealed);
+}
+
+const warned = new WeakSet<Environment>();
+
+/** An environment need not have `witness`. Its probes are then trusted, although they do not show that the nodes use the links. */
+function judgeProbes(environment: Environment, cut: readonly Link[], probes: readonly Probe[]): Evidence {
+  const missing = "the environment does not count the nodes' traffic";
+  const blocked = probes.filter((each) => each.passes === false && includes(cut, each));
+  if (blocked.length === 0)
+    return indeterminate(`${missing}, and no probe shows the cut; give it a \`witness\` method`);
+  if (!warned.has(environment))
+    warn(
+      `${missing}, so the verdict assumes that they use the links that are cut; give it a \`witness\` method`,
+    );
+  warned.add(environment);
+  return {
+    status: 'installed',
+    evidence: `probes did not pass from ${nameLinks(blocked)}; ${missing}`,
+    measured: {},
+  };
 }
 
 export interface Probe extends Link {
