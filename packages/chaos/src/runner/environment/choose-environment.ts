@@ -63,6 +63,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     firstPort: true,
     keepData: true,
     facilities: true,
+    withheld: true,
     onWaiting: true,
     signal: true,
     startTimeoutMs: true,

@@ -158,6 +158,9 @@ export interface NodePool {
 /** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
 export type Facility = 'disk' | 'cpu' | 'clock' | 'clients';
 
+/** A facility that the program of a node can notice while no fault uses it. */
+export type Aid = 'disk' | 'clock';
+
 /** A sentence that stands beside the verdict. */
 export interface Caveat {
   readonly text: string;
@@ -185,6 +188,8 @@ export interface EnvironmentOptions {
   readonly startTimeoutMs?: number;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
+  /** @internal What the nodes must not get, not even where it needs no facility, since the system does not work with it. */
+  readonly withheld?: readonly Aid[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
   readonly diskMegabytes?: number;
 }
@@ -222,6 +227,8 @@ export interface Environment {
   readonly doubts?: readonly string[];
   /** @internal What the environment has guessed, or runs otherwise than the user described it. Known once `stop` has resolved. */
   readonly caveats?: readonly Caveat[];
+  /** @internal Whether the nodes were started with clocks that can be set. Known once `stop` has resolved. */
+  readonly hasReplacedClocks?: boolean;
   /** The deadline of `start`, if it needs longer than other calls. */
   readonly startTimeoutMs?: number;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */

@@ -15,7 +15,7 @@ export interface RunPlan extends FittedPlan {
   readonly durationMs?: number;
 }
 
-export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities'> {
+export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDefault'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
   readonly repeats: number;
@@ -50,6 +50,7 @@ export function followPlan(source: PlanSource): Nemesis {
   return {
     names,
     facilities,
+    isDefault: source.isDefault ?? false,
     overtimeMs: OVERTIME_MS.limited,
     preflight: (environment) =>
       preflight(

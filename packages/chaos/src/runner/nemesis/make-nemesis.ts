@@ -66,6 +66,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   const optional = isStrict ? [] : selection.optional.map(({ name }) => name);
   return followPlan({
     names: faults.map(({ name }) => name),
+    isDefault: options.faults === undefined && !isStrict,
     // The group `single` must not change how the nodes store data or read clocks.
     facilities: facilitiesOf(isDefault ? faults : [...named, ...groups.flat()]),
     faults,

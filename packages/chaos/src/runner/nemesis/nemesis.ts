@@ -67,6 +67,8 @@ export interface Nemesis {
   readonly names: readonly string[];
   /** What the environment must set up for these faults before the nodes start. */
   readonly facilities?: readonly Facility[];
+  /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
+  readonly isDefault?: boolean;
   /** The faults that it cannot inject, as far as that is known before the nodes start. The run prints them. */
   preflight?(environment: Environment): Promise<FaultPlan['leftOut']>;
   /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */

@@ -25,6 +25,7 @@ import { guardEnvironment } from './guard-environment.ts';
 import { orderedKeysRate, planGroups, type Groups } from './plan-groups.ts';
 import type { Output } from './progress.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
+import { runAndRepeat, type Restrictions } from './repeat-run.ts';
 import { RunFolder } from './run-folder.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS, type RunObserver } from './run.ts';
 
@@ -81,22 +82,14 @@ export async function executeExperiment(
   });
   checkRunOptions(options);
   checkExperiment(experiment);
-  const outcome = await runOnce(experiment, options, extensions);
-  const { verdict, causes, crashes = [], faults } = outcome.results;
-  const outage = causes?.find(({ code }) => code === 'needs_operator');
-  if (outage === undefined || verdict === 'invalid' || options.signal?.aborted === true) return outcome;
-  // The earlier faults have no verdict without final reads, which only a new cluster can answer.
-  const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
-  const afterOutage = `In a first run (${outcome.folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`;
-  options.output?.write(`${afterOutage}\n`);
-  return await runOnce(experiment, options, extensions, afterOutage);
+  return await runAndRepeat(experiment, options, (...run) => runOnce(...run, extensions));
 }
 
 async function runOnce(
   experiment: Experiment,
   options: RunOptions,
+  { afterOutage, remarks, isTrial = false }: Restrictions,
   { observer, checkLogs }: RunExtensions,
-  afterOutage?: string,
 ): Promise<RunOutcome> {
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
@@ -157,7 +150,7 @@ async function runOnce(
   onWaiting = (what) => run.awaits(what);
   let record: ExperimentRecord;
   try {
-    await folder.becomeLatest();
+    if (!isTrial) await folder.becomeLatest();
     record = {
       ...describe({ ...experiment, nodes }, groups, environment, toIso(instant)),
       ...recordOfWorkload(workload),
@@ -172,6 +165,7 @@ async function runOnce(
   const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const logCheck = checkLogs ?? made.system.checkLogs;
+  const caveats = [...remarks, ...(environment.caveats ?? []).map(({ text }) => text)];
   const final: ExperimentRecord = {
     ...record,
     ...(logCheck === undefined && { areLogsUnchecked: true }),
@@ -179,7 +173,7 @@ async function runOnce(
     minOperations,
     ...(runErrors.length === 0 ? {} : storeTroubles(runErrors)),
     timeLimitSeconds,
-    ...definedOf({ afterOutage, caveats: environment.caveats?.map(({ text }) => text) }),
+    ...definedOf({ afterOutage, caveats: caveats.length === 0 ? undefined : caveats }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
     ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
@@ -194,7 +188,7 @@ async function runOnce(
   const { clocks } = run.monitor;
   const records = { experiment: final, workload, check, history, clocks };
   const results = await finishCheck(folder, records, logCheck);
-  await storeResults(folder, records, results);
+  if (!isTrial) await storeResults(folder, records, results);
   if (run.stopFailure !== undefined) {
     output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
     throw run.stopFailure.error;

@@ -24,6 +24,7 @@ import { NodeDisks } from '../controls/disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
+  Caveat,
   ClockReading,
   ClockSetting,
   DiskFault,
@@ -136,13 +137,15 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
       relaunch: (node) => this.kill(node).then(() => this.restart(node)),
       askClock: (node) => askClock(system, this.network.address(node)),
     };
-    this.#nativeClocks = system.runtime === 'node' ? undefined : new NativeClocks(options, access);
+    const hasShim = system.runtime === 'node' && options.withheld?.includes('clock') !== true;
+    this.#nativeClocks = hasShim ? undefined : new NativeClocks(options, access);
     const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
     this.#cluster = {
       ...parts,
       system,
       runId,
       hooks,
+      hasShim,
       disks: this.disks,
       exits: this.exits,
       markAction: (argv) => {
@@ -156,6 +159,14 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   get nodes(): readonly NodeAddress[] {
     return this.names.filter((id) => !this.#released.has(id)).map((id) => this.network.address(id));
+  }
+
+  get hasReplacedClocks(): boolean {
+    return this.#nativeClocks?.wasLoaded ?? true;
+  }
+
+  get caveats(): readonly Caveat[] {
+    return this.#nativeClocks?.caveats ?? [];
   }
 
   get routes(): readonly Route[] {

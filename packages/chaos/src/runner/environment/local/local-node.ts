@@ -34,6 +34,8 @@ export interface LocalCluster {
   readonly hooks: readonly NodeHook[];
   /** The modules that a Node.js program loads first. */
   readonly preloads: readonly string[];
+  /** Whether the first of them replaces the clocks. Without a file to follow, it does nothing. */
+  readonly hasShim: boolean;
   /** Marks the programs of `actions`, so that they end with the run. */
   readonly markAction: Shell;
   /** Aborted when the environment stops; no node starts afterwards. */
@@ -250,11 +252,11 @@ export class LocalNode implements HookedNode {
   }
 
   #variables(): Readonly<Record<string, string>> {
-    const { system, network, preloads } = this.#cluster;
+    const { system, network, preloads, hasShim } = this.#cluster;
     const [shim, ...more] = preloads;
     if (system.runtime !== 'node' || shim === undefined) return network.variables(this.id);
     return {
-      ...shimEnvironment(this.clockFile, shim, more),
+      ...shimEnvironment(hasShim ? this.clockFile : '', shim, more),
       ...network.variables(this.id),
       CHAOS_DISK_FILE: this.diskFile,
     };

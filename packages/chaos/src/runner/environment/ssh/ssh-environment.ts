@@ -19,6 +19,7 @@ import { NodeDisks, type DiskHost } from '../controls/disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
+  Caveat,
   ClockReading,
   ClockSetting,
   Environment,
@@ -114,6 +115,14 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   protected async startNodes(): Promise<void> {
     await (this.#started ??= this.#start());
+  }
+
+  get hasReplacedClocks(): boolean {
+    return this.#clocks.wasLoaded;
+  }
+
+  get caveats(): readonly Caveat[] {
+    return this.#clocks.caveats;
   }
 
   capability(fault: FaultClass): Capability {

@@ -1,10 +1,10 @@
-import { chmod, copyFile, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { chmod, copyFile, readFile, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 
 import { ChaosError } from '../../../../errors.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../../controls/clock/clock-control.ts';
-import { faketimeOffset, faketimeVariables, SITECUSTOMIZE } from '../../controls/clock/faketime.ts';
+import { faketimeOffset, faketimeVariables, RENAMED } from '../../controls/clock/faketime.ts';
 import type { ClockSetting } from '../../environment.ts';
 import type { SystemUnderTest } from '../../system.ts';
 import { docker } from './docker-cli.ts';
@@ -13,9 +13,8 @@ const FOLDER = '/opt/seaworthy-clock';
 const SHIM = `${FOLDER}/clock-shim.cjs`;
 const SETTING = `${FOLDER}/setting.json`;
 const FAKETIME = `${FOLDER}/faketime`;
-
-/** Where Debian keeps it; the loader replaces $LIB by the folder of its architecture. */
-const LIBFAKETIME = '/usr/$LIB/faketime/libfaketime.so.1';
+/** A copy of the image's library; see {@link RENAMED}. */
+const LIBFAKETIME = `${FOLDER}/libfaketime.so.1`;
 
 /**
  * How the clocks of one kind of program are set in a running container, from outside.
@@ -25,7 +24,6 @@ const LIBFAKETIME = '/usr/$LIB/faketime/libfaketime.so.1';
  * rate cannot be changed together with an offset while the program runs.
  */
 export interface ClockFiles {
-  readonly folder: string;
   /** For the environment of the program. */
   readonly variables: Readonly<Record<string, string>>;
   /** At least one of these files must exist in the image; empty if none is needed. */
@@ -54,31 +52,38 @@ export async function stageClockFiles(directory: string): Promise<TemporaryFolde
   await copyFile(CLOCK_SHIM, staged(SHIM));
   await writeFile(staged(SETTING), shimSetting(HOST_CLOCK, 0, 0));
   await writeFile(staged(FAKETIME), '+0\n');
-  await writeFile(staged('sitecustomize.py'), SITECUSTOMIZE);
   return folder;
 }
 
-/** The variables of a node's program: those of the clocks, and its `own`. Under libfaketime, Python must load {@link SITECUSTOMIZE}. */
-export async function variablesWith(
-  clock: ClockFiles,
-  image: string,
-  own: Readonly<Record<string, string>> = {},
-): Promise<Record<string, string>> {
-  const variables = { ...clock.variables, ...own };
-  if (clock !== faketimeFiles) return variables;
-  const ofImage = await docker([
-    'image',
-    'inspect',
-    '-f',
-    '{{range .Config.Env}}{{println .}}{{end}}',
-    image,
-  ]);
-  const path = own['PYTHONPATH'] ?? /^PYTHONPATH=(.*)/m.exec(ofImage)?.[1];
-  return { ...variables, PYTHONPATH: path ? `${FOLDER}:${path}` : FOLDER };
+/** Puts the files into a container that was just created. `staged`: the result of {@link stageClockFiles}. */
+export async function installClockFiles(clock: ClockFiles, staged: string, container: string): Promise<void> {
+  await docker(['cp', staged, `${container}:${FOLDER}`]);
+  if (clock.needs.length === 0) return;
+  const folder = await temporaryFolder('library-', dirname(staged));
+  const copy = join(folder.path, basename(LIBFAKETIME));
+  try {
+    for (const library of clock.needs) {
+      const isFound = await docker(['cp', '-L', `${container}:${library}`, copy]).then(
+        () => true,
+        () => false,
+      );
+      if (!isFound) continue;
+      const bytes = await readFile(copy, 'latin1');
+      await writeFile(
+        copy,
+        RENAMED.reduce((text, [from, to]) => text.replaceAll(from, to), bytes),
+        'latin1',
+      );
+      await chmod(copy, 0o644);
+      await docker(['cp', copy, `${container}:${LIBFAKETIME}`]);
+      return;
+    }
+  } finally {
+    await folder.remove();
+  }
 }
 
 const noFiles: ClockFiles = {
-  folder: FOLDER,
   variables: {},
   needs: [],
   setsMonotonic: false,
@@ -89,7 +94,6 @@ const noFiles: ClockFiles = {
 };
 
 const shimFiles: ClockFiles = {
-  folder: FOLDER,
   variables: shimEnvironment(SETTING, SHIM),
   needs: [],
   setsMonotonic: true,
@@ -98,7 +102,6 @@ const shimFiles: ClockFiles = {
 };
 
 const faketimeFiles: ClockFiles = {
-  folder: FOLDER,
   variables: faketimeVariables(LIBFAKETIME, FAKETIME),
   needs: ['x86_64', 'aarch64', 'arm'].map((cpu) => `/usr/lib/${cpu}-linux-gnu/faketime/libfaketime.so.1`),
   setsMonotonic: false,

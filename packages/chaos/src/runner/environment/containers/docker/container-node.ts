@@ -12,7 +12,7 @@ import { stopSettingsOf, type StopSettings } from '../../stop-settings.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
 import { Container } from '../container.ts';
 import { Agent } from './agent.ts';
-import { variablesWith, type ClockFiles } from './clock-files.ts';
+import { installClockFiles, type ClockFiles } from './clock-files.ts';
 import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
 import { docker, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
@@ -141,7 +141,7 @@ export class ContainerNode {
   async #create(name: string, more: readonly string[]): Promise<void> {
     const { id, runId, image, spec, command, hostPort, networks, address, clock, clockFolder } = this.#plan;
     const [program = 'node', ...args] = command.argv;
-    const variables = Object.entries(await variablesWith(clock, image, command.env));
+    const variables = Object.entries({ ...clock.variables, ...command.env });
     await docker([
       'create',
       ...['--name', name, '--hostname', id, ...labelFlags(runId)],
@@ -157,7 +157,7 @@ export class ContainerNode {
       ...['--entrypoint', program, image, ...args],
     ]);
     await docker(['network', 'connect', '--ip', address, '--alias', id, networks.peers, name]);
-    await docker(['cp', clockFolder, `${name}:${clock.folder}`]);
+    await installClockFiles(clock, clockFolder, name);
   }
 
   /**

@@ -13,6 +13,7 @@ import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts'
 import {
   awaitSetting,
   checkClockSetting,
+  CLOCK_WITHHELD,
   HOST_CLOCK,
   readNodeClock,
 } from '../../controls/clock/clock-control.ts';
@@ -165,7 +166,11 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     this.network = this.#networks.packets;
     this.traffic = this.network.traffic;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost, options.noDisks);
-    this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
+    if (options.withheld?.includes('clock') === true)
+      this.#clocks = { available: false, reason: CLOCK_WITHHELD };
+    else if (options.spec.keepsClocks === true)
+      this.#clocks = { available: false, reason: `the clocks of ${options.system.name} are left alone` };
+    this.#clock = clockFiles(options.system.runtime, !this.#clocks.available);
   }
 
   get nodes(): readonly NodeAddress[] {
@@ -197,6 +202,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     await this.#create();
     await Promise.all(this.#nodes.map((node) => node.start(false)));
     await this.#detectCapabilities();
+  }
+
+  get hasReplacedClocks(): boolean {
+    return this.#clocks.available;
   }
 
   capability(fault: FaultClass): Capability {
@@ -409,8 +418,6 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
   async #detectCapabilities(): Promise<void> {
     await this.network.attach(this.#nodes.map(({ host }) => host));
     const { needs } = this.#clock;
-    if (this.#options.spec.keepsClocks === true)
-      this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
     const found = needs.length === 0 ? [] : await Promise.all(this.#nodes.map((node) => node.hasAny(needs)));
     if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
   }

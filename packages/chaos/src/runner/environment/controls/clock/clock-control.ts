@@ -28,6 +28,9 @@ export function checkClockSetting(setting: ClockSetting): void {
   }
 }
 
+/** Why a run has no clock faults, once trials have shown that. */
+export const CLOCK_WITHHELD = "the system does not work with the runner's clock";
+
 /** The content of the shim's file. `sequence` distinguishes a setting from an equal earlier one. */
 export function shimSetting(setting: ClockSetting, sequence: number, sinceMs: number): string {
   return JSON.stringify({ sequence, sinceMs, ...setting });

@@ -2,16 +2,15 @@ import { randomUUID } from 'node:crypto';
 
 import { holdChange } from '../../process/cleanup/hold-change.ts';
 import { runIn, type Shell } from '../../shell.ts';
-import { faketimeOffset, SITECUSTOMIZE } from './faketime.ts';
+import { COPY_LIBRARY, faketimeOffset, SITECUSTOMIZE } from './faketime.ts';
 
-/** The module has an access time of 0 until Python loads it. */
 const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"
-touch -a -d @0 "$1/sitecustomize.py"; : >"$1/pids"; chmod 666 "$1/pids"`;
+: >"$1/pids"; chmod 666 "$1/pids"`;
 
 /** libfaketime 0.9.10 names shared memory after the first process that loads it, and leaves it if that is killed. */
 const RECORD_PID = 'echo $$ >>"$0"; exec "$@"';
 const REMOVE = `for pid in $(grep -sx '[0-9]*' "$1/pids"); do rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"; done
-rm -rf "$1"`;
+rm -rf "$1" "$3"`;
 
 /** Prints when the former file was read. The new one has an access time of 0 until a process reads it. */
 const REPLACE = `set -e; umask 022
@@ -26,6 +25,8 @@ export class FaketimeFile {
   /** In memory, where access times are kept even if the disks are mounted with `noatime`. */
   readonly folder: string = `/dev/shm/seaworthy-clock-${randomUUID()}`;
   readonly path: string = `${this.folder}/offset`;
+  /** For the library, if memory must hold no programs. */
+  readonly #onDisk = `/var/tmp/seaworthy-clock-${randomUUID()}`;
   readonly #machine: Shell;
   #remove: (() => Promise<void>) | undefined;
   #writtenMs = 0;
@@ -37,8 +38,14 @@ export class FaketimeFile {
   }
 
   async create(): Promise<void> {
-    const args = [this.folder, SITECUSTOMIZE];
+    const args = [this.folder, SITECUSTOMIZE, this.#onDisk];
     this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: REMOVE, args });
+  }
+
+  /** The path of a copy of `library` that leaves the monotonic clock alone; undefined if the machine loads none. */
+  async copy(library: string): Promise<string | undefined> {
+    const argv = ['sh', '-c', COPY_LIBRARY, 'sh', this.folder, library, this.#onDisk];
+    return (await runIn(this.#machine, argv)) || undefined;
   }
 
   /** A command that loads libfaketime, such that what the library leaves is removed with this file. */

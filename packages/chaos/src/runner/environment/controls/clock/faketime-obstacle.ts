@@ -23,22 +23,6 @@ for pid; do bypasses "/proc/$pid/exe" && exit; done
 for pid; do grep -qs libfaketime "/proc/$pid/maps" && exit; done
 echo 'no process has loaded libfaketime: the command may clear LD_PRELOAD'`;
 
-/**
- * Finds a Python process that has not loaded the module in the folder `$1`, and whose script would fail in `time.sleep`.
- * A program that never sleeps does not need the module. The trial sleep covers all versions of Python and libfaketime.
- */
-const FAILS_TO_SLEEP = `folder=$1; shift
-lacks_module() { [ "$(stat -c %X "$folder/sitecustomize.py")" = 0 ]; }
-for pid; do
-  python=$(readlink "/proc/$pid/exe")
-  case $(basename "$python") in python3*) lacks_module || exit 0 ;; *) continue ;; esac
-  library=$(grep -som1 '/.*libfaketime.*' "/proc/$pid/maps") || continue
-  script=$(tr '\\0' '\\n' <"/proc/$pid/cmdline" | sed 1d | grep -vm1 '^-')
-  (cd "/proc/$pid/cwd" && grep -D skip -qsE 'time[.]sleep[(]|from time import .*sleep' "/proc/$pid/cmdline" "$script") || continue
-  LD_PRELOAD=$library FAKETIME=+0 FAKETIME_DONT_FAKE_MONOTONIC=1 "$python" -ISc 'import time; time.sleep(0.001)' 2>&1 |
-    grep -q OSError && lacks_module && echo "$pid"
-done; true`;
-
 /** Prints the processes that wait for a lock, and have no other thread that could release it. */
 const WAITS_ALONE = `for pid; do
   grep -qs '^Threads:.1$' "/proc/$pid/status" && grep -qs futex "/proc/$pid/wchan" && echo "$pid"
@@ -48,12 +32,6 @@ done; true`;
 export async function seemsDeadlocked(host: NodeHost): Promise<boolean> {
   const pids = (await host.pids()).map(String);
   return (await runIn(host.machine, ['sh', '-c', WAITS_ALONE, 'sh', ...pids])).trim() !== '';
-}
-
-/** Whether libfaketime would crash a running Python node. `folder` holds the module that prevents that. */
-export async function breaksPythonSleep(host: NodeHost, folder: string): Promise<boolean> {
-  const pids = (await host.pids()).map(String);
-  return (await runIn(host.machine, ['sh', '-c', FAILS_TO_SLEEP, 'sh', folder, ...pids])).trim() !== '';
 }
 
 /** Why `program` must not be started with `library`; undefined if no reason is known. */

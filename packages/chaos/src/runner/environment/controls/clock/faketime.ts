@@ -3,6 +3,24 @@ export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/l
   .map((folder) => `${folder}/faketime/libfaketime.so.1`)
   .join(' ');
 
+/**
+ * libfaketime 0.9.10 takes every absolute deadline of these functions for one of the wall clock. A sleep on the monotonic clock
+ * then fails, as `time.sleep` of Python does. So nodes load a copy that exports them under other names, and call those of the C library.
+ */
+export const RENAMED: readonly (readonly [string, string])[] = [
+  ['clock_nanosleep', 'Clock_nanosleep'],
+  ['timerfd_settime', 'Timerfd_settime'],
+];
+
+/** Makes that copy of `$2` in the folder `$1` or `$3`, and prints the first that loads: a filesystem may forbid programs. */
+export const COPY_LIBRARY: string = `umask 022
+for folder in "$1" "$3"; do
+  copy=$folder/libfaketime.so.1
+  { [ "$folder" = "$1" ] || mkdir "$folder"; } &&
+    LC_ALL=C sed '${RENAMED.map(([from, to]) => `s/${from}/${to}/g`).join(';')}' "$2" >"$copy" &&
+    LD_PRELOAD=$copy FAKETIME=+0 grep -qF "$copy" /proc/self/maps && printf %s "$copy" && break
+done 2>/dev/null; true`;
+
 /** A process reads the file again when it first asks for the time in a new second. */
 export const FAKETIME_CACHE_MS = 1000;
 
@@ -29,8 +47,8 @@ export function faketimeOffset(offsetMs: number): string {
 }
 
 /**
- * libfaketime 0.9.10 fails a sleep until a time of the monotonic clock, which is how `time.sleep` waits since Python
- * 3.11. This module makes it wait as earlier versions did, and then loads the module that it hides.
+ * For a machine that loads no such copy. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
+ * module that it hides.
  */
 export const SITECUSTOMIZE = `import os, select, sys, time
 def sleep(seconds, select=select.select): select([], [], [], seconds)

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
 import { until } from '@seaworthy/test-support';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { clockDrift } from '../../../nemesis/faults/clock-drift.ts';
 import { clockJump } from '../../../nemesis/faults/clock-jump.ts';
@@ -57,6 +57,23 @@ while True:
     begin = time.monotonic_ns()
     c.pthread_cond_timedwait(condition, mutex, (ctypes.c_long * 2)(*divmod(begin + 200000000, 10**9)))
     client.send(json.dumps({'time': (time.monotonic_ns() - begin) / 1e9}).encode())`,
+  ],
+};
+
+/** Answers with its wall clock, and with the time that a timer took whose deadline was 0.05 s ahead on the monotonic clock. */
+const timer: Partial<SystemDefinition> = {
+  command: ({ host }) => [
+    ...['python3', '-c'],
+    `import ctypes, json, select, socket, time
+c = ctypes.CDLL(None)
+timer = c.timerfd_create(time.CLOCK_MONOTONIC, 0)
+server = socket.create_server(('${host}', 7000))
+while True:
+  with server.accept()[0] as client:
+    now, begin = time.time(), time.monotonic_ns()
+    if c.timerfd_settime(timer, 1, (ctypes.c_long * 4)(0, 0, *divmod(begin + 50000000, 10**9)), None) == 0:
+      select.select([timer], [], [])
+    client.send(json.dumps({'time': now, 'uptime': (time.monotonic_ns() - begin) / 1e9}).encode())`,
   ],
 };
 
@@ -168,20 +185,28 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     command: (node) => ['python3', '-I', ...(command?.(node) as string[]).slice(1)],
   });
 
-  it.runIf(has('python3'))('never crashes a Python program that ignores PYTHONPATH and sleeps', async () => {
-    const { environment } = await startTimeServers(isolated(python), ['clock']);
-    await expect(askTime(environment.nodes[0])).resolves.toHaveProperty('time');
-    // Earlier versions of Python, and later ones of libfaketime, need no module.
-    expect((await clockJump.unsupported?.(environment)) ?? 'time.sleep').toContain('time.sleep');
+  it.runIf(has('python3'))('moves for a Python program that ignores PYTHONPATH and sleeps', async () => {
+    const { environment, ask } = await startTimeServers(isolated(python), ['clock']);
+    await environment.setClock('n1', JUMP.setting);
+    await until('the jump', async () => (await ask(0)).time * 1000 < Date.now() - DAY_MS / 2);
   });
 
-  it.runIf(has('python3'))(
-    'can be set for a Python program that ignores PYTHONPATH and never sleeps',
-    async () => {
-      const { environment } = await startTimeServers(isolated(timedWait), ['clock']);
-      expect(await clockJump.unsupported?.(environment)).toBeUndefined();
-    },
-  );
+  it.runIf(has('python3'))('leaves the deadline of a monotonic timer as it is', async () => {
+    const { environment, ask } = await startTimeServers(timer, ['clock']);
+    await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
+    await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
+    expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);
+  });
+
+  it.runIf(has('python3'))("keeps the variables of the runner's own environment", async () => {
+    vi.stubEnv('PYTHONPATH', '/own');
+    vi.stubEnv('LD_PRELOAD', 'libm.so.6');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { ask } = await startTimeServers(python, ['clock']);
+    const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
+    expect(variables).toMatch(/PYTHONPATH=[^=]*\/own/);
+    expect(variables).toMatch(/LD_PRELOAD=[^=]* libm\.so\.6/);
+  });
 
   const behind = (script: string): Partial<SystemDefinition> => ({
     command: (node) => ['sh', '-c', script, 'sh', ...timeServerCommand(node)],
@@ -217,6 +242,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       skip(!has(program));
       const { environment } = await startTimeServers(system, ['clock']);
       expect(await clockJump.unsupported?.(environment)).toMatch(reason);
+      expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
     },
   );
 

@@ -2,12 +2,18 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { poll } from '../../../../util/retry.ts';
-import type { Capability, ClockReading, ClockSetting, EnvironmentOptions } from '../../environment.ts';
-import { runIn, type NodeHost } from '../../shell.ts';
+import type {
+  Capability,
+  Caveat,
+  ClockReading,
+  ClockSetting,
+  EnvironmentOptions,
+} from '../../environment.ts';
+import { LOCAL_SHELL, runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
-import { checkClockSetting } from './clock-control.ts';
+import { checkClockSetting, CLOCK_WITHHELD } from './clock-control.ts';
 import { FaketimeFile } from './faketime-file.ts';
-import { breaksPythonSleep, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
+import { processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
 import { FAKETIME_CACHE_MS, faketimeVariables, LIBFAKETIME_PATTERNS } from './faketime.ts';
 import { runtimeCaveat, type RuntimeClockReading } from './runtime-caveat.ts';
 
@@ -47,6 +53,8 @@ const DRIFT_STEP_MS = 250;
  * through `wrap`, and calls `verify` once all nodes were started.
  */
 export class NativeClocks {
+  /** Says so if a node was started again without the library. */
+  caveats: readonly Caveat[] = [];
   readonly #options: EnvironmentOptions;
   readonly #access: ClockAccess;
   readonly #clocks = new Map<string, NodeClock>();
@@ -55,9 +63,14 @@ export class NativeClocks {
   constructor(options: EnvironmentOptions, access: ClockAccess) {
     this.#options = options;
     this.#access = access;
-    if (options.facilities?.includes('clock') !== true)
+    if (options.withheld?.includes('clock') === true) this.#obstacle = CLOCK_WITHHELD;
+    else if (options.facilities?.includes('clock') !== true)
       this.#obstacle =
         'libfaketime is loaded only for the default faults, or if a clock fault is asked for by name';
+  }
+
+  get wasLoaded(): boolean {
+    return this.#clocks.size > 0;
   }
 
   capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {
@@ -86,16 +99,15 @@ export class NativeClocks {
   async verify(): Promise<void> {
     const verifyNode = async ([node, clock]: [string, NodeClock]): Promise<void> => {
       const failure = await this.#startFailure(node);
-      if (failure !== undefined)
-        this.#obstacle ??= `${node} ${failure} with libfaketime, and was started again without it`;
-      else if (await breaksPythonSleep(this.#access.host(node), clock.file.folder))
-        this.#obstacle ??= `libfaketime breaks time.sleep on ${node}, whose Python did not load the runner's module: leave out -E, -I and -S, and keep PYTHONPATH`;
-      else {
+      if (failure === undefined) {
         const obstacle = await processObstacle(this.#access.host(node));
         this.#obstacle ??= obstacle;
         clock.caveat = await runtimeCaveat(this.#access.host(node));
         return;
       }
+      const obstacle = `${node} ${failure} with libfaketime, and was started again without it`;
+      this.#obstacle ??= obstacle;
+      this.caveats = [{ text: `${obstacle}, so clock faults are untested`, doubts: 'nothing' }];
       await this.#access.relaunch(node);
     };
     await Promise.all([...this.#clocks].map(verifyNode));
@@ -155,11 +167,13 @@ export class NativeClocks {
     if (library === '') return `libfaketime is not installed where ${node} runs: apt-get install libfaketime`;
     const file = new FaketimeFile(machine);
     await file.create();
+    const copy = await file.copy(library);
+    const own = { ...(machine === LOCAL_SHELL && process.env), ...env };
     const variables = Object.entries({
       // A shell on the way drops variables with names such as `node.name`.
       ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
-      ...faketimeVariables([library, env?.['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
-      PYTHONPATH: [file.folder, env?.['PYTHONPATH']].filter(Boolean).join(':'),
+      ...faketimeVariables([copy ?? library, own['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
+      ...(copy === undefined && { PYTHONPATH: [file.folder, own['PYTHONPATH']].filter(Boolean).join(':') }),
     });
     this.#clocks.set(node, { file, variables: variables.map((pair) => pair.join('=')), rate: 1 });
     return undefined;

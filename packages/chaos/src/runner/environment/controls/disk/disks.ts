@@ -53,6 +53,8 @@ export interface InterruptedWrite {
 
 /** The nodes' data directories, for disk faults. */
 export interface Disks {
+  /** @internal Whether a node has been given a disk of its own. */
+  readonly wereMade?: boolean;
   /**
    * Why that is not possible here; undefined if it is. `device`: each data directory is a filesystem of its own, which
    * all methods but `files` and `damage` need. `files`: the files can be read and changed.

@@ -56,6 +56,7 @@ interface Disk {
  */
 export class NodeDisks implements Disks {
   readonly damaged = new Set<string>();
+  wereMade = false;
   readonly #options: Omit<EnvironmentOptions, 'system'>;
   readonly #host: (node: string) => DiskHost;
   readonly #disks = new Map<string, Disk>();
@@ -80,8 +81,10 @@ export class NodeDisks implements Disks {
       );
     this.#options = options;
     this.#host = host;
-    this.#noDevice =
-      obstacle ?? (facilities.includes('disk') ? undefined : 'the run did not ask for the facility `disk`');
+    if (options.withheld?.includes('disk') === true)
+      this.#noDevice = "the system does not work with the runner's disk";
+    else if (obstacle !== undefined) this.#noDevice = obstacle;
+    else if (!facilities.includes('disk')) this.#noDevice = 'the run did not ask for the facility `disk`';
   }
 
   /** Makes the node's disk, unless it has one. Does nothing if the run needs no disks, or the machine cannot make them. */
@@ -100,6 +103,7 @@ export class NodeDisks implements Disks {
     this.#disks.set(node, { machine, folder, release });
     try {
       await this.#onDisk(node, 'create', diskMegabytes * 2 ** 20);
+      this.wereMade = true;
     } catch (cause) {
       this.#noDevice = `${node} cannot have a disk of its own: ${explain(cause)}`;
       // Without Perl nothing was made, and the removal fails too.

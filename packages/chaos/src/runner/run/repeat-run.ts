@@ -1,0 +1,96 @@
+// A default run asks more of a system than its test did. Where that, and not the system, has made the run fail, the test is
+// repeated on a new cluster with a restriction, and the repetition gives the verdict.
+import type { Aid, Environment } from '../environment/environment.ts';
+import { findBreakingAids } from './aid-trials.ts';
+import type { Experiment } from './experiment.ts';
+import type { RunOptions, RunOutcome } from './run-experiment.ts';
+
+/** What a run does otherwise than its experiment says. */
+export interface Restrictions {
+  /** Set if the system does not recover from an outage by itself: what happened in an earlier run. */
+  readonly afterOutage?: string;
+  /** The aids with which the system does not work. */
+  readonly withheld: readonly Aid[];
+  /** How they were found. */
+  readonly remarks: readonly string[];
+  /** Set for a run that only serves to find them. It gets no report, and is never the latest. */
+  readonly isTrial?: boolean;
+}
+
+/** How a run has ended. */
+export type Attempt = { readonly aids: readonly Aid[]; readonly directory: string | undefined } & (
+  { readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown }
+);
+
+type RunOnce = (experiment: Experiment, options: RunOptions, limits: Restrictions) => Promise<RunOutcome>;
+
+/** Each repetition adds a restriction, so there are few. */
+export async function runAndRepeat(
+  experiment: Experiment,
+  options: RunOptions,
+  runOnce: RunOnce,
+): Promise<RunOutcome> {
+  const isAborted = (): boolean => options.signal?.aborted === true;
+  let restrictions: Restrictions = { withheld: [], remarks: [] };
+  for (;;) {
+    const { withheld, remarks, afterOutage } = restrictions;
+    const last = await attempt(runOnce, experiment, options, restrictions);
+    const found =
+      experiment.nemesis?.isDefault === true && !isAborted()
+        ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
+            attempt(runOnce, trial, trialOptions, {
+              withheld: [...withheld, ...without],
+              remarks: [],
+              isTrial: true,
+            }),
+          )
+        : undefined;
+    if (found !== undefined && !isAborted()) {
+      options.output?.write(`${found.remark}\n`);
+      restrictions = {
+        ...restrictions,
+        withheld: [...withheld, ...found.aids],
+        remarks: [...remarks, found.remark],
+      };
+      continue;
+    }
+    if (last.outcome === undefined) throw last.error;
+    const outage = afterOutage === undefined && !isAborted() ? describeOutage(last.outcome) : undefined;
+    if (outage === undefined) return last.outcome;
+    options.output?.write(`${outage}\n`);
+    restrictions = { ...restrictions, afterOutage: outage };
+  }
+}
+
+async function attempt(
+  runOnce: RunOnce,
+  experiment: Experiment,
+  options: RunOptions,
+  restrictions: Restrictions,
+): Promise<Attempt> {
+  const { withheld } = restrictions;
+  const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
+  let environment: Environment | undefined;
+  let directory: string | undefined;
+  const makeEnvironment: Experiment['makeEnvironment'] = async (given) => {
+    const less = withheld.length > 0 && { withheld, facilities: given.facilities?.filter(isGiven) ?? [] };
+    directory = given.directory;
+    return (environment = await experiment.makeEnvironment({ ...given, ...less }));
+  };
+  const end = await runOnce({ ...experiment, makeEnvironment }, options, restrictions).then(
+    (outcome) => ({ outcome }),
+    (error: unknown) => ({ error }),
+  );
+  const had = { disk: environment?.disks?.wereMade, clock: environment?.hasReplacedClocks };
+  const aids = (['disk', 'clock'] as const).filter((aid) => had[aid] === true && isGiven(aid));
+  return { ...end, directory, aids };
+}
+
+/** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */
+function describeOutage({ results, folder }: RunOutcome): string | undefined {
+  const { verdict, causes, crashes = [], faults } = results;
+  const outage = causes?.find(({ code }) => code === 'needs_operator');
+  if (outage === undefined || verdict === 'invalid') return undefined;
+  const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
+  return `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`;
+}
