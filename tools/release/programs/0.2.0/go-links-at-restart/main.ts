@@ -1,0 +1,33 @@
+// A correct Go server stays VALID under the default faults, although it links its data into a folder of backups when it restarts.
+// Needs: go
+// Slow.
+import { execFileSync } from 'node:child_process';
+import { resolve } from 'node:path';
+
+import { defineTest } from '@seaworthy/chaos/runner';
+
+execFileSync('go', ['build', '-o', 'server', 'server.go'], {
+  env: { ...process.env, GOCACHE: resolve('cache') },
+});
+
+await defineTest({
+  env: 'local',
+  nodes: 1,
+  system: {
+    name: 'go',
+    ports: { http: 8080 },
+    command: ({ host, ports }) => [resolve('server'), host, String(ports.http), resolve('.')],
+  },
+  client: ({ url }) => ({
+    async invoke({ f, key, value }, signal) {
+      const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });
+      if (!response.ok) throw new Error(await response.text());
+      const elements = (await response.json()) as number[];
+      return f === 'read' ? { type: 'ok', value: elements } : { type: 'ok' };
+    },
+  }),
+  workload: 'set',
+  timeLimit: 12,
+  rate: 15,
+  seed: 3,
+}).verify({ store: resolve('store') });

@@ -1,0 +1,27 @@
+// A correct Python server stays VALID under the default faults, although it sleeps and its start script sets PYTHONPATH.
+// Needs: python3, faketime
+import { resolve } from 'node:path';
+
+import { defineTest } from '@seaworthy/chaos/runner';
+
+await defineTest({
+  env: 'local',
+  nodes: 1,
+  system: {
+    name: 'python',
+    ports: { http: 8080 },
+    command: ({ host, ports }) => ['sh', resolve('start.sh'), host, String(ports.http)],
+  },
+  client: ({ url }) => ({
+    async invoke({ f, key, value }, signal) {
+      const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });
+      if (!response.ok) throw new Error(await response.text());
+      const elements = (await response.json()) as number[];
+      return f === 'read' ? { type: 'ok', value: elements } : { type: 'ok' };
+    },
+  }),
+  workload: 'set',
+  timeLimit: 12,
+  rate: 15,
+  seed: 3,
+}).verify({ store: resolve('store') });

@@ -1,0 +1,32 @@
+// A correct server stays VALID under the default faults, although it renames files from another folder into its data directory.
+import { resolve } from 'node:path';
+
+import { defineTest } from '@seaworthy/chaos/runner';
+
+await defineTest({
+  env: 'local',
+  nodes: 1,
+  system: {
+    name: 'staged',
+    ports: { http: 8080 },
+    command: ({ host, ports }) => [
+      process.execPath,
+      resolve('server.cjs'),
+      host,
+      String(ports.http),
+      resolve('staged.json'),
+    ],
+  },
+  client: ({ url }) => ({
+    async invoke({ f, key, value }, signal) {
+      const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });
+      if (!response.ok) throw new Error(await response.text());
+      const elements = (await response.json()) as number[];
+      return f === 'read' ? { type: 'ok', value: elements } : { type: 'ok' };
+    },
+  }),
+  workload: 'set',
+  timeLimit: 10,
+  rate: 15,
+  seed: 3,
+}).verify({ store: resolve('store') });
