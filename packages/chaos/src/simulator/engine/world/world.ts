@@ -28,7 +28,7 @@ export interface InvariantChecker {
   /** A node's vote became durable. */
   voted(id: string, term: number, candidate: string): void;
   /** A node that cannot be observed yet, because it is starting, has its log durable up to this entry. */
-  storedWhileStarting(id: string, index: number, term: number): void;
+  storedWhileStarting?(id: string, index: number, term: number): void;
   /** A node restarted without some of its durable data, having detected disk damage. */
   lost(id: string): void;
   /** A node rejoined with a disk that may be an older copy. */
@@ -216,7 +216,7 @@ export class World<
       random: new SeededRandom(this.random.uint32()),
       hasConnections: this.connections !== null,
       onStep: () => void (this.#touched.includes(node) || this.#touched.push(node)),
-      onStoredWhileStarting: (index, term) => this.#checker.storedWhileStarting(node.id, index, term),
+      onStoredWhileStarting: (index, term) => this.#checker.storedWhileStarting?.(node.id, index, term),
       onEvent: (event) => this.#onEvent(node, event),
       onMoment: (moment) => this.triggers.fire(moment, node),
       onViolation: (property, message) => this.violate(property, message),
