@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 execFileSync('go', ['build', '-o', 'server', 'server.go'], {
   env: { ...process.env, GOCACHE: resolve('cache') },
@@ -13,11 +13,11 @@ execFileSync('go', ['build', '-o', 'server', 'server.go'], {
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'go',
     ports: { http: 8080 },
     command: ({ host, ports }) => [resolve('server'), host, String(ports.http), resolve('.')],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });

@@ -5,18 +5,18 @@
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 execFileSync('javac', ['Server.java']);
 
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'java',
     ports: { http: 8080 },
     command: ({ host, ports }) => ['sh', resolve('start.sh'), host, String(ports.http)],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });

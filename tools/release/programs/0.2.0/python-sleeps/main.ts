@@ -2,16 +2,16 @@
 // Needs: python3, faketime
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'python',
     ports: { http: 8080 },
     command: ({ host, ports }) => ['sh', resolve('start.sh'), host, String(ports.http)],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });

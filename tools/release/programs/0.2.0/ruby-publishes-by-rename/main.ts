@@ -4,12 +4,12 @@
 // Slow.
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'ruby',
     ports: { http: 8080 },
     command: ({ host, ports }) => [
@@ -19,7 +19,7 @@ await defineTest({
       String(ports.http),
       resolve('view.tmp'),
     ],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 execFileSync('rustc', ['--edition', '2021', 'server.rs']);
 writeFileSync('settings', '20');
@@ -14,11 +14,11 @@ writeFileSync('settings', '20');
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'rust',
     ports: { http: 8080 },
     command: ({ host, ports }) => [resolve('server'), host, String(ports.http), resolve('settings')],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });

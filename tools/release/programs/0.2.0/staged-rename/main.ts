@@ -1,12 +1,12 @@
 // A correct server stays VALID under the default faults, although it renames files from another folder into its data directory.
 import { resolve } from 'node:path';
 
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
 await defineTest({
   env: 'local',
   nodes: 1,
-  system: {
+  system: defineSystem({
     name: 'staged',
     ports: { http: 8080 },
     command: ({ host, ports }) => [
@@ -16,7 +16,7 @@ await defineTest({
       String(ports.http),
       resolve('staged.json'),
     ],
-  },
+  }),
   client: ({ url }) => ({
     async invoke({ f, key, value }, signal) {
       const response = await fetch(`${url}/${f}/${key}/${value ?? 0}`, { signal });
