@@ -43,6 +43,8 @@ function listPrograms(): Program[] {
 }
 
 function isInstalled(command: string): boolean {
+  // Its client may be there without an engine.
+  if (command === 'docker') return process.env['SEAWORTHY_TEST_DOCKER'] === '1';
   return spawnSync('sh', ['-c', 'command -v "$0"', command]).status === 0;
 }
 

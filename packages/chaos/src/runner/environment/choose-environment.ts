@@ -64,6 +64,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     keepData: true,
     facilities: true,
     withheld: true,
+    awaited: true,
     onWaiting: true,
     signal: true,
     startTimeoutMs: true,

@@ -190,6 +190,8 @@ export interface EnvironmentOptions {
   readonly facilities?: readonly Facility[];
   /** @internal What the nodes must not get, not even where it needs no facility, since the system does not work with it. */
   readonly withheld?: readonly Aid[];
+  /** @internal The `lateSetUps` of an earlier run, which the start waits for. */
+  readonly awaited?: readonly string[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
   readonly diskMegabytes?: number;
 }
@@ -227,6 +229,8 @@ export interface Environment {
   readonly doubts?: readonly string[];
   /** @internal What the environment has guessed, or runs otherwise than the user described it. Known once `stop` has resolved. */
   readonly caveats?: readonly Caveat[];
+  /** @internal The services that were taken for daemons, and have finished during the workload. Known once `stop` has resolved. */
+  readonly lateSetUps?: readonly string[];
   /** @internal Whether the nodes were started with clocks that can be set. Known once `stop` has resolved. */
   readonly hasReplacedClocks?: boolean;
   /** The deadline of `start`, if it needs longer than other calls. */

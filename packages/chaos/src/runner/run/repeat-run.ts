@@ -1,4 +1,4 @@
-// A default run asks more of a system than its test did. Where that, and not the system, has made the run fail, the test is
+// A default run asks more of a system than its test did, and guesses how it starts. Where that, and not the system, has made the run fail, the test is
 // repeated on a new cluster with a restriction, and the repetition gives the verdict.
 import type { Aid, Environment } from '../environment/environment.ts';
 import { findBreakingAids } from './aid-trials.ts';
@@ -11,16 +11,20 @@ export interface Restrictions {
   readonly afterOutage?: string;
   /** The aids with which the system does not work. */
   readonly withheld: readonly Aid[];
-  /** How they were found. */
+  /** The services that turned out to prepare the system. */
+  readonly awaited?: readonly string[];
+  /** How these were found. */
   readonly remarks: readonly string[];
   /** Set for a run that only serves to find them. It gets no report, and is never the latest. */
   readonly isTrial?: boolean;
 }
 
 /** How a run has ended. */
-export type Attempt = { readonly aids: readonly Aid[]; readonly directory: string | undefined } & (
-  { readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown }
-);
+export type Attempt = {
+  readonly aids: readonly Aid[];
+  readonly lateSetUps: readonly string[];
+  readonly directory: string | undefined;
+} & ({ readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown });
 
 type RunOnce = (experiment: Experiment, options: RunOptions, limits: Restrictions) => Promise<RunOutcome>;
 
@@ -33,13 +37,21 @@ export async function runAndRepeat(
   const isAborted = (): boolean => options.signal?.aborted === true;
   let restrictions: Restrictions = { withheld: [], remarks: [] };
   for (;;) {
-    const { withheld, remarks, afterOutage } = restrictions;
+    const { withheld, awaited = [], remarks, afterOutage } = restrictions;
     const last = await attempt(runOnce, experiment, options, restrictions);
+    const late = last.lateSetUps.filter((service) => !awaited.includes(service));
+    if (late.length > 0 && last.outcome?.results.verdict !== 'valid' && !isAborted()) {
+      const remark = `In a first run (${last.directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
+      options.output?.write(`${remark}\n`);
+      restrictions = { ...restrictions, awaited: [...awaited, ...late], remarks: [...remarks, remark] };
+      continue;
+    }
     const found =
       experiment.nemesis?.isDefault === true && !isAborted()
         ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
             attempt(runOnce, trial, trialOptions, {
               withheld: [...withheld, ...without],
+              awaited,
               remarks: [],
               isTrial: true,
             }),
@@ -68,14 +80,18 @@ async function attempt(
   options: RunOptions,
   restrictions: Restrictions,
 ): Promise<Attempt> {
-  const { withheld } = restrictions;
+  const { withheld, awaited = [] } = restrictions;
   const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
   let environment: Environment | undefined;
   let directory: string | undefined;
   const makeEnvironment: Experiment['makeEnvironment'] = async (given) => {
     const less = withheld.length > 0 && { withheld, facilities: given.facilities?.filter(isGiven) ?? [] };
     directory = given.directory;
-    return (environment = await experiment.makeEnvironment({ ...given, ...less }));
+    return (environment = await experiment.makeEnvironment({
+      ...given,
+      ...less,
+      ...(awaited.length > 0 && { awaited }),
+    }));
   };
   const end = await runOnce({ ...experiment, makeEnvironment }, options, restrictions).then(
     (outcome) => ({ outcome }),
@@ -83,7 +99,7 @@ async function attempt(
   );
   const had = { disk: environment?.disks?.wereMade, clock: environment?.hasReplacedClocks };
   const aids = (['disk', 'clock'] as const).filter((aid) => had[aid] === true && isGiven(aid));
-  return { ...end, directory, aids };
+  return { ...end, directory, aids, lateSetUps: environment?.lateSetUps ?? [] };
 }
 
 /** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */

@@ -1,5 +1,5 @@
 // A correct server for one node, which syncs each change to a journal before it answers.
-import { appendFileSync, existsSync, fsyncSync, openSync, readFileSync } from 'node:fs';
+import { appendFileSync, fsyncSync, ftruncateSync, openSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 
@@ -21,9 +21,12 @@ function apply({ f, key, value, at }) {
   return old;
 }
 
-if (existsSync('journal'))
-  for (const line of readFileSync('journal', 'utf8').split('\n').slice(0, -1)) apply(JSON.parse(line));
-const journal = openSync('journal', 'a');
+const journal = openSync('journal', 'a+');
+// A power loss may leave a part of the last line, or zeros in its place.
+const whole = /^(?:[^\0\n]*\n)*/.exec(readFileSync(journal, 'utf8'))[0];
+ftruncateSync(journal, whole.length);
+fsyncSync(journal);
+for (const line of whole.split('\n').slice(0, -1)) apply(JSON.parse(line));
 fsyncSync(openSync('.'));
 
 createServer(async (request, response) => {

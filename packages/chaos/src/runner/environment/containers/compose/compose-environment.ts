@@ -111,6 +111,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   );
   readonly disks: NodeDisks;
   doubts: readonly string[] = [];
+  lateSetUps: readonly string[] = [];
   /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
   bypasses?: () => Promise<readonly Bypass[]>;
   routes: readonly Route[] = [];
@@ -372,7 +373,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const isGuessed = this.#project.isSetUp(service) === undefined;
       const holder = holders.find((one) => one.service === service)?.id;
       const what = `${service} to exit${isGuessed ? ' (a guess; see setUpServices)' : ''}`;
-      return [what, awaitSetUp({ service, id, declared, isGuessed, holder }, this.stopped)] as const;
+      const wasLate = this.#parts.awaited?.includes(service) === true;
+      return [what, awaitSetUp({ service, id, declared, isGuessed, wasLate, holder }, this.stopped)] as const;
     });
     const guesses = await this.#awaitAll(new Map(waits));
     this.#warnOf(guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' })));
@@ -405,12 +407,13 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const daemons = this.#running.filter(
         ({ service }) => !this.#ports.has(service) && this.#project.isSetUp(service) === undefined,
       );
-      const lateExits = await describeLateExits(daemons).catch(() => []);
+      const lateExits = await describeLateExits(daemons).catch(() => new Map<string, string>());
+      this.lateSetUps = [...lateExits.keys()];
       // Those that have exited refuse the kill.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       this.#warnOf(await this.#project.caveats());
-      this.doubts = [...lateExits, ...(await this.#project.suspectedOldData())];
+      this.doubts = [...lateExits.values(), ...(await this.#project.suspectedOldData())];
       for (const sentence of this.doubts) warn(sentence);
       await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));
       if (this.#parts.keepData) await Promise.allSettled(this.#nodes.map((node) => this.#keepData(node)));

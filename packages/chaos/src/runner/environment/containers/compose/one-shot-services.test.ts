@@ -45,5 +45,5 @@ it('takes a service that exits during the workload for a set-up, unless it has c
   const containerState = async (id: string) =>
     ({ runs: false, isRestarting: false, exitCode: Number(id) }) as ContainerState;
   const sentences = await describeLateExits(daemons, { containerState });
-  expect(sentences.map((sentence) => sentence.split(' ')[2])).toEqual(['migrate', 'loader']);
+  expect([...sentences.values()].map((sentence) => sentence.split(' ')[2])).toEqual(['migrate', 'loader']);
 });

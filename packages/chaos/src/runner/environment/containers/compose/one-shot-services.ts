@@ -28,6 +28,8 @@ export interface OtherService extends ServiceContainer {
   readonly declared: Service;
   /** False if the file or the test says that it runs once. One that is declared to go on running is not awaited. */
   readonly isGuessed: boolean;
+  /** Set if it has finished during the workload of an earlier run. */
+  readonly wasLate?: boolean;
   /** The container that holds its network namespace, if it has one of its own. */
   readonly holder: string | undefined;
 }
@@ -47,6 +49,10 @@ export function isNamedLikeSetUp(name: string): boolean {
   return SET_UP_NAME.test(name);
 }
 
+function isExpectedToFinish({ service, isGuessed, wasLate = false }: OtherService): boolean {
+  return !isGuessed || wasLate || isNamedLikeSetUp(service);
+}
+
 /**
  * Waits until a service has ended, or seems to go on running. Returns a sentence if that is a guess. Throws `environment_failed`
  * only for a declared set-up that keeps failing.
@@ -58,7 +64,7 @@ export async function awaitSetUp(
   engine: Engine = ENGINE,
 ): Promise<string | undefined> {
   const { service, id, isGuessed } = other;
-  const timeoutMs = !isGuessed || isNamedLikeSetUp(service) ? deadlines.namedMs : deadlines.otherMs;
+  const timeoutMs = isExpectedToFinish(other) ? deadlines.namedMs : deadlines.otherMs;
   const observe = activityOf(other, deadlines.steadyMs, engine);
   const exits = new Map<string, number>();
   const hasSucceeded = (): boolean => [...exits.values()].includes(0);
@@ -90,17 +96,18 @@ export async function awaitSetUp(
   return undefined;
 }
 
-/** A sentence for each of the supposed `daemons` that has turned out to run once after all, by exiting during the workload. */
+/** By name, a sentence for each of the supposed `daemons` that has turned out to run once after all, by exiting during the workload. */
 export async function describeLateExits(
   daemons: readonly ServiceContainer[],
   engine: Pick<Engine, 'containerState'> = ENGINE,
-): Promise<string[]> {
+): Promise<Map<string, string>> {
   const sentences = daemons.map(async ({ service, id }) => {
     const state = await engine.containerState(id);
     if (!isStopped(state) || (state.exitCode !== 0 && !isNamedLikeSetUp(service))) return [];
-    return `the service ${service} exited with code ${state.exitCode} after the workload had begun; say with setUpServices whether it prepares the system`;
+    const sentence = `the service ${service} exited with code ${state.exitCode} after the workload had begun; say with setUpServices whether it prepares the system`;
+    return [[service, sentence] as const];
   });
-  return (await Promise.all(sentences)).flat();
+  return new Map((await Promise.all(sentences)).flat());
 }
 
 /** `done`: it has ended, idles, listens or is healthy. `works`: it runs the same programs all the time. */
@@ -108,21 +115,23 @@ type Activity = 'done' | 'works';
 
 /** Returns a function that looks at a running service, and answers undefined while that may still prepare the system. */
 function activityOf(
-  { service, id, holder, declared, isGuessed }: OtherService,
+  other: OtherService,
   steadyMs: number,
   engine: Engine,
 ): (health: string | undefined) => Promise<Activity | undefined> {
+  const { id, holder, declared, isGuessed, wasLate = false } = other;
   const udpPorts = [...(declared.ports ?? []), ...(declared.expose ?? [])]
     .flatMap(readMappings)
     .flatMap(({ port, protocol }) => (protocol === 'udp' ? port : []));
   let last = { work: '', since: 0 };
   return async (health) => {
-    if (isGuessed && holder !== undefined && (await engine.listens(holder, udpPorts))) return 'done';
+    if (isGuessed && !wasLate && holder !== undefined && (await engine.listens(holder, udpPorts)))
+      return 'done';
     const commands = await engine.commandsOf(id);
     // A script may work in the background while it idles.
     const work = commands.filter((command) => !SHELL.test(command) && !INIT.test(command));
     if (work.length > 0 && work.every((command) => IDLE.test(command))) return 'done';
-    if (!isGuessed || isNamedLikeSetUp(service)) return undefined;
+    if (isExpectedToFinish(other)) return undefined;
     // A set-up script may be healthy long before its last step.
     if (health === 'healthy' && !SHELL.test(commands[0] ?? 'sh')) return 'done';
     if (work.join('\n') !== last.work) last = { work: work.join('\n'), since: performance.now() };

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import { ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
+
+useVirtualTime();
+
+/** The service `prepare` finishes during the workload unless the run waits for it. `wipes` says whether that destroys the data. */
+async function runWithLateSetUp(
+  wipes: (isAwaited: boolean) => boolean,
+): Promise<[verdict: string, runs: number]> {
+  const runs: { readonly store: MemoryStore; readonly isAwaited: boolean }[] = [];
+  const current = () => runs.at(-1) ?? expect.unreachable();
+  const { results } = await runInMemory({
+    workload: 'set',
+    makeEnvironment: async ({ awaited = [] }) => {
+      runs.push({ store: new MemoryStore('set'), isAwaited: awaited.includes('prepare') });
+      return Object.assign(new ScriptedEnvironment(), { lateSetUps: current().isAwaited ? [] : ['prepare'] });
+    },
+    client: clientOf((_, operation) => current().store.apply(operation)),
+    nemesis: faultAfter(50, () => void (wipes(current().isAwaited) && current().store.forget())),
+  });
+  return [results.verdict, runs.length];
+}
+
+it('repeats a run that a late set-up may have failed, and waits for that service', async () => {
+  expect(await runWithLateSetUp((isAwaited) => !isAwaited)).toEqual(['valid', 2]);
+  expect(await runWithLateSetUp(() => true)).toEqual(['invalid', 2]);
+  expect(await runWithLateSetUp(() => false)).toEqual(['valid', 1]);
+});
