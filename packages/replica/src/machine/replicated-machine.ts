@@ -58,11 +58,14 @@ export class ReplicatedMachine<
   #isRestoring = false;
   #isChanged = false;
 
-  /** With `hold`, the node must ask {@link gate} before it applies. Throws `invalid_state_machine`. */
-  constructor(given: Machine | (() => Machine), hold: StateHold | null = null) {
+  /**
+   * With `hold`, the node must ask {@link gate} before it applies. `kind` is given for a machine that was checked before.
+   * Throws `invalid_state_machine`.
+   */
+  constructor(given: Machine | (() => Machine), hold: StateHold | null = null, kind?: MachineKind) {
     this.#hold = hold;
     this.user = typeof given === 'function' ? make(given) : given;
-    this.kind = checkMachine(this.user);
+    this.kind = kind ?? checkMachine(this.user);
     this.newestLevel = this.user.level ?? 1;
     this.#adapter =
       this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);

@@ -2,6 +2,7 @@ import {
   nodeId,
   startNode,
   type Entry,
+  type LogPosition,
   type NodeEvent,
   type NodeId,
   type NodeOptions,
@@ -135,6 +136,11 @@ export class Member<Result> {
   /** Null if a custom storage or transport does not support it; the options alone then define the members. */
   get membership(): Membership | null {
     return this.#membership;
+  }
+
+  /** An entry that was known to be committed before this start. */
+  get committed(): LogPosition | undefined {
+    return this.#membership?.restartGuard.restored ?? this.#membership?.rollbackGuard.marks.committed;
   }
 
   /** Null before the directory is open. */
@@ -332,7 +338,7 @@ export class Member<Result> {
       random,
       id,
       voters,
-      committed: this.#membership?.restartGuard.restored ?? this.#membership?.rollbackGuard.marks.committed,
+      committed: this.committed,
       logStore: log,
       snapshotStore: afterSnapshotWrite(storage.snapshotStore, () =>
         this.#membership?.rollbackGuard.update(),

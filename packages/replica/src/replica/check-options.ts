@@ -9,7 +9,7 @@ import type { PeerTls } from '../tls/certificates.ts';
 import { contextOf, isBlank, readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from '../util/address.ts';
 import { MAX_TIMER_MS } from '../util/deadline.ts';
-import { DEFAULT_CLUSTER_ID, type ReplicaSettings } from './settings.ts';
+import { DEFAULT_CLUSTER_ID, DEFAULT_ELECTION_TIMEOUT_MS, type ReplicaSettings } from './settings.ts';
 import type { ReplicaOptions, ReplicaTls } from './types.ts';
 
 type Options = ReplicaOptions<AnyStateMachine>;
@@ -24,7 +24,6 @@ const CLUSTER = "the members' addresses by name, such as { a: '127.0.0.1:7001' }
 const TLS = '{ directory }, or { cert, key, ca } as PEM';
 const REQUIRED: ReadonlySet<string> = new Set(['id', 'cluster', 'dataDirectory', 'stateMachine']);
 const DEFAULT_HEARTBEAT_MS = 100;
-const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 /** Two dots mark the id of a member that joined later. */

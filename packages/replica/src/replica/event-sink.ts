@@ -22,14 +22,31 @@ export class EventSink {
   readonly #listener: ((event: ReplicaEvent) => unknown) | undefined;
   /** Problems that repeat are reported once for each code. */
   readonly #reported = new Set<string>();
+  #held: ReplicaEvent[] | null = null;
 
   constructor(id: string, listener: ((event: ReplicaEvent) => void) | undefined) {
     this.#id = id;
     this.#listener = listener;
   }
 
+  /** Keeps all events from now on, until {@link release}. */
+  hold(): void {
+    this.#held = [];
+  }
+
+  release(): void {
+    // A listener may cause further events, which must follow the earlier ones.
+    for (const event of this.#held ?? []) this.#deliver(event);
+    this.#held = null;
+  }
+
   /** Never throws: it runs within the node's steps. */
   readonly emit = (event: ReplicaEvent): void => {
+    if (this.#held === null) this.#deliver(event);
+    else this.#held.push(event);
+  };
+
+  #deliver(event: ReplicaEvent): void {
     if (this.#listener === undefined) return this.#warnOf(event);
     try {
       const returned = this.#listener(event);
@@ -38,7 +55,7 @@ export class EventSink {
     } catch (error) {
       this.#onListenerError(event, error);
     }
-  };
+  }
 
   #onListenerError(event: ReplicaEvent, error: unknown): void {
     this.#warnOnce('listener_failed', `onEvent threw: ${messageOf(error)}`);

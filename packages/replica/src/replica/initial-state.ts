@@ -38,23 +38,29 @@ export class InitialState {
     this.#warn = warn;
   }
 
-  /** Call before the node starts. */
-  async reset(start: MemberStart): Promise<void> {
+  /** Lets joining members fetch the snapshot. */
+  attach({ storage, identity }: MemberStart): void {
+    this.#note = storage.initialState ?? null;
+    this.#identity = identity.identity;
+  }
+
+  /** Call before the node starts. Returns the state to which the log will be applied, unless that is a stored snapshot. */
+  async reset(start: MemberStart): Promise<Uint8Array | null> {
     const { storage, identity, stored } = start;
     const note = storage.initialState;
-    if (note === undefined) return;
-    this.#note = note;
-    this.#identity = identity.identity;
-    if (stored.hasSnapshot) return;
+    if (note === undefined || stored.hasSnapshot) return null;
     const kept = await readSound(note);
-    if (kept === null && !stored.isBlank)
-      return this.#warnOfUnknown('an earlier release has formed the cluster');
     const own = await bytesOf(this.#machine);
+    if (kept === null && !stored.isBlank) {
+      this.#warnOfUnknown('an earlier release has formed the cluster');
+      return own;
+    }
     const isFounding = stored.isBlank && identity.since === 0;
     const initial = kept instanceof Uint8Array ? kept : isFounding ? own : await this.#fetch(start, own);
-    if (initial === null) return;
+    if (initial === null) return own;
     if (initial !== kept) await note.write(initial);
     if (!own.equals(initial)) await this.#machine.restore(chunksOf(initial));
+    return initial;
   }
 
   /** Adds the answer to a joining member's request. */

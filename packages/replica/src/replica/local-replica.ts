@@ -2,7 +2,7 @@ import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode, SnapshotStore } fr
 
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
 import { digestOfMachine, resultsBeginApart } from '../digest/digest-of-machine.ts';
-import { ReplicaError } from '../errors.ts';
+import { messageOf, ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
@@ -26,19 +26,22 @@ import { EventSink } from './event-sink.ts';
 import { formatOf, withFormat } from './format-hooks.ts';
 import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
+import { PostponedReplay, untilLed, type FailedReplay } from './postponed-replay.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
-import { memberOptionsOf, type ReplicaSettings } from './settings.ts';
+import { DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf, type ReplicaSettings } from './settings.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 import type { Leadership, Replica, ReplicaMember } from './types.ts';
-import { untilReplayed } from './until-replayed.ts';
+import { isAdvancing, untilReplayed } from './until-replayed.ts';
 
 /** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
 const DRAIN_MS = 2_500;
 const CLOSE_MS = 30_000;
 /** A wait for the other members is worth a warning after this long. */
 const LONG_WAIT_MS = 10_000;
+/** A postponed replay waits so many election timeouts for a leader. */
+const POSTPONED_ELECTIONS = 10;
 
-/** A {@link Replica} within this process. Created by {@link openReplica}. */
+/** A {@link Replica} within this process. */
 export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Machine> {
   readonly closed: Promise<void>;
   readonly #settings: ReplicaSettings<Machine>;
@@ -51,13 +54,18 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #pauses: PauseAnnouncer;
   readonly #leaderWork: LeaderWork<Machine>;
   readonly #metrics: ReplicaMetrics;
+  readonly #postponed: PostponedReplay<Outcome> | null;
+  /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may fail. */
+  #initialState: Uint8Array | null = null;
   #isOpen = false;
+  #isClosing = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
   #settleClosed: () => void = () => undefined;
   #cancelWarning: Cancel = () => undefined;
 
-  constructor(settings: ReplicaSettings<Machine>) {
+  /** With `failed`, it takes over the state machine of that start; call {@link replayLater} then. */
+  constructor(settings: ReplicaSettings<Machine>, failed?: FailedReplay) {
     const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
     const events = new EventSink(id, settings.onEvent);
     const options = memberOptionsOf(settings, {
@@ -66,11 +74,12 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     });
     const { clock } = options;
     const hold = new StateHold(clock);
-    const machine = new ReplicatedMachine(settings.stateMachine, hold);
+    const machine = new ReplicatedMachine(settings.stateMachine, hold, failed?.kind);
     this.#settings = settings;
     this.#clock = clock;
     this.#events = events;
     this.#machine = machine;
+    this.#postponed = failed === undefined ? null : new PostponedReplay(machine, failed);
     this.#pauses = new PauseAnnouncer(clock);
     this.#member = new Member(options, this.#program(hold));
     this.#calls = new Calls({
@@ -202,7 +211,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   /** Opens everything, or closes again what was opened before something failed. */
   async open(): Promise<void> {
-    this.#machine.claim();
+    if (this.#postponed === null) this.#machine.claim();
     await this.#member.open().catch((error: unknown) => (this.#failure ??= error as Error));
     if (this.#failure !== null) {
       await (this.#stopped ??= this.#close());
@@ -211,16 +220,52 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#isOpen = true;
     if (this.node === null)
       this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
-    // The program may look at `stateMachine` as soon as it has the replica.
-    else await untilReplayed(this.node, this.#clock, () => this.#stopped !== null);
+  }
+
+  /** Resolves once what this member knew to be committed is applied, or the replica has ended. */
+  async replay(): Promise<void> {
+    this.#initialState = null;
+    if (this.node !== null) await untilReplayed(this.node, this.#clock, () => this.#stopped !== null);
+  }
+
+  /**
+   * As {@link replay}, for a program that has not got the replica yet. Its listener may need the replica, so it hears of
+   * these events afterwards. If the state machine fails, the replica is closed without an event.
+   */
+  async tryReplay(): Promise<FailedReplay | null> {
+    const initialState = this.#initialState;
+    this.#initialState = null;
+    const { node, committed } = this.#member;
+    if (node === null || node.status().applied >= (committed?.index ?? 0)) return null;
+    this.#events.hold();
+    if (await isAdvancing(this.#clock)) await this.replay();
+    const error = this.#failure;
+    if (error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code)) {
+      await this.#stopped;
+      return { error, kind: this.#machine.kind, initialState };
+    }
+    this.#clock.defer(() => this.#events.release());
+    return null;
+  }
+
+  /** Repeats the replay that ended with `error`, once the program has had the time to set itself up. */
+  async replayLater(error: Error): Promise<void> {
+    const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#settings;
+    const hasEnded = (): boolean => this.#isClosing;
+    if (this.node !== null)
+      await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
+    if (hasEnded()) return;
+    const message = `the state machine threw before startReplica() had resolved, so it is reset and the log is applied now: ${messageOf(error.cause ?? error)}`;
+    this.#events.emit({ type: 'warning', code: 'replay_postponed', message });
+    this.#postponed?.resume();
   }
 
   #program(hold: StateHold): MemberProgram<Outcome> {
     const machine = this.#machine;
     const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
     return {
-      stateMachine: machine,
-      applyGate: (entries) => machine.gate(entries),
+      stateMachine: this.#postponed ?? machine,
+      applyGate: (entries) => this.#postponed?.resumed ?? machine.gate(entries),
       wrapSnapshot: announceSnapshots(this.#pauses, hold, this.#clock),
       traits: {
         release: `replica of level ${machine.newestLevel}`,
@@ -238,7 +283,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         initial.extend(
           withFormat(withDigests(this.#pauses.extend(hooks), this.#digests), () => machine.format),
         ),
-      prepare: (start) => initial.reset(start),
+      prepare: async (start) => {
+        initial.attach(start);
+        if (this.#postponed !== null) return await this.#postponed.tryReset();
+        const state = await initial.reset(start);
+        // A member that joins in the background replays nothing.
+        if (!this.#isOpen) this.#initialState = state;
+      },
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
       onRefused: (error) => this.#fail(error),
@@ -258,7 +309,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #onEvent(event: NodeEvent): void {
     this.#metrics.leaderChanges.see(event);
     if (event.type === 'failed') this.#fail(event.error);
-    else this.#events.emit(event);
+    // The program has heard of the start whose replay failed.
+    else if (event.type !== 'started' || this.#postponed === null) this.#events.emit(event);
   }
 
   /** A member that was down when the level rose never gets that entry: the others close its connections. */
@@ -310,6 +362,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   async #close(): Promise<void> {
+    this.#isClosing = true;
     this.#cancelWarning();
     this.#calls.close(this.#failure ?? undefined);
     await this.#member.stopTasks();
@@ -327,6 +380,7 @@ export async function openReplica<Machine extends AnyStateMachine>(
 ): Promise<LocalReplica<Machine>> {
   const replica = new LocalReplica(settings);
   await replica.open();
+  await replica.replay();
   return replica;
 }
 

@@ -11,6 +11,7 @@ import type { ReplicaOptions } from './types.ts';
  */
 export const CLUSTER_ID_PREFIX = 'replica:';
 export const DEFAULT_CLUSTER_ID = 'default';
+export const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 
 /** The checked options of a replica, and what only the simulator sets. */
 export interface ReplicaSettings<Machine extends AnyStateMachine>

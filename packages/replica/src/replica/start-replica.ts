@@ -2,7 +2,8 @@ import type { AnyStateMachine } from '../machine/types.ts';
 import { isAlone } from '../node/membership-options.ts';
 import { openDirectory } from '../node/open-directory.ts';
 import { checkOptions } from './check-options.ts';
-import { openReplica } from './local-replica.ts';
+import { LocalReplica } from './local-replica.ts';
+import type { FailedReplay } from './postponed-replay.ts';
 import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
@@ -19,20 +20,36 @@ export async function startReplica<Machine extends AnyStateMachine>(
 ): Promise<Replica<Machine>> {
   try {
     const settings = checkOptions(options);
-    return await (typeof settings.stateMachine === 'function' ? openLocked(settings) : openReplica(settings));
+    const first = await (typeof settings.stateMachine === 'function' ? openLocked(settings) : open(settings));
+    // The program may look at its state machine as soon as it has the replica.
+    const failed = await first.tryReplay();
+    if (failed === null) return first;
+    // Or the state machine needs what the program sets up next. Only trying can tell the two kinds of program apart.
+    const second = await open({ ...settings, stateMachine: first.stateMachine }, failed);
+    void second.replayLater(failed.error);
+    return second;
   } catch (cause) {
     throw withRemedy(cause);
   }
 }
 
+async function open<Machine extends AnyStateMachine>(
+  settings: ReplicaSettings<Machine>,
+  failed?: FailedReplay,
+): Promise<LocalReplica<Machine>> {
+  const replica = new LocalReplica(settings, failed);
+  await replica.open();
+  return replica;
+}
+
 /** Locks the directory before the machine is made: a second start by mistake must not touch the files of a running one. */
 async function openLocked<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
-): Promise<Replica<Machine>> {
+): Promise<LocalReplica<Machine>> {
   const options = memberOptionsBeforeStart(settings);
   const storage = await openDirectory(options, !isAlone(options));
   try {
-    return await openReplica({ ...settings, openStorage: () => Promise.resolve(storage) });
+    return await open({ ...settings, openStorage: () => Promise.resolve(storage) });
   } catch (error) {
     await storage.close().catch(() => undefined);
     throw error;

@@ -1,8 +1,22 @@
-import type { Clock, RaftNode } from '@seaworthy/core';
+import { systemClock, type Clock, type RaftNode } from '@seaworthy/core';
 
 import { pause } from '../util/pause.ts';
 
 const CHECK_MS = 5;
+/** A clock that has run no deferred task after so much real time is taken to stand still. */
+const STANDSTILL_MS = 1_000;
+
+/** Whether `clock` advances by itself. A test may advance its clock only once it has the replica, and no replay runs without it. */
+export function isAdvancing(clock: Clock): Promise<boolean> {
+  return new Promise((resolve) => {
+    // Deferred too, so that a blocked event loop runs the other task first.
+    const cancel = systemClock.schedule(STANDSTILL_MS, () => systemClock.defer(() => resolve(false)));
+    clock.defer(() => {
+      cancel();
+      resolve(true);
+    });
+  });
+}
 
 /** Resolves once a node that has just started has applied what it knew to be committed, or once it `hasEnded`. */
 export async function untilReplayed(

@@ -1,0 +1,142 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+
+import { VirtualClock } from '@seaworthy/core/testing';
+import { freePort, until } from '@seaworthy/test-support';
+import { expect, it, onTestFinished } from 'vitest';
+
+import type { AnyStateMachine } from '../machine/types.ts';
+import { startReplica } from './start-replica.ts';
+import type { ReplicaEvent, ReplicaOptions } from './types.ts';
+
+const LONG = { timeoutMs: 60_000 };
+
+/** Calls `tell` in the middle of each command, and in `restore` if `tellsOfRestore`. */
+const jsonList = (tell: () => void, tellsOfRestore = false) => ({
+  items: [] as number[],
+  apply(item: number): number {
+    this.items.push(item);
+    if (item > 1) tell();
+    return this.items.length;
+  },
+  snapshot(): number[] {
+    return this.items;
+  },
+  restore(items: number[]): void {
+    if (tellsOfRestore) tell();
+    this.items = items;
+  },
+});
+
+const binaryList = (tell: () => void) => ({
+  items: [] as number[],
+  takesBatches: true,
+  apply(entries: readonly { data: Uint8Array }[]): null[] {
+    this.items.push(...entries.flatMap(({ data }) => [...data]));
+    tell();
+    return entries.map(() => null);
+  },
+  async *snapshot(): AsyncGenerator<Uint8Array> {
+    yield await Promise.resolve(Buffer.from(JSON.stringify(this.items)));
+  },
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.items = JSON.parse(await text(chunks)) as number[];
+  },
+});
+
+const quiet = (): void => undefined;
+
+async function clusterOf(...ids: readonly string[]) {
+  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-replay-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const cluster: Record<string, string> = {};
+  for (const id of ids) cluster[id] = `127.0.0.1:${await freePort()}`;
+  return <Machine extends AnyStateMachine>(
+    id: string,
+    stateMachine: Machine | (() => Machine),
+    more: Partial<ReplicaOptions<Machine>> = {},
+  ) =>
+    startReplica({ id, cluster, dataDirectory: join(directory, id), stateMachine, onEvent: quiet, ...more });
+}
+
+/** A stopped cluster of one member that has applied 1, 2 and 3. */
+async function withThreeItems({ hasSnapshot = false } = {}) {
+  const start = await clusterOf('a');
+  await using replica = await start('a', jsonList(quiet));
+  await replica.propose(1, LONG);
+  if (hasSnapshot) await replica.takeSnapshot();
+  for (const item of [2, 3]) await replica.propose(item, LONG);
+  return start;
+}
+
+it.each([
+  { hasSnapshot: false, tellsOfRestore: false },
+  { hasSnapshot: false, tellsOfRestore: true },
+  { hasSnapshot: true, tellsOfRestore: false },
+])('applies each command once to a machine that uses the replica (%o)', async (variant) => {
+  const start = await withThreeItems(variant);
+  const events: ReplicaEvent[] = [];
+  const machine = jsonList(() => void replica.status(), variant.tellsOfRestore);
+  await using replica = await start('a', machine, { onEvent: (event) => void events.push(event) });
+  expect(await replica.propose(4, LONG)).toBe(4);
+  expect(machine.items).toEqual([1, 2, 3, 4]);
+  expect(events.filter(({ type }) => ['started', 'failed', 'stopped'].includes(type))).toHaveLength(1);
+  expect(events).toContainEqual(expect.objectContaining({ code: 'replay_postponed' }));
+});
+
+it('resets a binary machine, and calls its factory once', async () => {
+  const start = await clusterOf('a');
+  const first = await start('a', binaryList(quiet));
+  await Promise.all([1, 2, 3].map((item) => first.propose(Uint8Array.of(item), LONG)));
+  await first.stop();
+  let machines = 0;
+  await using replica = await start('a', () => (machines++, binaryList(() => subscribers.clear())));
+  const subscribers = new Set();
+  expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
+  expect(machines).toBe(1);
+});
+
+it('regains its state without a majority', async () => {
+  const start = await clusterOf('a', 'b');
+  const [a, b] = await Promise.all([start('a', jsonList(quiet)), start('b', jsonList(quiet))]);
+  for (const item of [1, 2]) await a.propose(item, LONG);
+  await a.stop();
+  await b.stop();
+  const machine = jsonList(() => void replica.status());
+  await using replica = await start('a', machine, { heartbeatMs: 10, electionTimeoutMs: 50 });
+  expect(machine.items).toEqual([]);
+  await until('the replay', () => machine.items.join() === '1,2');
+});
+
+it('stops a member whose machine throws again', async () => {
+  const start = await withThreeItems();
+  const machine = jsonList(() => {
+    throw new Error('a bug');
+  });
+  await using replica = await start('a', machine);
+  await expect(replica.closed).rejects.toMatchObject({ code: 'apply_failed' });
+});
+
+it('tells the events of the replay to a listener that uses the replica', async () => {
+  const start = await clusterOf('a');
+  const first = await start('a', { ...jsonList(quiet), level: 2 });
+  await first.propose(1, { ...LONG, level: 2 });
+  await first.stop();
+  const levels: number[] = [];
+  const onEvent = ({ type }: ReplicaEvent): void => void (type === 'level' && levels.push(replica.level));
+  await using replica = await start('a', { ...jsonList(quiet), level: 2 }, { onEvent });
+  await replica.ready(LONG);
+  expect(levels).toEqual([2]);
+});
+
+it('starts on a clock that the test advances only afterwards', async () => {
+  const start = await withThreeItems();
+  const clock = new VirtualClock();
+  const replica = await start('a', jsonList(quiet), { clock });
+  await until('the replay', () => (clock.advance(10), replica.stateMachine.items.length === 3));
+  let isStopped = false;
+  void replica.stop().then(() => (isStopped = true));
+  await until('the stop', () => (clock.advance(10), isStopped));
+});
