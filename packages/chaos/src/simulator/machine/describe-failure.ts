@@ -1,17 +1,20 @@
 import { count, describeCluster, describeFault } from '../engine/describe.ts';
 import type { Violation } from '../engine/plan.ts';
+import { FILES_ADVICE } from './checks/guarded-machine.ts';
 import type { MachineRun } from './run-plan.ts';
 
 const SHOWN_CALLS = 20;
 /** Properties that a mistake of the clients can violate. */
 const OF_CLIENTS: ReadonlySet<string> = new Set(['invariant', 'assertion', 'at-end', 'linearizability']);
+/** Properties that state machines violate if they share their files. */
+const OF_FILES: ReadonlySet<string> = new Set(['state-machine', 'snapshot', 'divergence', 'batching']);
 
 const QUIET_HINT =
   'This run has a quiet time, in which all clocks move on. If the checks assume that nothing expires, lower maxQuietMs.';
 
 /** The message of a `SimulationError`: what is wrong, likely causes, how to replay it, and what led to it. */
 export function describeFailure(
-  { plan, seen, quietTimes }: MachineRun,
+  { plan, seen, quietTimes, hasRealIo, hasStalled }: MachineRun,
   violation: Violation,
   isFromPlan: boolean,
 ): string {
@@ -20,6 +23,7 @@ export function describeFailure(
     ? [...seen.hints.values()].map((hint) => `Likely cause: ${hint}`)
     : [];
   if (quietTimes > 0 && OF_CLIENTS.has(property)) hints.push(QUIET_HINT);
+  if (hasRealIo && !hasStalled && OF_FILES.has(property)) hints.push(FILES_ADVICE);
   const before = seen.calls.filter((call) => call.atMs <= atMs);
   const calls = before.slice(-SHOWN_CALLS);
   const faults = plan.faults.filter((fault) => fault.atMs <= atMs);

@@ -1,5 +1,5 @@
 import type { RaftNode } from '@seaworthy/core';
-import type { AnyStateMachine, Replica } from '@seaworthy/replica';
+import type { AnyStateMachine, BinaryStateMachine, Replica } from '@seaworthy/replica';
 import { openReplica } from '@seaworthy/replica/internal';
 
 import { SafetyChecker } from '../engine/safety/safety-checker.ts';
@@ -16,6 +16,7 @@ import { Reference } from './checks/reference.ts';
 import { nextTurn } from './next-turn.ts';
 import type { Settings } from './options.ts';
 import type { MachinePlan } from './plan.ts';
+import { hasParts, RealWork } from './real-work.ts';
 
 /** One start of a member. */
 export interface ReplicaProcess extends SimulatedProcess {
@@ -52,6 +53,8 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   readonly rightClock = new ComputerClock(this.scheduler, EPOCH_MS);
   /** Set once the guards are off for good. */
   isOver = false;
+  /** Set if a `snapshot()` or `restore()` has not ended. */
+  hasStalled = false;
   readonly #settings: Settings;
   readonly #context: MachineContext;
   readonly #processes = new Map<string, ReplicaProcess>();
@@ -80,7 +83,16 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
       nowMs: () => this.rightClock.monotonicMs,
       violate,
     });
-    this.#context = { guards: this.guards, ignoredFields: new Set(settings.ignoreFields), violate };
+    const realWork = new RealWork({
+      guards: this.guards,
+      defer: (run) => this.scheduler.defer(run),
+      onStalled: (message) => {
+        this.hasStalled = true;
+        violate('state-machine', message);
+      },
+    });
+    this.realWork = realWork;
+    this.#context = { guards: this.guards, realWork, ignoredFields: new Set(settings.ignoreFields), violate };
     for (const { computer } of this.nodes) computer.jumpWall(EPOCH_MS - NODES_EPOCH_MS);
     this.changeListener = {
       changed: (node) => {
@@ -105,6 +117,11 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   /** The commands that were applied since the last quiet time or rebuild. */
   get commandsSinceEvent(): number {
     return this.commands - this.#commandsAtEvent;
+  }
+
+  /** Whether the state machine has waited for real I/O. */
+  get hasRealIo(): boolean {
+    return this.#context.realWork.hasWaited;
   }
 
   get isUpgrading(): boolean {
@@ -149,6 +166,7 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
       isOld,
       isUpgrade: this.#settings.upgradeFrom !== undefined,
       reference: this.reference,
+      realWork: this.#context.realWork,
       violate: this.#context.violate,
       onRestore: () => void this.restores++,
     });
@@ -156,7 +174,20 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
 
   /** A new state machine for a log that the reference has not followed. */
   uncheckedMachine(): AnyStateMachine {
-    return this.#settings.stateMachine();
+    const { user, isBinary, takesBatches } = new GuardedMachine(this.#settings.stateMachine, this.#context);
+    if (!isBinary) return user;
+    const [machine, { realWork }] = [user as BinaryStateMachine, this.#context];
+    return {
+      level: machine.level ?? 1,
+      takesBatches,
+      apply: (entries: Parameters<BinaryStateMachine['apply']>[0]) => machine.apply(entries),
+      snapshot() {
+        const snapshot = machine.snapshot();
+        return hasParts(snapshot) ? realWork.read(snapshot) : snapshot;
+      },
+      restore: (chunks: AsyncIterable<Uint8Array>) =>
+        realWork.restore(chunks, (parts) => machine.restore(parts)),
+    };
   }
 
   fail(property: string, message: string, cause?: unknown): void {

@@ -250,10 +250,11 @@ describe('a state machine', () => {
     expect(message).toContain('restore() must replace the whole state');
   });
 
-  it('whose snapshot looks at the state only when it is read is reported', async () => {
+  it('whose snapshot looks at the state only after it has waited is reported', async () => {
     class Late extends ByteCounter {
-      override snapshot(): AsyncIterable<Uint8Array> {
-        return partsOf(() => Buffer.from(String(this.value)));
+      override async *snapshot(): AsyncIterable<Uint8Array> {
+        await Promise.resolve();
+        yield* partsOf(() => Buffer.from(String(this.value)));
       }
     }
     const { property } = await failureOf({

@@ -21,6 +21,8 @@ export interface MachineRun extends ClusterRunResult<MachinePlan> {
   readonly quietTimes: number;
   readonly rebuilds: number;
   readonly cause: unknown;
+  readonly hasStalled: boolean;
+  readonly hasRealIo: boolean;
 }
 
 /** A round must end so long after the faults, or after the sleep that it was in then. */
@@ -53,6 +55,8 @@ export async function runPlan(plan: MachinePlan, settings: Settings): Promise<Ma
       quietTimes: world.quietTimes,
       rebuilds: world.rebuilds,
       cause: world.cause,
+      hasStalled: world.hasStalled,
+      hasRealIo: world.hasRealIo,
     };
   } finally {
     world.guards.remove();
@@ -100,11 +104,6 @@ class WorkloadRun implements SimulatedLoad {
     const world = this.#world;
     const clients = this.#clients;
     const stop = (): void => clients.forEach((client) => client.stop());
-    if (world.reference.isRestoring)
-      return world.fail(
-        'state-machine',
-        "The state machine's snapshot() or restore() waits for something outside the simulation, such as a file, zlib's streams or a real timer. Use their synchronous forms.",
-      );
     await this.#followEvents(faults);
     await this.#rebuilder.stop();
     await finish(world, faults, { open: 0, stop, probe: (done) => this.#probe(done) });

@@ -65,8 +65,9 @@ function whyNoPass({ commands, undecided, seeds }: SimulationSummary, { seen }: 
 }
 
 async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Settings): Promise<MachineRun> {
-  // Another run of a workload that hangs or has real effects tells nothing more.
-  if (settings.plan !== undefined || failure.violation?.property === 'workload') return failure;
+  // Another run that hangs, or of a workload that has real effects, tells nothing more.
+  if (settings.plan !== undefined || failure.hasStalled || failure.violation?.property === 'workload')
+    return failure;
   const endMs = realMs() + (settings.timeLimitMs ?? 0) / 4;
   let steps = 0;
   const runs = new WeakMap([[failure.plan, failure]]);

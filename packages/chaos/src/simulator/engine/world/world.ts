@@ -109,6 +109,8 @@ export class World<
   readonly faultPhases = new Set<string>();
   readonly exercised: Counts<ClusterExercised> = zeroCounts(CLUSTER_EXERCISED);
   readonly yieldToNode: () => Promise<void>;
+  /** Work that needs real time. Each step waits for it, so it takes no virtual time. */
+  protected realWork: { readonly isPending: boolean; finish(): Promise<void> } | null = null;
   readonly #program: Program<Process>;
   #checker: InvariantChecker;
   #trace: ((line: string) => void) | undefined;
@@ -286,7 +288,7 @@ export class World<
     while (this.#violation === null && !condition()) {
       if (!scheduler.step(endMs)) return false;
       await this.#settleAll();
-      if (scheduler.hasDeferred) await this.#settle();
+      if (scheduler.hasDeferred || this.realWork?.isPending === true) await this.#settle();
       this.#observeTouched();
       if (++this.#steps % YIELD_EVERY_STEPS === 0) await this.#yield();
     }
@@ -309,6 +311,7 @@ export class World<
     do {
       this.scheduler.runDeferred();
       await this.#settleAll();
+      if (this.realWork?.isPending === true) await this.realWork.finish();
     } while (this.scheduler.hasDeferred);
   }
 

@@ -5,6 +5,7 @@ import { whyNotJson } from '@seaworthy/replica/internal';
 import { messageOf } from '../../../errors.ts';
 import type { Guards } from '../guards/guards.ts';
 import { whereThrown } from '../guards/user-line.ts';
+import { hasParts, type RealWork } from '../real-work.ts';
 import { findDifference, show, toTree, type Difference, type ValueTree } from './value-tree.ts';
 
 /** Reports a violation, with the error that showed it. */
@@ -12,6 +13,7 @@ export type Violate = (property: string, message: string, cause?: unknown) => vo
 
 export interface MachineContext {
   readonly guards: Guards;
+  readonly realWork: RealWork;
   readonly ignoredFields: ReadonlySet<string>;
   readonly violate: Violate;
 }
@@ -30,21 +32,25 @@ export interface State {
   readonly digest: ValueTree;
 }
 
+export const FILES_ADVICE =
+  'A simulation has many state machines at once. If they keep files, each call of stateMachine must choose a new folder.';
 const APPLY_ADVICE = 'That stops every member, again at each restart; return a refusal as a result.';
 
 /** A state machine of the user, of either kind. Its methods run under the guards, and what they throw is reported. */
 export class GuardedMachine {
   readonly user: AnyStateMachine;
   readonly isBinary: boolean;
+  readonly takesBatches: boolean;
   readonly #context: MachineContext;
   readonly #hasParts: boolean;
 
   constructor(make: () => AnyStateMachine, context: MachineContext) {
     this.#context = context;
-    this.user = this.#call('constructor', make);
+    this.user = this.#call('constructor', make, undefined, ` ${FILES_ADVICE}`);
     const snapshot = this.snapshot();
-    this.#hasParts = typeof snapshot === 'object' && snapshot !== null && Symbol.asyncIterator in snapshot;
+    this.#hasParts = hasParts(snapshot);
     this.isBinary = this.#hasParts || snapshot instanceof Uint8Array;
+    this.takesBatches = this.isBinary && (this.user as BinaryStateMachine).takesBatches === true;
   }
 
   /** One result for each command. `advice` is what is said if it throws. */
@@ -80,10 +86,8 @@ export class GuardedMachine {
 
   /** Takes a JSON value, or for a binary state machine the parts of its snapshot. */
   restore(snapshot: unknown): unknown {
-    const returned = this.#call(
-      'restore()',
-      () => (this.user as JsonStateMachine).restore(snapshot) as unknown,
-    );
+    const run = (): unknown => (this.user as JsonStateMachine).restore(snapshot);
+    const returned = this.#call('restore()', this.isBinary ? () => this.#context.guards.exempt(run) : run);
     if (!this.isBinary) this.#refusePromise('restore()', returned);
     return returned;
   }

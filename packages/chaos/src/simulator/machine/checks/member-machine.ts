@@ -1,5 +1,6 @@
 import type { AnyStateMachine, ApplyContext, JsonStateMachine } from '@seaworthy/replica';
 
+import { hasParts, type RealWork } from '../real-work.ts';
 import {
   compareStates,
   describeCommand,
@@ -19,6 +20,7 @@ export interface MemberMachineOptions {
   /** Whether the run begins with the previous release, so that a snapshot may be one of its. */
   readonly isUpgrade: boolean;
   readonly reference: Reference;
+  readonly realWork: RealWork;
   readonly violate: Violate;
   readonly onRestore: () => void;
 }
@@ -44,12 +46,13 @@ export class MemberMachine {
 
   /** What `startReplica` is given in place of the user's state machine. */
   adapter(): AnyStateMachine {
-    const { machine } = this.#options;
+    const { machine, realWork } = this.#options;
     const user = machine.user as JsonStateMachine;
     return {
       ...(user.level === undefined ? {} : { level: user.level }),
       ...(user.validate === undefined ? {} : { validate: (command: unknown) => user.validate?.(command) }),
       ...(user.digest === undefined ? {} : { digest: () => machine.digest() as string }),
+      takesBatches: machine.takesBatches,
       apply: machine.isBinary
         ? (entries: unknown) => this.#apply(entries as readonly BinaryCommand[])
         : (command: unknown, context: ApplyContext) =>
@@ -58,9 +61,13 @@ export class MemberMachine {
             ])[0],
       snapshot: () => {
         this.#checkExposed();
-        return machine.snapshot();
+        const snapshot = machine.snapshot();
+        return hasParts(snapshot) ? realWork.read(snapshot) : snapshot;
       },
-      restore: (snapshot: unknown) => this.#restore(snapshot),
+      restore: (snapshot: unknown) =>
+        machine.isBinary
+          ? realWork.restore(snapshot as AsyncIterable<Uint8Array>, (parts) => this.#restore(parts))
+          : this.#restore(snapshot),
     };
   }
 

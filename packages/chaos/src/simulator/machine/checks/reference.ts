@@ -2,6 +2,7 @@ import type { AnyStateMachine } from '@seaworthy/replica';
 
 import { messageOf } from '../../../errors.ts';
 import { whereThrown } from '../guards/user-line.ts';
+import { partsOf } from '../real-work.ts';
 import { findReadDifference } from './compare-reads.ts';
 import { findShared } from './find-shared.ts';
 import {
@@ -86,24 +87,18 @@ export class Reference {
     readonly waiting: Command[];
     batches: number;
   } | null;
-  /** Restores of a binary state machine that have not ended. */
-  #restoring = 0;
 
   constructor(options: ReferenceOptions) {
     this.#options = options;
     this.machine = new GuardedMachine(options.make, options);
     this.#state = this.machine.state();
-    this.#batched = this.machine.isBinary
+    this.#batched = this.machine.takesBatches
       ? { machine: new GuardedMachine(options.make, options), waiting: [], batches: 0 }
       : null;
   }
 
   get commands(): number {
     return this.#steps.size;
-  }
-
-  get isRestoring(): boolean {
-    return this.#restoring > 0;
   }
 
   /** Checks the initial state. */
@@ -123,8 +118,11 @@ export class Reference {
   follow(command: Command): void {
     if (this.#steps.has(command.index)) return;
     const before = this.#state;
-    // Parts are read only after the next command, as a replica may do.
-    const parts = before.snapshot === null ? (this.machine.snapshot() as AsyncIterable<Uint8Array>) : null;
+    // All parts but the first are read only after the next command, as a replica may do.
+    const read =
+      before.snapshot === null
+        ? this.#options.realWork.beginReading(this.machine.snapshot() as AsyncIterable<Uint8Array>)
+        : null;
     const result = toTree(this.machine.apply([command])[0]);
     this.#state = this.machine.state();
     this.#steps.set(command.index, { command, before, result, after: this.#state });
@@ -132,7 +130,7 @@ export class Reference {
     this.#last = command;
     this.#checkOwnInvariants();
     this.#applyInBatch(command);
-    if (parts !== null) return void this.#restoreParts(parts, before, where, command);
+    if (read !== null) return this.#restoreParts(read, before, where, command);
     if (this.#copy !== null) this.#applyToCopy(this.#copy.machine, this.#copy.state, command);
     this.#restoreCopy();
   }
@@ -244,44 +242,44 @@ export class Reference {
   #restoreCopy(): void {
     const state = this.#state;
     const where = this.#where();
+    const { snapshot } = state;
     this.#copy = null;
-    if (state.snapshot === null) return;
-    if (typeof state.snapshot !== 'string')
-      return void this.#restoreParts(inParts(state.snapshot), state, where, null);
+    if (snapshot === null) return;
+    if (typeof snapshot !== 'string') return this.#restoreParts(() => halvesOf(snapshot), state, where, null);
     const { machine, isUsed } = this.#target();
-    machine.restore(JSON.parse(state.snapshot));
+    machine.restore(JSON.parse(snapshot));
     this.#copy = { machine, state: this.#checkRestored(machine, isUsed, state, where) };
   }
 
-  async #restoreParts(
-    parts: AsyncIterable<Uint8Array>,
+  #restoreParts(
+    read: () => Uint8Array[] | Promise<Uint8Array[]>,
     state: State,
     where: string,
     next: Command | null,
-  ): Promise<void> {
-    this.#restoring++;
-    try {
-      const { machine, isUsed } = this.#target();
-      await machine.restore(parts);
+  ): void {
+    const { realWork, violate } = this.#options;
+    const { machine, isUsed } = this.#target();
+    const restore = async (): Promise<void> => {
+      await machine.restore(partsOf(await read()));
       const restored = this.#checkRestored(machine, isUsed, state, where);
       if (next !== null) this.#applyToCopy(machine, restored, next);
       else if (state === this.#state) this.#copy = { machine, state: restored };
-    } catch (error) {
-      this.#options.violate(
-        'state-machine',
-        `The snapshot taken ${where} could not be restored${whereThrown(error)}: ${messageOf(error)}.`,
-        error,
+    };
+    realWork
+      .add('snapshot() or restore()', restore)
+      .catch((error: unknown) =>
+        violate(
+          'state-machine',
+          `The snapshot taken ${where} could not be restored${whereThrown(error)}: ${messageOf(error)}.`,
+          error,
+        ),
       );
-    } finally {
-      this.#restoring--;
-    }
   }
 
   #target(): { machine: GuardedMachine; isUsed: boolean } {
     const turn = this.#steps.size % OVERWRITE_EVERY;
     const older = this.#older;
-    // A restore of bytes takes several promise callbacks; two of them must not meet in one state machine.
-    if (turn === 0 && older !== null && this.#restoring <= 1) return { machine: older, isUsed: true };
+    if (turn === 0 && older !== null) return { machine: older, isUsed: true };
     const machine = new GuardedMachine(this.#options.make, this.#options);
     if (turn === 1) this.#older = machine;
     return { machine, isUsed: false };
@@ -329,8 +327,7 @@ function describeDifference(who: string, { path, one, other }: Difference, when:
 }
 
 /** Two parts, as a state machine must not count on how its bytes are cut. */
-async function* inParts(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+function halvesOf(bytes: Uint8Array): Uint8Array[] {
   const half = bytes.length >> 1;
-  if (half > 0) yield await Promise.resolve(bytes.slice(0, half));
-  yield bytes.slice(half);
+  return half > 0 ? [bytes.slice(0, half), bytes.slice(half)] : [bytes.slice()];
 }

@@ -34,6 +34,8 @@ const IN_WORKLOAD: Readonly<Partial<Record<SourceKind, string>>> = {
  * state machine that uses one is reported. A workload reads virtual time, and is reported for chance and timers.
  */
 export class Guards {
+  /** Set while an asynchronous `snapshot()` or `restore()` runs, which may use timers, and random names for its files. */
+  isExempt = false;
   readonly #options: GuardsOptions;
   /** The method of the state machine that is running. */
   #method: string | null = null;
@@ -58,6 +60,17 @@ export class Guards {
       return run();
     } finally {
       this.#method = outer;
+    }
+  }
+
+  /** Sets {@link isExempt} for the synchronous part of `run`. */
+  exempt<Value>(run: () => Value): Value {
+    const [method, isExempt] = [this.#method, this.isExempt];
+    [this.#method, this.isExempt] = [null, true];
+    try {
+      return run();
+    } finally {
+      [this.#method, this.isExempt] = [method, isExempt];
     }
   }
 
@@ -131,6 +144,7 @@ export class Guards {
     args: readonly unknown[],
   ): boolean {
     const method = this.#method;
+    if (method === null && this.isExempt) return false;
     const reason = method === null ? IN_WORKLOAD[kind] : IN_MACHINE[kind];
     if (!this.isInstalled || (reason === undefined && kind !== 'clock') || applies?.(args) === false)
       return false;
