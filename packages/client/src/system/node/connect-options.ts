@@ -1,5 +1,74 @@
+import dns, { type LookupAddress } from 'node:dns';
+import { request as requestHttp } from 'node:http';
+import { request as requestHttps } from 'node:https';
+import type { LookupFunction, TcpNetConnectOpts } from 'node:net';
+import type { SecureContextOptions } from 'node:tls';
+
+import { onAbort } from '../../util/abort.ts';
+import { AddressChooser } from '../address-chooser.ts';
+import { realClock } from './real-clock.ts';
+
 /**
  * Node.js gives up each address of a host name but the last after 250 ms. A distant server would be reached only at
  * its last address, which may be of a family that this machine cannot route.
  */
-export const CONNECT_OPTIONS = { autoSelectFamilyAttemptTimeout: 500 } as const;
+const ATTEMPT_MS = 500;
+
+/** Bun's WebSocket ignores `lookup`, and checks no name in a certificate if given an address. Its `http` crashes with one. */
+const HAS_LOOKUP = process.versions['bun'] === undefined;
+
+/** The probes use real sockets, whichever clock the client was given. */
+const clock = realClock();
+
+type ConnectOptions = Pick<TcpNetConnectOpts, 'autoSelectFamilyAttemptTimeout' | 'lookup'>;
+
+/**
+ * Returns the options for one connection to `url`, which is given up by `signal`. They lead a host name to a healthy
+ * node. The name stays in the URL, and so in the header `Host` and in the check of the certificate.
+ */
+export function connectOptions(
+  tls: SecureContextOptions,
+): (url: string, signal: AbortSignal) => ConnectOptions {
+  if (!HAS_LOOKUP) return () => ({});
+  const choosers = new Map<string, AddressChooser>();
+  const choose = async (url: string, addresses: LookupAddress[], signal: AbortSignal) => {
+    const readiness = new URL('/readyz', url.replace(/^ws/, 'http'));
+    const chooser = choosers.get(readiness.host) ?? new AddressChooser(clock);
+    choosers.set(readiness.host, chooser);
+    const chosen = await chooser.choose(addresses, (at, over) => isReady(readiness, at, tls, over), signal);
+    // If none has answered, the connection itself finds the error that is worth reporting.
+    return chosen === undefined ? addresses : [chosen];
+  };
+  return (url, signal) => ({
+    autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
+    lookup: (hostname, options, done) =>
+      dns.lookup(hostname, { ...options, all: true }, (error, addresses) => {
+        if (error !== null) done(error, []);
+        else if (addresses.length < 2) lookupOf(addresses)(hostname, options, done);
+        else void choose(url, addresses, signal).then((chosen) => lookupOf(chosen)(hostname, options, done));
+      }),
+  });
+}
+
+/** Asynchronous, as `dns.lookup` is: a connection that fails at once must find the listeners of its errors in place. */
+function lookupOf(addresses: LookupAddress[]): LookupFunction {
+  const { address, family } = addresses[0] as LookupAddress;
+  return (_hostname, { all }, done) =>
+    clock.defer(() => (all === true ? done(null, addresses) : done(null, address, family)));
+}
+
+function isReady(
+  url: URL,
+  at: LookupAddress,
+  tls: SecureContextOptions,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const send = url.protocol === 'https:' ? requestHttps : requestHttp;
+    const request = send(url, { ...tls, agent: false, lookup: lookupOf([at]) }, (response) =>
+      resolve(response.on('error', reject).resume().statusCode === 200),
+    );
+    onAbort(signal, () => request.destroy());
+    request.on('error', reject).end();
+  });
+}

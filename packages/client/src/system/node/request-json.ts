@@ -1,10 +1,10 @@
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
-import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
+import { Agent as HttpsAgent, request as requestHttps, type RequestOptions } from 'node:https';
 
 import { MAX_JSON_BYTES, parseJson } from '../json-body.ts';
 import type { JsonRequest, RequestJson } from '../ports.ts';
 import type { Security } from '../security.ts';
-import { CONNECT_OPTIONS } from './connect-options.ts';
+import { connectOptions } from './connect-options.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 /**
@@ -12,6 +12,8 @@ import { tlsOptionsOf } from './tls-options.ts';
  * blocks no ports.
  */
 export function jsonRequests(security: Security): RequestJson {
+  const tls = tlsOptionsOf(security.tls);
+  const optionsFor = connectOptions(tls);
   const agents = new WeakMap<AbortSignal, HttpAgent>();
   const agentOf = ({ url, connection }: JsonRequest): HttpAgent | false => {
     // A connection of its own, so that nothing stays open afterwards.
@@ -24,16 +26,16 @@ export function jsonRequests(security: Security): RequestJson {
     return agent;
   };
   return async (request, signal) => {
-    const response = await respond(request, signal, security, agentOf(request));
+    const options = { ...optionsFor(request.url, signal), ...tls, signal, agent: agentOf(request) };
+    const response = await respond(request, security, options);
     return { status: response.statusCode ?? 0, body: parseJson(await readText(response)) };
   };
 }
 
 function respond(
   { method, url, body }: JsonRequest,
-  signal: AbortSignal,
   security: Security,
-  agent: HttpAgent | false,
+  options: RequestOptions,
 ): Promise<IncomingMessage> {
   const request = url.startsWith('https:') ? requestHttps : requestHttp;
   const text = body === undefined ? undefined : JSON.stringify(body);
@@ -45,11 +47,7 @@ function respond(
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
   };
   return new Promise((resolve, reject) => {
-    request(
-      url,
-      { ...CONNECT_OPTIONS, ...tlsOptionsOf(security.tls), method, signal, agent, headers },
-      resolve,
-    )
+    request(url, { ...options, method, headers }, resolve)
       .on('error', reject)
       .end(text);
   });

@@ -5,7 +5,7 @@ import { WebSocket, type ClientOptions, type RawData } from 'ws';
 import { NATIVE_PROTOCOL, PARTS_PROTOCOL } from '../../wire/index.ts';
 import type { Cancel, ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import type { Security } from '../security.ts';
-import { CONNECT_OPTIONS } from './connect-options.ts';
+import { connectOptions } from './connect-options.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 removeGlobalRequire();
@@ -27,18 +27,22 @@ export function webSockets(clock: Pick<ClientClock, 'schedule'>, { tls, headers 
   const options = tlsOptionsOf(tls);
   // Bun puts its own module in the place of `ws`, and Bun 1.3 reads these options only from `tls`.
   const security = { ...options, tls: options, headers };
-  return (url, handlers) => connect(url, handlers, clock, security);
+  const optionsFor = connectOptions(options);
+  return (url, handlers) => {
+    const ended = new AbortController();
+    return connect(url, handlers, clock, { ...optionsFor(url, ended.signal), ...security }, ended);
+  };
 }
 
 function connect(
   url: string,
   handlers: SocketHandlers,
   clock: Pick<ClientClock, 'schedule'>,
-  security: ClientOptions,
+  options: ClientOptions,
+  ended: AbortController,
 ): Socket {
   const socket = new WebSocket(url, HAS_STREAM ? NATIVE_PROTOCOL : [NATIVE_PROTOCOL, PARTS_PROTOCOL], {
-    ...CONNECT_OPTIONS,
-    ...security,
+    ...options,
     perMessageDeflate: false,
     followRedirects: false,
     maxPayload: MAX_MESSAGE_BYTES,
@@ -61,6 +65,7 @@ function connect(
   // `ws` always closes after an error, and an error without a listener would end the process.
   socket.on('error', (error) => (failure ??= explain(error)));
   socket.on('close', (code) => {
+    ended.abort();
     if (silent) return;
     silent = true;
     handlers.onClose(failure ?? new Error(`the server closed the connection (code ${code})`));
