@@ -23,13 +23,17 @@ export class EventReader {
   #endsWithReturn = false;
   #isEmpty = true;
 
-  constructor(emit: (event: RawEvent) => void, { format, maxEventLength = 8 * 1024 * 1024 }: TextOptions) {
+  constructor(
+    emit: (event: RawEvent) => void,
+    { format, maxEventLength = 8 * 1024 * 1024 }: TextOptions,
+    isKeyless = false,
+  ) {
     const onEvent = (event: RawEvent): void => {
       this.#isEmpty = false;
       emit(event);
     };
     this.#format = format;
-    this.#parser = historyParser(format, onEvent, maxEventLength);
+    this.#parser = historyParser(format, onEvent, maxEventLength, isKeyless);
   }
 
   /** @throws {HistoryTextError} */

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { kv } from '../models/register/kv.ts';
 import { register } from '../models/register/register.ts';
 import { readHistoryStream } from './bytes.ts';
+import type { HistoryEvent } from './event.ts';
 import { HISTORY_FORMATS } from './format.ts';
 import type { HistoryFormat } from './format.ts';
 import { HistoryReader, parseHistory } from './history.ts';
@@ -317,3 +318,16 @@ describe('any format', () => {
 function quote(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 }
+
+it('takes the key out of a value, whatever the name of the function', () => {
+  const codec = {
+    readInput: ({ fields }: HistoryEvent) => [fields['key'], fields['value']],
+    readOutput: () => null,
+  };
+  const text = '{:process 0, :type :invoke, :f :assign, :value ["x" "a"]}';
+  expect(parseHistory(text, codec).operations[0]?.input).toEqual(['x', 'a']);
+  expect(parseHistory(text, { ...codec, isKeyless: true }).operations[0]?.input).toEqual([
+    undefined,
+    ['x', 'a'],
+  ]);
+});

@@ -35,21 +35,21 @@ export function historyParser(
   format: HistoryFormat | undefined,
   emit: (event: RawEvent) => void,
   limit: number,
+  isKeyless = false,
 ): TextParser & { readonly format?: HistoryFormat | undefined } {
-  return format === undefined ? new GuessingParser(emit, limit) : PARSERS[format](emit, limit);
+  const parserOf = (known: HistoryFormat): TextParser => PARSERS[known](emit, limit, isKeyless);
+  return format === undefined ? new GuessingParser(parserOf) : parserOf(format);
 }
 
 /** Waits for enough of the text to tell its format. */
 class GuessingParser implements TextParser {
   format: HistoryFormat | undefined;
-  readonly #emit: (event: RawEvent) => void;
-  readonly #limit: number;
+  readonly #parserOf: (format: HistoryFormat) => TextParser;
   #head = '';
   #parser: TextParser | undefined;
 
-  constructor(emit: (event: RawEvent) => void, limit: number) {
-    this.#emit = emit;
-    this.#limit = limit;
+  constructor(parserOf: (format: HistoryFormat) => TextParser) {
+    this.#parserOf = parserOf;
   }
 
   write(text: string): void {
@@ -67,7 +67,7 @@ class GuessingParser implements TextParser {
     const format = guessFormat(this.#head, isEnough);
     if (format === undefined) return;
     this.format = format;
-    this.#parser = PARSERS[format](this.#emit, this.#limit);
+    this.#parser = this.#parserOf(format);
     this.#parser.write(this.#head);
     this.#head = '';
   }

@@ -17,6 +17,8 @@ export interface HistoryCodec<I, O> {
   readonly separatesKeys?: boolean;
   /** With `separatesKeys`: whether the value `[key, expected, new]` of a `cas` is taken apart too. */
   readonly readsFlatCas?: boolean;
+  /** @internal Whether a value that looks like `[key, value]` stays whole even in Jepsen's formats. */
+  readonly isKeyless?: boolean;
   /**
    * Puts several operations in place of one that does not take effect at one point; answers the same if there is none.
    *
@@ -79,7 +81,7 @@ export class HistoryReader<I, O> {
 
   constructor(codec: HistoryCodec<I, O>, options: ReadOptions = {}) {
     this.#collector = new Collector(codec, options);
-    this.#reader = new EventReader((event) => this.#collector.add(event), options);
+    this.#reader = new EventReader((event) => this.#collector.add(event), options, codec.isKeyless);
   }
 
   /** @throws {HistoryTextError} */

@@ -17,8 +17,10 @@ export class IndependentKeys {
   /**
    * @param expected what a value is that has its key, in the words of the format.
    * @param readsFlatCas whether a compare-and-set may be `[key, expected, new]`. Otherwise that is left to the model.
+   * @param isKeyless whether no value has a key, whatever it looks like.
    */
-  constructor({ expected = '"value" to be [key, value]', readsFlatCas = false } = {}) {
+  constructor({ expected = '"value" to be [key, value]', readsFlatCas = false, isKeyless = false } = {}) {
+    if (isKeyless) this.#independent = false;
     this.#expected = expected;
     this.#readsFlatCas = readsFlatCas;
   }
@@ -62,8 +64,7 @@ function isFlatCas(f: unknown, value: unknown): value is readonly [string | numb
 }
 
 function isKeyed(f: unknown, value: unknown): value is readonly [string | number, unknown] {
-  // The value of Kafka's `assign` is a list of keys.
-  if (!Array.isArray(value) || value.length !== 2 || f === 'assign') return false;
+  if (!Array.isArray(value) || value.length !== 2) return false;
   const [key, rest] = value as [unknown, unknown];
   return (typeof key === 'string' || typeof key === 'number') && (f !== 'cas' || Array.isArray(rest));
 }

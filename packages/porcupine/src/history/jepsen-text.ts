@@ -13,16 +13,24 @@ const LOGGED = /\bjepsen\.util:\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
 const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
 
 /** `history.txt`, as Jepsen leaves it: `0 :invoke :write 1`, with tabs between the fields, an error last. */
-export function jepsenTextParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys({ expected: EXPECTED });
+export function jepsenTextParser(
+  emit: (event: RawEvent) => void,
+  limit: number,
+  isKeyless = false,
+): TextParser {
+  const independent = new IndependentKeys({ expected: EXPECTED, isKeyless });
   return new LineSplitter((text, line) => {
     if (text.trim() !== '') emit(readLine(text, line, 0, independent));
   }, limit);
 }
 
 /** `jepsen.log`: the same operations among other messages, which are passed over. */
-export function jepsenLogParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys({ expected: EXPECTED });
+export function jepsenLogParser(
+  emit: (event: RawEvent) => void,
+  limit: number,
+  isKeyless = false,
+): TextParser {
+  const independent = new IndependentKeys({ expected: EXPECTED, isKeyless });
   return new LineSplitter((text, line) => {
     LOGGED.lastIndex = 0;
     if (LOGGED.test(text)) emit(readLine(text, line, LOGGED.lastIndex, independent));

@@ -18,8 +18,8 @@ export type RawFields = Record<string, unknown>;
  *   first invocation tells whether they do.
  * - `:fail` means that the operation did not happen. A compare-and-set that is `:ok` has won.
  */
-export function jepsenParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys({ expected: ':value to be [key value]' });
+export function jepsenParser(emit: (event: RawEvent) => void, limit: number, isKeyless = false): TextParser {
+  const independent = new IndependentKeys({ expected: ':value to be [key value]', isKeyless });
   return ednParser(emit, limit, (fields, raw) => {
     const event = toFields(fields);
     return toOperation(event, independent, raw);

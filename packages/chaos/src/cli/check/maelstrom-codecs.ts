@@ -45,12 +45,15 @@ function stepOf(value: Json): readonly Json[] {
 
 export class MaelstromCodec implements HistoryCodec<Asked, Json> {
   operations = 0;
+  /** The value of Kafka's `assign` is a list of keys, which may look like `[key value]`. */
+  readonly isKeyless: boolean;
   readonly #readings: Readonly<Record<string, Reading>>;
   /** The processes that have begun to poll everything from its beginning. */
   readonly #rewound = new Set<unknown>();
 
   private constructor(readings: Readonly<Record<string, Reading>>) {
     this.#readings = readings;
+    this.isKeyless = Object.hasOwn(readings, 'assign');
   }
 
   /** Undefined for a workload that another codec reads. */
