@@ -1,5 +1,5 @@
 import { ManualPage } from '@seaworthy/test-support';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, expectTypeOf, it } from 'vitest';
 
 import { workloads } from '../workloads/workloads.ts';
 import { defineTest } from './define-test.ts';
@@ -32,6 +32,10 @@ describe('a test', () => {
   ])('with kv and %j has %i clients', (fields, concurrency) => {
     const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
+  });
+
+  it('has a client, by its type', () => {
+    expectTypeOf(defineTest(TEST).definition.client).not.toBeNullable();
   });
 
   it('is copied with other fields', () => {

@@ -11,7 +11,8 @@ import { toExperiment } from './to-experiment.ts';
 
 /** A test that `seaworthy-chaos run FILE` or a test runner can run, any number of times. */
 export interface ChaosTest<Port extends string = string> {
-  readonly definition: TestDefinition<Port>;
+  /** As it was given, so a test of `maelstrom` has no `client`. */
+  readonly definition: TestDefinition<Port> & Required<Pick<TestDefinition<Port>, 'client'>>;
   /** The same test with these fields replaced. */
   with(changes: Partial<TestDefinition<Port>>): ChaosTest<Port>;
   /** Resolves whatever the verdict. Rejects with a `ChaosError` if there is none. The default store is `store`. */
@@ -30,7 +31,7 @@ export function defineTest<Port extends string = string>(definition: TestDefinit
     return await executeExperiment(experiment, { store: defaultStore(process.cwd()), ...options });
   };
   return {
-    definition,
+    definition: definition as ChaosTest<Port>['definition'],
     with: (changes) => defineTest({ ...definition, ...changes }),
     run,
     verify: async (options) => {
