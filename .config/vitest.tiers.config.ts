@@ -39,6 +39,7 @@ const SLOW = [
   'tools/platforms/platforms.browser.test.ts',
   'tools/release/all-in-one.package.test.ts',
   'tools/release/module-formats.package.test.ts',
+  'tools/release/package-managers.package.test.ts',
 ];
 
 class OrderedSequencer extends BaseSequencer {

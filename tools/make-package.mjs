@@ -5,6 +5,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { isBuilt } from './build/built.mjs';
 import { publishedFiles } from './build/published-files.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -26,11 +27,14 @@ const { npm_command: command, _PACOTE_NO_PREPARE_: cloned } = process.env;
 if (cloned !== undefined || command === 'pack') makePackage();
 
 function makePackage() {
+  const folderOf = (name) => join(ROOT, 'packages', name);
+  const isReady =
+    PACKAGES.every((name) => isBuilt(folderOf(name))) && isBuilt(folderOf('kv-server'), 'bundle');
   // On Windows npx is a batch file, which needs a shell.
-  execSync('npx nx run-many -t build bundle', { cwd: ROOT, stdio: 'inherit' });
+  if (!isReady) execSync('npx nx run-many -t build bundle', { cwd: ROOT, stdio: 'inherit' });
   rmSync(TARGET, { recursive: true, force: true });
   for (const name of PACKAGES) {
-    const [from, to] = [join(ROOT, 'packages', name), join(TARGET, name)];
+    const [from, to] = [folderOf(name), join(TARGET, name)];
     for (const path of ['package.json', ...publishedFiles(from).filter(isWanted)])
       cpSync(join(from, path), join(to, path));
     rename(to);

@@ -1,0 +1,69 @@
+// Packs every package into a folder, for projects that install without a registry: node tools/pack.mjs FOLDER
+//
+// In these archives, the packages name each other as optional peers. A package manager then takes them from the project,
+// and never from a registry. pnpm and Yarn would look an ordinary dependency up there, even if the project has its archive.
+import { execSync } from 'node:child_process';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { publishedFiles } from './build/published-files.mjs';
+
+const PACKAGES = fileURLToPath(new URL('../packages', import.meta.url));
+
+const [folder, ...rest] = process.argv.slice(2);
+if (folder === undefined || folder.startsWith('-') || rest.length > 0) {
+  console.error('Usage: node tools/pack.mjs FOLDER');
+  process.exit(2);
+}
+
+const staging = mkdtempSync(join(tmpdir(), 'seaworthy-pack-'));
+try {
+  const names = readdirSync(PACKAGES).filter((name) => existsSync(join(PACKAGES, name, 'package.json')));
+  for (const name of names) stage(join(PACKAGES, name), join(staging, name));
+  mkdirSync(folder, { recursive: true });
+  // The folder goes through the environment, as the shell that npm needs on Windows would split it.
+  const env = { ...process.env, npm_config_pack_destination: resolve(folder) };
+  execSync(`npm pack --loglevel=error ${names.map((name) => `./${name}`).join(' ')}`, {
+    cwd: staging,
+    env,
+    stdio: 'inherit',
+  });
+} finally {
+  rmSync(staging, { recursive: true, force: true });
+}
+
+function stage(from, to) {
+  const { scripts, ...manifest } = JSON.parse(readFileSync(join(from, 'package.json'), 'utf8'));
+  execSync(scripts.prepack, { cwd: from, stdio: 'inherit' });
+  for (const path of ['README.md', 'LICENSE', ...publishedFiles(from)])
+    cpSync(join(from, path), join(to, path));
+  writeFileSync(join(to, 'package.json'), `${JSON.stringify(forArchive(manifest), null, 2)}\n`);
+}
+
+function forArchive({ dependencies = {}, ...manifest }) {
+  const isOwn = ([name]) => name.startsWith('@seaworthy/');
+  const own = Object.entries(dependencies).filter(isOwn);
+  return {
+    ...manifest,
+    devDependencies: undefined,
+    // Yarn would keep the package in a zip file, from which no other process can be started.
+    preferUnplugged: true,
+    dependencies: Object.fromEntries(Object.entries(dependencies).filter((entry) => !isOwn(entry))),
+    peerDependencies: { ...manifest.peerDependencies, ...Object.fromEntries(own) },
+    peerDependenciesMeta: {
+      ...manifest.peerDependenciesMeta,
+      ...Object.fromEntries(own.map(([name]) => [name, { optional: true }])),
+    },
+  };
+}
