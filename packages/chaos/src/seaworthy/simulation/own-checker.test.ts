@@ -5,6 +5,6 @@ import { choosePlan, simulate, type InvariantChecker } from '../../index.ts';
 it('takes a checker that has only the required methods', async () => {
   const ignore = (): void => undefined;
   const watch: InvariantChecker = { observe: ignore, voted: ignore, lost: ignore, returned: ignore };
-  const { violation } = await simulate(choosePlan(1, { durationMs: 3_000 }), { watch });
+  const { violation } = await simulate(choosePlan(2, { durationMs: 3_000 }), { watch });
   expect(violation).toBeNull();
 });
