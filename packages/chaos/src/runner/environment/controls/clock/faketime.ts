@@ -18,7 +18,7 @@ for folder in "$1" "$3"; do
   copy=$folder/libfaketime.so.1
   { [ "$folder" = "$1" ] || mkdir "$folder"; } &&
     LC_ALL=C sed '${RENAMED.map(([from, to]) => `s/${from}/${to}/g`).join(';')}' "$2" >"$copy" &&
-    LD_PRELOAD=$copy FAKETIME=+0 grep -qF "$copy" /proc/self/maps && printf %s "$copy" && break
+    LD_PRELOAD=$copy FAKETIME=+0 grep -q " r-xp .*$copy" /proc/self/maps && printf %s "$copy" && break
 done 2>/dev/null; true`;
 
 /** A process reads the file again when it first asks for the time in a new second. */
