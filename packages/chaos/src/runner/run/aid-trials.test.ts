@@ -27,6 +27,20 @@ class Server extends ScriptedEnvironment {
   /** Counts the runs and trials of a test, from 0. */
   number = 0;
   restarts = 0;
+  shutdowns = 0;
+  longestDownMs = 0;
+  #killedAtMs = 0;
+
+  override async kill(node: string): Promise<void> {
+    await super.kill(node);
+    this.#killedAtMs = performance.now();
+  }
+
+  async shutDown(node: string): Promise<{ wasKilled: boolean }> {
+    await this.kill(node);
+    this.shutdowns++;
+    return { wasKilled: false };
+  }
 
   /** They allow no fault. */
   get disks(): Disks {
@@ -46,6 +60,7 @@ class Server extends ScriptedEnvironment {
   override async restart(node: string): Promise<void> {
     await super.restart(node);
     this.restarts++;
+    this.longestDownMs = Math.max(this.longestDownMs, performance.now() - this.#killedAtMs);
   }
 
   has(aid: Aid): boolean {
@@ -107,6 +122,7 @@ it.each<[string, Flaw]>([
   ['hangs', (_, __, signal) => pauseFor(3_600_000, signal).then(() => ({ type: 'info' }))],
   ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
   ['loses its data in a restart', ({ restarts, store }) => void (restarts > 0 && store.forget())],
+  ['stops serving after a graceful stop', ({ shutdowns }) => (shutdowns > 0 ? REFUSED : undefined)],
   ['stops serving late', ({ store }) => (store.count >= 250 ? REFUSED : undefined)],
 ])('goes without the disk for a system that %s only with it', async (_, flaw) => {
   const { results, servers } = await run((server, ...rest) =>
@@ -114,6 +130,18 @@ it.each<[string, Flaw]>([
   );
   expect(results.reasons).toEqual([]);
   expect(servers.at(-1)?.aids).toEqual(['clock']);
+});
+
+it('keeps a node away for long enough that it has to catch up', async () => {
+  const nodes = ['n1', 'n2', 'n3'];
+  const setUp = (server: Server): void => {
+    server.nodes = nodes.map(addressOf);
+    server.system = { ...server.system, leadership: 'none' };
+    server.unavailable.add('partition').add('one-way-partition');
+  };
+  const flaw: Flaw = (server) => (server.has('disk') && server.longestDownMs > 1500 ? REFUSED : undefined);
+  const { results, servers } = await run(flaw, { nodes }, setUp);
+  expect([results.reasons, servers.at(-1)?.aids]).toEqual([[], ['clock']]);
 });
 
 it('says what it went without, and keeps the first run but no trial', async () => {
