@@ -42,11 +42,10 @@ import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
 import { nodeRoutes } from './node-routes.ts';
 import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
-import { findSharedVolume, folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
+import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './own-volumes.ts';
 import { watchServiceExits } from './service-exits.ts';
 
 const ENGINE_MS = 30_000;
-const COPY_MS = 60_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
 
 /**
@@ -426,11 +425,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   async #keepData({ id, container }: ComposeNode): Promise<void> {
     if (this.disks.dataDir(id) !== undefined) return;
     const folder = resolve(this.#parts.directory, 'data', id);
-    await mkdir(folder, { recursive: true });
-    for (const [index, mount] of (this.#volumes.get(id) ?? []).entries())
-      await docker(['cp', `${container.name}:${mount.target}`, join(folder, folderName(mount, index))], {
-        timeoutMs: COPY_MS,
-      });
+    await copyVolumes(container.name, this.#volumes.get(id) ?? [], folder);
   }
 
   /** Without a disk, only the first volume is reached. */

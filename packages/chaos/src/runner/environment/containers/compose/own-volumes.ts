@@ -3,9 +3,12 @@ import { join } from 'node:path';
 
 import type { NodeDisks } from '../../controls/disk/node-disks.ts';
 import { volumeOptions } from '../docker/container-disks.ts';
+import { docker } from '../docker/docker-cli.ts';
 import { labelsOf } from '../docker/labels.ts';
 import type { Mount } from './compose-model.ts';
 import type { ComposeProject } from './compose-project.ts';
+
+const COPY_MS = 60_000;
 
 /**
  * The volumes in which a node can keep data: those that it can write to and no other node mounts, and those that only its
@@ -33,8 +36,20 @@ export function ownVolumes(project: ComposeProject, node: string, nodes: readonl
 }
 
 /** The folder for one of a node's volumes is named after its path in the container. */
-export function folderName({ target }: Mount, index: number): string {
+function folderName({ target }: Mount, index: number): string {
   return `${index + 1}${target.replaceAll(/[^\w.]+/g, '-')}`;
+}
+
+export async function copyVolumes(
+  container: string,
+  mounts: readonly Mount[],
+  folder: string,
+): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  for (const [index, mount] of mounts.entries())
+    await docker(['cp', `${container}:${mount.target}`, join(folder, folderName(mount, index))], {
+      timeoutMs: COPY_MS,
+    });
 }
 
 /** Moves a node's volumes to its disk, if it gets one. */
