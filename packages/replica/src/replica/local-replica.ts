@@ -58,6 +58,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may fail. */
   #initialState: Uint8Array | null = null;
   #isOpen = false;
+  #isTryingReplay = false;
   #isClosing = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
@@ -107,7 +108,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     });
     this.#leaderWork = new LeaderWork(this.#calls, clock);
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
-    machine.onDigest = (index) => this.#digests.onCheckpoint(index);
+    // A digest runs the user's code too. The monitor asks for another checkpoint in place of a skipped one.
+    machine.onDigest = (index) => void (this.#isTryingReplay || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
@@ -238,7 +240,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const { node, committed } = this.#member;
     if (node === null || node.status().applied >= (committed?.index ?? 0)) return null;
     this.#events.hold();
+    this.#isTryingReplay = true;
     if (await isAdvancing(this.#clock)) await this.replay();
+    this.#isTryingReplay = false;
     const error = this.#failure;
     if (error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code)) {
       await this.#stopped;

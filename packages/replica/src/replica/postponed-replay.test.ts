@@ -140,3 +140,24 @@ it('starts on a clock that the test advances only afterwards', async () => {
   void replica.stop().then(() => (isStopped = true));
   await until('the stop', () => (clock.advance(10), isStopped));
 });
+
+it('computes no digest before the program has the replica', async () => {
+  const start = await clusterOf('a', 'b');
+  let digests = 0;
+  const counting = () => ({ ...jsonList(quiet), digest: () => (digests++, 0) });
+  const [a, b] = await Promise.all(['a', 'b'].map((id) => start(id, counting, { compareEveryMs: 20 })));
+  await a?.ready(LONG);
+  // An idle cluster ends its log with a checkpoint.
+  await until('a checkpoint at the end of both logs', () =>
+    [a, b].every((replica) => {
+      const compared = /^\S*compared\S* (\d+)$/m.exec(replica?.metrics() ?? '')?.[1];
+      return Number(compared) === replica?.status()?.last;
+    }),
+  );
+  const [follower, leader] = a?.status()?.role === 'leader' ? [b, a] : [a, b];
+  await follower?.stop();
+  await leader?.stop();
+  digests = 0;
+  await using _ = await start(follower === a ? 'a' : 'b', counting);
+  expect(digests).toBe(0);
+});
