@@ -11,7 +11,7 @@ import type { ShrinkResult } from './seaworthy/simulation/shrink.ts';
 import type { SeedNote } from './seaworthy/simulation/tally.ts';
 import type { RunCheckInput } from './seaworthy/system/check-run.ts';
 import type { Fault as SimulatedFault } from './simulator/engine/plan.ts';
-import type { InvariantChecker } from './simulator/engine/world/world.ts';
+import type { GivenChecker } from './simulator/engine/world/world.ts';
 
 /** @deprecated Use {@link LinkTraffic}. */
 export type Carried = LinkTraffic;
@@ -61,8 +61,8 @@ export type ToldFailure = FailureReport;
 /** @deprecated Use {@link WatchRevision}. */
 export type ToldRevision = WatchRevision;
 
-/** @deprecated Use {@link InvariantChecker}. */
-export type Watch = InvariantChecker;
+/** @deprecated Use `InvariantChecker`. */
+export type Watch = GivenChecker;
 
 export {
   /** @deprecated Use `SafetyChecker`. */

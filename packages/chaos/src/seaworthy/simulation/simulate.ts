@@ -9,7 +9,7 @@ import type { ClusterRunResult } from '../../simulator/engine/plan.ts';
 import { SafetyChecker } from '../../simulator/engine/safety/safety-checker.ts';
 import { finish, type FinalStep } from '../../simulator/engine/world/finish.ts';
 import { play } from '../../simulator/engine/world/play.ts';
-import type { InvariantChecker } from '../../simulator/engine/world/world.ts';
+import type { GivenChecker } from '../../simulator/engine/world/world.ts';
 import { simulate as simulateMachine } from '../../simulator/machine/simulate.ts';
 import type { SimulationOptions, SimulationSummary } from '../../simulator/machine/types.ts';
 import { Clients } from './clients/clients.ts';
@@ -23,7 +23,7 @@ import { StoreWorld } from './store-world.ts';
 export interface SimulateOptions {
   /** Called with every line of the trace. */
   readonly trace?: (line: string) => void;
-  readonly watch?: InvariantChecker;
+  readonly watch?: GivenChecker;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: () => void;
 }

@@ -32,8 +32,11 @@ export interface InvariantChecker {
   /** A node restarted without some of its durable data, having detected disk damage. */
   lost(id: string): void;
   /** A node rejoined with a disk that may be an older copy. */
-  returned?(node: Observation): void;
+  returned(node: Observation): void;
 }
+
+/** What the simulator needs of a checker. One that was written as a `Watch` may lack `returned`. */
+export type GivenChecker = Omit<InvariantChecker, 'returned'> & Partial<Pick<InvariantChecker, 'returned'>>;
 
 /** Found by a {@link InvariantChecker}, or by the world itself. */
 export class ViolationError extends Error {
@@ -51,7 +54,7 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
   readonly program: Program<Process>;
   /** Default: as the plan says. */
   readonly hasConnections?: boolean;
-  readonly checker: InvariantChecker;
+  readonly checker: GivenChecker;
   readonly trace?: ((line: string) => void) | undefined;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: (() => void) | undefined;
@@ -112,7 +115,7 @@ export class World<
   /** Work that needs real time. Each step waits for it, so it takes no virtual time. */
   protected realWork: { readonly isPending: boolean; finish(): Promise<void> } | null = null;
   readonly #program: Program<Process>;
-  #checker: InvariantChecker;
+  #checker: GivenChecker;
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
   #yieldedAtMs = 0;
@@ -264,7 +267,7 @@ export class World<
   }
 
   /** Installs a fresh checker for a new cluster, whose log is unrelated to the old one. */
-  replaceChecker(watch: InvariantChecker): void {
+  replaceChecker(watch: GivenChecker): void {
     this.#checker = watch;
   }
 
