@@ -10,6 +10,7 @@ export const REASON_CODES = [
   'interrupted',
   'truncated',
   'doubtful_start',
+  'unsettled',
   'altered_system',
   'flooded',
   'run_failed',

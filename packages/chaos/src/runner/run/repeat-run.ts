@@ -1,6 +1,8 @@
 // A default run asks more of a system than its test did, and guesses how it starts. Where that, and not the system, has made the run fail, the test is
 // repeated on a new cluster with a restriction, and the repetition gives the verdict.
 import type { Aid, Environment } from '../environment/environment.ts';
+import { hasReason } from '../history/reason.ts';
+import { CONVERGENCE_MS } from '../workloads/options.ts';
 import { findBreakingAids } from './aid-trials.ts';
 import type { Experiment } from './experiment.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
@@ -13,6 +15,8 @@ export interface Restrictions {
   readonly withheld: readonly Aid[];
   /** The services that turned out to prepare the system. */
   readonly awaited?: readonly string[];
+  /** Set if the system needs time to settle before the first final operation. */
+  readonly settles?: boolean;
   /** How these were found. */
   readonly remarks: readonly string[];
   /** Set for a run that only serves to find them. It gets no report, and is never the latest. */
@@ -46,12 +50,23 @@ export async function runAndRepeat(
       restrictions = { ...restrictions, awaited: [...awaited, ...late], remarks: [...remarks, remark] };
       continue;
     }
+    if (
+      restrictions.settles !== true &&
+      hasReason(last.outcome?.results.causes, 'unsettled') &&
+      !isAborted()
+    ) {
+      const remark = `In a first run (${last.directory}), the system was still at work during the final operations, so this run waits before them. To spare the first run, set the workload's convergenceMs.`;
+      options.output?.write(`${remark}\n`);
+      restrictions = { ...restrictions, settles: true, remarks: [...remarks, remark] };
+      continue;
+    }
     const found =
       experiment.nemesis?.isDefault === true && !isAborted()
         ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
             attempt(runOnce, trial, trialOptions, {
               withheld: [...withheld, ...without],
               awaited,
+              settles: restrictions.settles ?? false,
               remarks: [],
               isTrial: true,
             }),
@@ -93,7 +108,10 @@ async function attempt(
       ...(awaited.length > 0 && { awaited }),
     }));
   };
-  const end = await runOnce({ ...experiment, makeEnvironment }, options, restrictions).then(
+  const { workload: given } = experiment;
+  const waits = restrictions.settles === true && typeof given === 'object';
+  const workload = waits ? { ...given, convergenceMs: CONVERGENCE_MS } : given;
+  const end = await runOnce({ ...experiment, workload, makeEnvironment }, options, restrictions).then(
     (outcome) => ({ outcome }),
     (error: unknown) => ({ error }),
   );

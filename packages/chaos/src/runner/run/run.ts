@@ -420,12 +420,13 @@ export class Run {
     const { signal } = this.#decided;
     const parts = { workload: this.#workload, clients: this.#clients, recorder: this.recorder, signal };
     const onWaiting = (): void => this.awaits('the system to settle');
-    const unread = await settleAndRead({ ...parts, check: this.#check, compared, onWaiting });
-    if (unread > 0 && !signal.aborted)
-      this.#report(
-        'not_recovered',
-        `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
-      );
+    await settleAndRead({
+      ...parts,
+      check: this.#check,
+      compared,
+      onWaiting,
+      report: this.#report.bind(this),
+    });
     if (!(await this.#clients.drain(this.#decided.signal)))
       this.#report(
         'not_recovered',

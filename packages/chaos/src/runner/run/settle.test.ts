@@ -57,12 +57,15 @@ async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly 
 
 const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
 
-it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operation is %s', async (f) => {
-  expect(await reasonsOf(() => 10_000, f)).toEqual([]);
-  const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
-  expect(results.reasons).toEqual([]);
-  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
-});
+it.each(['read', 'audit', 'drain', 'export'])(
+  'waits for the last jobs if the final operation is %s',
+  async (f) => {
+    expect(await reasonsOf(() => 10_000, f)).toEqual([]);
+    const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
+    expect(results.reasons).toEqual([]);
+    expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
+  },
+);
 
 it('waits longer while a backlog shrinks', async () => {
   expect(await reasonsOf((order) => 1000 * order)).toEqual([]);

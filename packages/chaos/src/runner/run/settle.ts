@@ -4,9 +4,10 @@
 import { pauseFor } from '../../util/pause-for.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../history/event.ts';
-import type { Json } from '../history/operation.ts';
+import type { ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
+import { canonical } from '../verdict/rules/comparison.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
@@ -24,11 +25,22 @@ interface SettleParts {
   readonly check: HistoryCheck;
   readonly compared: ComparedNodes | undefined;
   readonly onWaiting: () => void;
+  readonly report: (code: ReasonCode, message: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** Performs the final operations, again if the system needs time to settle. Returns how many of the last ones did not succeed. */
-export async function settleAndRead(parts: SettleParts): Promise<number> {
+/** Performs the final operations, again if the system needs time to settle. */
+export async function settleAndRead(parts: SettleParts): Promise<void> {
+  const unread = await readWhenSettled(parts);
+  if (unread > 0 && !parts.signal.aborted)
+    parts.report(
+      'not_recovered',
+      `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
+    );
+}
+
+/** Returns how many of the last final operations did not succeed. */
+async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { workload, clients, recorder, check } = parts;
   const { convergenceMs = CONVERGENCE_MS } = workload;
   // Waiting makes no history linearizable.
@@ -78,19 +90,23 @@ async function repeatWrites(parts: SettleParts, early: EarlyCheck, convergenceMs
   await recorder.revise(async (held) => {
     unread = await performFinals(parts);
     if (unread > 0 || (await early.countViolations(held)) === 0) return undefined;
-    const firstAnswers = held.filter(isAnswer);
-    const secondFrom = held.length;
-    await performFinals(parts);
-    const second = new Set(held.slice(secondFrom));
-    const drains = 2 * sizeOf([...second].filter(isAnswer)) < sizeOf(firstAnswers);
-    // Only lists can be joined. Any other first answer has what the later ones lack, so it stands.
-    const isRepeatable = !drains || firstAnswers.every(({ value }) => Array.isArray(value ?? []));
-    if (isRepeatable) await wait(parts, convergenceMs);
-    if (!isRepeatable || signal.aborted) return (event) => (second.has(event) ? supersede(event) : event);
-    const earlier = new Set(held);
-    const taken = drains ? held.filter(isAnswer) : [];
-    unread = await performFinals(parts);
-    return (event) => (earlier.has(event) ? supersede(event) : withTaken(event, taken));
+    const repeat = async (): Promise<readonly HistoryEvent[]> => {
+      const from = held.length;
+      unread = await performFinals(parts);
+      return held.slice(from);
+    };
+    const [first, second] = [held.slice(), await repeat()];
+    await wait(parts, convergenceMs);
+    const last = await repeat();
+    const counted = signal.aborted ? 'first' : chooseRounds(first, second, last);
+    if (counted === 'none')
+      parts.report(
+        'unsettled',
+        'the final operations took data away while the system was still at work; set convergenceMs',
+      );
+    const kept = new Set(counted === 'first' ? first : last);
+    const taken = counted === 'joined' ? [...first, ...second].filter(isAnswer) : [];
+    return (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
   });
   return unread;
 }
@@ -115,13 +131,21 @@ function isAnswer(event: HistoryEvent): event is OperationEvent {
   return event.type === 'ok' && event.final === true && !isCheckedApart(event);
 }
 
-/** The number of values in the answers, without zeros and the like. */
-function sizeOf(answers: readonly OperationEvent[]): number {
-  const size = (value: Json): number =>
-    typeof value === 'object' && value !== null
-      ? Object.values(value).reduce<number>((all, part) => all + size(part), 0)
-      : Number(Boolean(value));
-  return size(answers.map(({ value }) => value));
+/** Which of three rounds of final operations have what one round at the time of the last would have returned. */
+function chooseRounds(...rounds: (readonly HistoryEvent[])[]): 'first' | 'last' | 'joined' | 'none' {
+  const answers = rounds.map((round) => round.filter(isAnswer).map(({ value }) => value));
+  const [first = '', second = '', last = ''] = answers.map(canonical);
+  if (first === second) return 'last';
+  if (answers.flat().every((value) => Array.isArray(value ?? []))) {
+    const [before = [], after = []] = answers.map((values) =>
+      values.flatMap((value) => value ?? []).map(canonical),
+    );
+    const remaining = new Set(after);
+    if (before.every((element) => remaining.has(element))) return 'last';
+    if (after.length < before.length && !before.some((element) => remaining.has(element))) return 'joined';
+  }
+  // The first round has taken everything, and nothing has come since.
+  return second === last && second.length < first.length ? 'first' : 'none';
 }
 
 /** The answer of a drain, preceded by what earlier calls of it have `taken`. */

@@ -151,13 +151,13 @@ function conclude(
       code: 'violation',
       message: one.sentence + describeLocation(located.get(one)),
     }));
-  // Old data or a late set-up looks like a violation, and casts doubt on nothing else.
-  const ofStart = doubts.filter(({ code }) => code === 'doubtful_start');
-  const others = doubts.filter((reason) => !ofStart.includes(reason));
+  // Old data, a late set-up or an early drain looks like a violation, and casts doubt on nothing else.
+  const excuses = doubts.filter(({ code }) => code === 'doubtful_start' || code === 'unsettled');
+  const others = doubts.filter((reason) => !excuses.includes(reason));
   if (invalid.length > 0)
     return {
-      verdict: ofStart.length > 0 ? 'unknown' : 'invalid',
-      causes: [...ofStart, ...violations, ...others],
+      verdict: excuses.length > 0 ? 'unknown' : 'invalid',
+      causes: [...excuses, ...violations, ...others],
     };
   const undecided = reports
     .filter(({ verdict }) => verdict === 'unknown')
