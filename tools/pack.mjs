@@ -3,6 +3,7 @@
 // In these archives, the packages name each other as optional peers. A package manager then takes them from the project,
 // and never from a registry. pnpm and Yarn would look an ordinary dependency up there, even if the project has its archive.
 import { execSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import {
   cpSync,
   existsSync,
@@ -14,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { publishedFiles } from './build/published-files.mjs';
@@ -31,14 +32,16 @@ const staging = mkdtempSync(join(tmpdir(), 'seaworthy-pack-'));
 try {
   const names = readdirSync(PACKAGES).filter((name) => existsSync(join(PACKAGES, name, 'package.json')));
   for (const name of names) stage(join(PACKAGES, name), join(staging, name));
+  execSync(`npm pack --loglevel=error ${names.map((name) => `./${name}`).join(' ')}`, { cwd: staging });
   mkdirSync(folder, { recursive: true });
-  // The folder goes through the environment, as the shell that npm needs on Windows would split it.
-  const env = { ...process.env, npm_config_pack_destination: resolve(folder) };
-  execSync(`npm pack --loglevel=error ${names.map((name) => `./${name}`).join(' ')}`, {
-    cwd: staging,
-    env,
-    stdio: 'inherit',
-  });
+  for (const name of readdirSync(staging).filter((file) => file.endsWith('.tgz'))) {
+    const archive = readFileSync(join(staging, name));
+    // Yarn caches an archive by its path, and the commits between two releases have the same version.
+    const hash = createHash('sha256').update(archive).digest('hex').slice(0, 8);
+    const path = join(folder, name.replace(/\.tgz$/, `-${hash}.tgz`));
+    writeFileSync(path, archive);
+    console.log(path);
+  }
 } finally {
   rmSync(staging, { recursive: true, force: true });
 }

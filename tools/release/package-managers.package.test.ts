@@ -1,7 +1,8 @@
 // Follows the guide to installing with each package manager. A server on loopback stands for the registry of our scope.
 import { exec } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -67,6 +68,18 @@ async function recordRequests(): Promise<{ url: string; asked: string[] }> {
   onTestFinished(() => void server.close());
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
 }
+
+it('names each archive after its content, since Yarn caches it by its path', async () => {
+  const vendor = join(scratch, 'packed', 'vendor');
+  const names = await readdir(vendor);
+  expect(names).toHaveLength(8);
+  for (const name of names) {
+    const hash = createHash('sha256')
+      .update(await readFile(join(vendor, name)))
+      .digest('hex');
+    expect(name).toContain(hash.slice(0, 8));
+  }
+});
 
 it.each(MANAGERS)('installs with $name, and asks no registry for our names', async (manager) => {
   const { name, command, program, run } = manager;
