@@ -4,8 +4,10 @@ import { basename, dirname, join } from 'node:path';
 import { ChaosError } from '../../../../errors.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../../controls/clock/clock-control.ts';
-import { faketimeOffset, faketimeVariables, RENAMED } from '../../controls/clock/faketime.ts';
+import { needsCopy } from '../../controls/clock/faketime-obstacle.ts';
+import { faketimeOffset, faketimeVariables, RENAMED, SITECUSTOMIZE } from '../../controls/clock/faketime.ts';
 import type { ClockSetting } from '../../environment.ts';
+import { runIn, type Shell } from '../../shell.ts';
 import type { SystemUnderTest } from '../../system.ts';
 import { docker } from './docker-cli.ts';
 
@@ -13,7 +15,7 @@ const FOLDER = '/opt/seaworthy-clock';
 const SHIM = `${FOLDER}/clock-shim.cjs`;
 const SETTING = `${FOLDER}/setting.json`;
 const FAKETIME = `${FOLDER}/faketime`;
-/** A copy of the image's library; see {@link RENAMED}. */
+/** The image's library, as it is or with {@link RENAMED}. The variables of a container cannot change, so both have this path. */
 const LIBFAKETIME = `${FOLDER}/libfaketime.so.1`;
 
 /**
@@ -52,12 +54,49 @@ export async function stageClockFiles(directory: string): Promise<TemporaryFolde
   await copyFile(CLOCK_SHIM, staged(SHIM));
   await writeFile(staged(SETTING), shimSetting(HOST_CLOCK, 0, 0));
   await writeFile(staged(FAKETIME), '+0\n');
+  await writeFile(staged('sitecustomize.py'), SITECUSTOMIZE);
   return folder;
 }
 
-/** Puts the files into a container that was just created. `staged`: the result of {@link stageClockFiles}. */
-export async function installClockFiles(clock: ClockFiles, staged: string, container: string): Promise<void> {
-  await docker(['cp', staged, `${container}:${FOLDER}`]);
+/** The variables of a node's program: those of the clocks, and its `own`. Under libfaketime, Python must load {@link SITECUSTOMIZE}. */
+export async function variablesWith(
+  clock: ClockFiles,
+  image: string,
+  own: Readonly<Record<string, string>> = {},
+): Promise<Record<string, string>> {
+  const variables = { ...clock.variables, ...own };
+  if (clock !== faketimeFiles) return variables;
+  const ofImage = await docker([
+    'image',
+    'inspect',
+    '-f',
+    '{{range .Config.Env}}{{println .}}{{end}}',
+    image,
+  ]);
+  const path = own['PYTHONPATH'] ?? /^PYTHONPATH=(.*)/m.exec(ofImage)?.[1];
+  return { ...variables, PYTHONPATH: path ? `${FOLDER}:${path}` : FOLDER };
+}
+
+/** Whether a container needs the library with {@link RENAMED}. Only one that has Python waits for `started`, since a script may run first. */
+export async function needsRenamedLibrary(shell: Shell, started: () => Promise<unknown>): Promise<boolean> {
+  try {
+    await runIn(shell, ['sh', '-c', 'command -v python3 || command -v python']);
+    await started();
+    return await needsCopy(shell, FOLDER, 'all');
+  } catch {
+    // It has no Python, or has ended.
+    return false;
+  }
+}
+
+/** Puts the files into a container that does not run. `staged`: the result of {@link stageClockFiles}. */
+export async function installClockFiles(
+  clock: ClockFiles,
+  staged: string,
+  container: string,
+  isRenamed: boolean,
+): Promise<void> {
+  await docker(['cp', `${staged}/.`, `${container}:${FOLDER}`]);
   if (clock.needs.length === 0) return;
   const folder = await temporaryFolder('library-', dirname(staged));
   const copy = join(folder.path, basename(LIBFAKETIME));
@@ -71,7 +110,7 @@ export async function installClockFiles(clock: ClockFiles, staged: string, conta
       const bytes = await readFile(copy, 'latin1');
       await writeFile(
         copy,
-        RENAMED.reduce((text, [from, to]) => text.replaceAll(from, to), bytes),
+        (isRenamed ? RENAMED : []).reduce((text, [from, to]) => text.replaceAll(from, to), bytes),
         'latin1',
       );
       await chmod(copy, 0o644);

@@ -12,7 +12,7 @@ import { stopSettingsOf, type StopSettings } from '../../stop-settings.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
 import { Container } from '../container.ts';
 import { Agent } from './agent.ts';
-import { installClockFiles, type ClockFiles } from './clock-files.ts';
+import { installClockFiles, needsRenamedLibrary, variablesWith, type ClockFiles } from './clock-files.ts';
 import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
 import { docker, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
@@ -48,6 +48,8 @@ export interface ContainerPlan {
   readonly clock: ClockFiles;
   /** A folder of this computer with the first version of the clock's files. */
   readonly clockFolder: string;
+  /** Whether it loads the copy of libfaketime in which two functions are renamed. */
+  readonly hasRenamedLibrary: boolean;
   readonly logFile: string;
 }
 
@@ -141,7 +143,7 @@ export class ContainerNode {
   async #create(name: string, more: readonly string[]): Promise<void> {
     const { id, runId, image, spec, command, hostPort, networks, address, clock, clockFolder } = this.#plan;
     const [program = 'node', ...args] = command.argv;
-    const variables = Object.entries({ ...clock.variables, ...command.env });
+    const variables = Object.entries(await variablesWith(clock, image, command.env));
     await docker([
       'create',
       ...['--name', name, '--hostname', id, ...labelFlags(runId)],
@@ -157,7 +159,20 @@ export class ContainerNode {
       ...['--entrypoint', program, image, ...args],
     ]);
     await docker(['network', 'connect', '--ip', address, '--alias', id, networks.peers, name]);
-    await installClockFiles(clock, clockFolder, name);
+    await installClockFiles(clock, clockFolder, name, this.hasRenamedLibrary);
+  }
+
+  get hasRenamedLibrary(): boolean {
+    return this.#plan.hasRenamedLibrary;
+  }
+
+  /** Restarts it with the renamed library, if it needs that. `started` resolves once its server runs. */
+  async chooseLibrary(started: () => Promise<unknown>): Promise<void> {
+    if (!(await needsRenamedLibrary(this.container.shell(REAL_TIME), started))) return;
+    this.#plan = { ...this.#plan, hasRenamedLibrary: true };
+    await this.kill();
+    await installClockFiles(this.#plan.clock, this.#plan.clockFolder, this.name, true);
+    await this.start();
   }
 
   /**

@@ -73,9 +73,9 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       expect(Math.abs(after.monotonicOffsetMs - before.monotonicOffsetMs)).toBeLessThan(
         50 + after.uncertaintyMs,
       );
-      // The image has no program that sleeps until a deadline of the monotonic clock.
+      // The image has no program that sleeps until a deadline of the wall clock, for which the library must keep these.
       const search = 'grep -c -e clock_nanosleep -e timerfd_settime "$LD_PRELOAD"; true';
-      expect(await docker(['exec', `seaworthy-${runId}-native-n1`, 'sh', '-c', search])).toMatch(/^0\s*$/);
+      expect(await docker(['exec', `seaworthy-${runId}-native-n1`, 'sh', '-c', search])).toMatch(/^[1-9]/);
       await single.resetClock('n1');
       const reset = await single.readClock('n1');
       expect(Math.abs(reset.wallOffsetMs)).toBeLessThan(50 + reset.uncertaintyMs);

@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
 import { ChaosError } from '../../../../errors.ts';
+import { poll } from '../../../../util/retry.ts';
 import { BaseEnvironment } from '../../base-environment.ts';
 import { knownNode } from '../../known-node.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
@@ -53,6 +54,8 @@ import { networkNames } from './networks.ts';
 
 /** A busy engine answers slowly. The choice `auto` has made a quicker check before. */
 const ENGINE_MS = 30_000;
+const START_MS = 15_000;
+const POLL_MS = 100;
 /** The first addresses of a network belong to the engine. */
 const FIRST_ADDRESS = 11;
 
@@ -202,6 +205,15 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     await this.#create();
     await Promise.all(this.#nodes.map((node) => node.start(false)));
     await this.#detectCapabilities();
+    if (this.#clocks.available && this.#clock.needs.length > 0)
+      await Promise.all(this.#nodes.map((node) => node.chooseLibrary(() => this.#awaitStart(node))));
+  }
+
+  async #awaitStart(node: ContainerNode): Promise<void> {
+    const { startTimeoutMs: timeoutMs = START_MS, signal } = this.#options;
+    const isOver = async (): Promise<boolean> =>
+      signal?.aborted === true || !node.running || (await this.listens(node.id));
+    await poll(isOver, { timeoutMs, intervalMs: POLL_MS });
   }
 
   get hasReplacedClocks(): boolean {
@@ -403,6 +415,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
       spec,
       isPodman: this.#options.engine === 'Podman',
       clockFolder: this.#clockFolder.path,
+      hasRenamedLibrary: this.#nodes.some((node) => node.hasRenamedLibrary),
       address: this.#addressOf(slot),
       hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),

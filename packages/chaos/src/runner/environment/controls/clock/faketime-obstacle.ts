@@ -1,4 +1,5 @@
 import { runIn, type NodeHost, type Shell } from '../../shell.ts';
+import { RENAMED } from './faketime.ts';
 
 /** Prints why libfaketime does not reach the program in the file `$1`. A dynamic one names its loader in its first page. */
 const BYPASSES = `bypasses() {
@@ -22,6 +23,40 @@ const WHILE_RUNNING = `${BYPASSES}
 for pid; do bypasses "/proc/$pid/exe" && exit; done
 for pid; do grep -qs libfaketime "/proc/$pid/maps" && exit; done
 echo 'no process has loaded libfaketime: the command may clear LD_PRELOAD'`;
+
+/**
+ * Prints `python` for a Python that ignores the module in the folder `$1` and cannot sleep without it, and `other` for any other
+ * code that calls the renamed functions. Without further arguments, it looks at all processes, as suits a container.
+ */
+const CALLERS = `folder=$1; shift
+[ $# -gt 0 ] || set -- $(ls /proc | grep -x '[0-9]*')
+ignores_module() {
+  tr '\\0' '\\n' <"/proc/$pid/environ" | grep -q "^PYTHONPATH=.*$folder" || return 0
+  tr '\\0' '\\n' <"/proc/$pid/cmdline" | sed -n '1d;/^-/!q;p' | grep -q '^-[a-zA-Z]*[EIS]'
+}
+for pid; do
+  library=$(grep -som1 '/.*libfaketime.*' "/proc/$pid/maps") || continue
+  program=$(readlink "/proc/$pid/exe")
+  case $(basename "$program") in python*) ignores_module || continue ;; *) continue ;; esac
+  LD_PRELOAD=$library FAKETIME=+0 FAKETIME_DONT_FAKE_MONOTONIC=1 "$program" -ISc 'import time; time.sleep(0.001)' 2>&1 |
+    grep -q OSError || continue
+  echo python
+  for one; do grep -s ' r-xp ' "/proc/$one/maps"; done | grep -o '/.*' | sort -u |
+    grep -vE '/(libc[.-]|librt[.-]|libfaketime|(lib)?python)[^/]*$' |
+    while read -r file; do grep -qsaF ${RENAMED.map(([name]) => `-e ${name}`).join(' ')} "$file" && echo other; done
+  break
+done 2>/dev/null; true`;
+
+/** Whether a running node is known to be better off with the copy of {@link RENAMED}. `folder` holds the module for Python. */
+export async function needsCopy(
+  shell: Shell,
+  folder: string,
+  pids: readonly number[] | 'all',
+): Promise<boolean> {
+  if (pids.length === 0) return false;
+  const args = pids === 'all' ? [] : pids.map(String);
+  return (await runIn(shell, ['sh', '-c', CALLERS, 'sh', folder, ...args])).trim() === 'python';
+}
 
 /** Prints the processes that wait for a lock, and have no other thread that could release it. */
 const WAITS_ALONE = `for pid; do

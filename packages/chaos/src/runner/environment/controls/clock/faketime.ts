@@ -5,7 +5,8 @@ export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/l
 
 /**
  * libfaketime 0.9.10 takes every absolute deadline of these functions for one of the wall clock. A sleep on the monotonic clock
- * then fails, as `time.sleep` of Python does. So nodes load a copy that exports them under other names, and call those of the C library.
+ * then fails, as `time.sleep` of Python does. A copy that exports them under other names has the opposite defect: a deadline of
+ * the wall clock ignores the offset. Only a clock fault shows that, so no trial would. The original is therefore the default.
  */
 export const RENAMED: readonly (readonly [string, string])[] = [
   ['clock_nanosleep', 'Clock_nanosleep'],
@@ -47,7 +48,7 @@ export function faketimeOffset(offsetMs: number): string {
 }
 
 /**
- * For a machine that loads no such copy. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
+ * Lets Python run with the original library. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
  * module that it hides.
  */
 export const SITECUSTOMIZE = `import os, select, sys, time

@@ -77,6 +77,21 @@ while True:
   ],
 };
 
+/** Answers with its wall clock, and with the time that a sleep took whose deadline was 0.05 s ahead on that clock. */
+const wallSleep: Partial<SystemDefinition> = {
+  command: ({ host }) => [
+    ...['python3', '-c'],
+    `import ctypes, json, socket, time
+c = ctypes.CDLL(None)
+server = socket.create_server(('${host}', 7000))
+while True:
+  with server.accept()[0] as client:
+    begin, now = time.monotonic(), time.time_ns()
+    c.clock_nanosleep(time.CLOCK_REALTIME, 1, (ctypes.c_long * 2)(*divmod(now + 50000000, 10**9)), None)
+    client.send(json.dumps({'time': now / 1e9, 'uptime': time.monotonic() - begin}).encode())`,
+  ],
+};
+
 /** Answers with the system time of `module`. The default time warp mode depends on the version, so `flags` names one. */
 const erlang = (module: 'os' | 'erlang', flags = '+C no_time_warp'): Partial<SystemDefinition> => ({
   command: () => [
@@ -191,8 +206,15 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     await until('the jump', async () => (await ask(0)).time * 1000 < Date.now() - DAY_MS / 2);
   });
 
-  it.runIf(has('python3'))('leaves the deadline of a monotonic timer as it is', async () => {
-    const { environment, ask } = await startTimeServers(timer, ['clock']);
+  it.runIf(has('python3'))('moves the deadline of a sleep on the wall clock with it', async () => {
+    const { environment, ask } = await startTimeServers(wallSleep, ['clock']);
+    await environment.setClock('n1', JUMP.setting);
+    await until('the jump', async () => (await ask(0)).time * 1000 < Date.now() - DAY_MS / 2);
+    expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.04);
+  });
+
+  it.runIf(has('python3'))('leaves the deadline of a monotonic timer as it is in such a Python', async () => {
+    const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
     await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
     await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
     expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);

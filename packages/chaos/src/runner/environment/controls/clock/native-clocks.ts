@@ -13,7 +13,7 @@ import { LOCAL_SHELL, runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
 import { checkClockSetting, CLOCK_WITHHELD } from './clock-control.ts';
 import { FaketimeFile } from './faketime-file.ts';
-import { processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
+import { needsCopy, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
 import { FAKETIME_CACHE_MS, faketimeVariables, LIBFAKETIME_PATTERNS } from './faketime.ts';
 import { runtimeCaveat, type RuntimeClockReading } from './runtime-caveat.ts';
 
@@ -29,8 +29,10 @@ export interface ClockAccess {
 
 interface NodeClock {
   readonly file: FaketimeFile;
-  /** As `NAME=value`. */
-  readonly variables: readonly string[];
+  /** As `NAME=value`, for a path of the library. */
+  readonly variables: (library: string) => readonly string[];
+  /** The installed library, or a copy of it. */
+  library: string;
   rate: number;
   /** Ends a drift. */
   drift?: AbortController;
@@ -59,6 +61,8 @@ export class NativeClocks {
   readonly #access: ClockAccess;
   readonly #clocks = new Map<string, NodeClock>();
   #obstacle: string | undefined;
+  /** Nodes that are added later are taken to be like those that needed the copy. */
+  #prefersCopy = false;
 
   constructor(options: EnvironmentOptions, access: ClockAccess) {
     this.#options = options;
@@ -92,13 +96,15 @@ export class NativeClocks {
   wrap(node: string, argv: readonly string[]): readonly string[] {
     const clock = this.#clocks.get(node);
     if (this.#obstacle !== undefined || clock === undefined) return argv;
-    return clock.file.track(['/usr/bin/env', ...clock.variables, ...argv]);
+    return clock.file.track(['/usr/bin/env', ...clock.variables(clock.library), ...argv]);
   }
 
   /** Finds out whether the library reaches the nodes, and starts those without it that cannot run with it. */
   async verify(): Promise<void> {
     const verifyNode = async ([node, clock]: [string, NodeClock]): Promise<void> => {
-      const failure = await this.#startFailure(node);
+      let failure = await this.#startFailure(node);
+      if (failure === undefined && (await this.#switchToCopy(node, clock)))
+        failure = await this.#startFailure(node);
       if (failure === undefined) {
         const obstacle = await processObstacle(this.#access.host(node));
         this.#obstacle ??= obstacle;
@@ -167,16 +173,29 @@ export class NativeClocks {
     if (library === '') return `libfaketime is not installed where ${node} runs: apt-get install libfaketime`;
     const file = new FaketimeFile(machine);
     await file.create();
-    const copy = await file.copy(library);
+    const copy = this.#prefersCopy ? await file.copy(library) : undefined;
     const own = { ...(machine === LOCAL_SHELL && process.env), ...env };
-    const variables = Object.entries({
-      // A shell on the way drops variables with names such as `node.name`.
-      ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
-      ...faketimeVariables([copy ?? library, own['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
-      ...(copy === undefined && { PYTHONPATH: [file.folder, own['PYTHONPATH']].filter(Boolean).join(':') }),
-    });
-    this.#clocks.set(node, { file, variables: variables.map((pair) => pair.join('=')), rate: 1 });
+    const variables = (loaded: string): string[] =>
+      Object.entries({
+        // A shell on the way drops variables with names such as `node.name`.
+        ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
+        ...faketimeVariables([loaded, own['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
+        PYTHONPATH: [file.folder, own['PYTHONPATH']].filter(Boolean).join(':'),
+      }).map((pair) => pair.join('='));
+    this.#clocks.set(node, { file, variables, library: copy ?? library, rate: 1 });
     return undefined;
+  }
+
+  /** Restarts a node that needs the copy of the library with it. Resolves with whether it has. */
+  async #switchToCopy(node: string, clock: NodeClock): Promise<boolean> {
+    const host = this.#access.host(node);
+    if (!(await needsCopy(host.machine, clock.file.folder, await host.pids()))) return false;
+    const copy = await clock.file.copy(clock.library);
+    if (copy === undefined) return false;
+    clock.library = copy;
+    this.#prefersCopy = true;
+    await this.#access.relaunch(node);
+    return true;
   }
 
   /** Resolves with undefined once the node listens. */

@@ -1,0 +1,46 @@
+// A correct C server that sleeps until absolute deadlines stays VALID: with those of the wall clock while that jumps, and with those
+// of the monotonic clock under the default faults.
+// Needs: cc, faketime
+// Slow.
+import { execFileSync } from 'node:child_process';
+import { resolve } from 'node:path';
+
+import { defineSystem, defineTest, gen, type TestDefinition } from '@seaworthy/chaos/runner';
+
+execFileSync('cc', ['-o', 'server', 'server.c']);
+
+function testWith(clock: 'wall' | 'monotonic'): TestDefinition {
+  return {
+    env: 'local',
+    nodes: 1,
+    system: defineSystem({
+      name: clock,
+      ports: { http: 8080 },
+      command: ({ host, ports }) => [resolve('server'), host, String(ports.http), clock],
+    }),
+    client: ({ url }) => ({
+      async invoke({ f, value }, signal) {
+        const response = await fetch(`${url}/${f}/${value ?? 0}`, { signal });
+        const elements = (await response.json()) as number[];
+        return f === 'read' ? { type: 'ok', value: elements } : { type: 'ok' };
+      },
+    }),
+    workload: {
+      name: 'numbers',
+      generator: gen.mix([({ unique }) => ({ f: 'add', value: unique() }), { f: 'read' }]),
+      final: { f: 'read' },
+      checker(operations) {
+        const present = operations.filter(({ final }) => final).at(-1)?.result as number[];
+        return operations
+          .filter(({ f, type, value }) => f === 'add' && type === 'ok' && !present.includes(value as number))
+          .map(({ value }) => `${value} was lost.`);
+      },
+    },
+    timeLimit: 20,
+    rate: 30,
+    seed: 1,
+  };
+}
+
+await defineTest({ ...testWith('wall'), nemesis: ['clock-jump'] }).verify({ store: resolve('store') });
+await defineTest(testWith('monotonic')).verify({ store: resolve('store') });
