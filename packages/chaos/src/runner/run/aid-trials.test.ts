@@ -8,9 +8,10 @@ import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Disks } from '../environment/controls/disk/disks.ts';
 import type { Aid } from '../environment/environment.ts';
-import type { Operation, Outcome } from '../history/operation.ts';
+import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import type { Workload } from '../workloads/workload.ts';
 import type { Experiment } from './experiment.ts';
 import { MemoryStore, runInMemory } from './memory-store.test.support.ts';
 import type { RunOutcome } from './run-experiment.ts';
@@ -210,4 +211,63 @@ it('leaves the aids of named faults alone', async () => {
   const named = { nemesis: nemesis({ faults: ['clock-jump'] }) };
   const { results, servers } = await run((server) => (server.has('clock') ? REFUSED : undefined), named);
   expect([results.verdict === 'valid', servers.length]).toEqual([false, 1]);
+});
+
+/** Runs a test whose client keeps the acknowledged values in a variable that outlives a run. `describe` words the lost ones. */
+async function runWithGlobal(
+  flaw: Flaw,
+  describe = (lost: readonly Json[]): string[] => lost.map((value) => `${JSON.stringify(value)} was lost.`),
+): Promise<RunOutcome> {
+  const acknowledged = new Set<Json>();
+  const workload: Workload = {
+    name: 'tags',
+    generator: ({ unique }) => ({ f: 'add', value: unique() }),
+    final: { f: 'read' },
+    checker(operations) {
+      const present = new Set(operations.findLast(({ final }) => final)?.result as Json[]);
+      return describe([...acknowledged].filter((value) => !present.has(value)));
+    },
+  };
+  const remembering: Flaw = (server, operation, signal) => {
+    // Each run lacks a value that the others have.
+    const outcome = operation.value === server.number + 1 ? REFUSED : flaw(server, operation, signal);
+    if (operation.f === 'add' && outcome !== REFUSED) acknowledged.add(operation.value ?? null);
+    return outcome;
+  };
+  return await run(remembering, { workload });
+}
+
+const stopsOnDisk: Flaw = (server) => (server.has('disk') && server.store.count >= 20 ? REFUSED : undefined);
+const losesOnDisk: Flaw = (server, { f }) => (server.has('disk') && f === 'add' ? LOST : undefined);
+const alsoLoses: Flaw = (server, operation, signal) =>
+  stopsOnDisk(server, operation, signal) ?? (Number(operation.value) % 50 === 25 ? LOST : undefined);
+
+it.each([
+  ['stops', stopsOnDisk],
+  ['loses writes', losesOnDisk],
+])('goes without the disk on which a system %s, although its test has a global', async (_, flaw) => {
+  const { results } = await runWithGlobal(flaw);
+  expect([results.verdict, results.remarks?.[0]]).toEqual([
+    'valid',
+    expect.stringContaining("runner's disk"),
+  ]);
+});
+
+it.each([
+  ['without the disk too', alsoLoses],
+  ['only in a jump of the clock', losesInAJump],
+])('keeps the bug of a system that loses writes %s, although its test has a global', async (_, flaw) => {
+  const { results } = await runWithGlobal(flaw);
+  expect(results.checks?.[0]?.verdict).toBe('invalid');
+});
+
+it.each<[string, (lost: readonly Json[]) => string[]]>([
+  ['a total', (lost) => (lost.length > 0 ? [`${lost.length} were lost.`] : [])],
+  ['only the first', (lost) => lost.slice(0, 1).map((value) => `${JSON.stringify(value)} was lost.`)],
+])('is undecided if the checker reports %s of the losses in a global', async (_, describe) => {
+  const { results } = await runWithGlobal(stopsOnDisk, describe);
+  expect([results.verdict, results.reasons.join()]).toEqual([
+    'unknown',
+    expect.stringContaining('earlier runs'),
+  ]);
 });

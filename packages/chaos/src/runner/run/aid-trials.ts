@@ -51,7 +51,9 @@ export async function findBreakingAids(
     for (const symptom of again) repeated.add(symptom);
     return again.length > 0;
   };
-  const passesWithout = async (aids: readonly Aid[]): Promise<boolean> => (await run(aids)).length === 0;
+  // A wrong answer that the run did not have may be due to what the test keeps from earlier runs. If not, the repetition finds it.
+  const passesWithout = async (aids: readonly Aid[]): Promise<boolean> =>
+    (await run(aids)).every((symptom) => symptom === 'data' && !symptoms.includes(symptom));
 
   // Most bugs need a harsher fault, so the first trial is usually the last. A start that has failed was such a trial.
   if (failed.outcome !== undefined && !(await failsAgain())) return undefined;

@@ -30,7 +30,11 @@ export type Attempt = {
   readonly directory: string | undefined;
 } & ({ readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown });
 
-type RunOnce = (experiment: Experiment, options: RunOptions, limits: Restrictions) => Promise<RunOutcome>;
+export type RunOnce = (
+  experiment: Experiment,
+  options: RunOptions,
+  limits: Restrictions,
+) => Promise<RunOutcome>;
 
 /** Each repetition adds a restriction, so there are few. */
 export async function runAndRepeat(

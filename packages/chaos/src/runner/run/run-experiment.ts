@@ -21,6 +21,7 @@ import { CallGuard } from './call-guard.ts';
 import { finishCheck, storeResults } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
+import { allowForGlobals } from './global-state.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import { orderedKeysRate, planGroups, type Groups } from './plan-groups.ts';
 import type { Output } from './progress.ts';
@@ -82,7 +83,11 @@ export async function executeExperiment(
   });
   checkRunOptions(options);
   checkExperiment(experiment);
-  return await runAndRepeat(experiment, options, (...run) => runOnce(...run, extensions));
+  return await runAndRepeat(
+    experiment,
+    options,
+    allowForGlobals((...run) => runOnce(...run, extensions)),
+  );
 }
 
 async function runOnce(
