@@ -36,7 +36,9 @@ export interface InvariantChecker {
 }
 
 /** What the simulator needs of a checker. One that was written as a `Watch` may lack `returned`. */
-export type GivenChecker = Omit<InvariantChecker, 'returned'> & Partial<Pick<InvariantChecker, 'returned'>>;
+export interface GivenChecker extends Omit<InvariantChecker, 'returned'> {
+  returned?(node: Observation): void;
+}
 
 /** Found by a {@link InvariantChecker}, or by the world itself. */
 export class ViolationError extends Error {
