@@ -27,6 +27,7 @@ import { formatOf, withFormat } from './format-hooks.ts';
 import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
 import { PostponedReplay, untilLed, type FailedReplay } from './postponed-replay.ts';
+import type { ReplayMonitor } from './replay-monitor.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf, type ReplicaSettings } from './settings.ts';
 import { takeSnapshot } from './take-snapshot.ts';
@@ -58,7 +59,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may fail. */
   #initialState: Uint8Array | null = null;
   #isOpen = false;
-  #isTryingReplay = false;
+  /** Set during {@link tryReplay}. */
+  #monitor: ReplayMonitor | null = null;
   #isClosing = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
@@ -109,7 +111,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#leaderWork = new LeaderWork(this.#calls, clock);
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
     // A digest runs the user's code too. The monitor asks for another checkpoint in place of a skipped one.
-    machine.onDigest = (index) => void (this.#isTryingReplay || this.#digests.onCheckpoint(index));
+    machine.onDigest = (index) => void (this.#monitor !== null || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
@@ -234,20 +236,22 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
    * As {@link replay}, for a program that has not got the replica yet. Its listener may need the replica, so it hears of
    * these events afterwards. If the state machine fails, the replica is closed without an event.
    */
-  async tryReplay(): Promise<FailedReplay | null> {
+  async tryReplay(monitor: ReplayMonitor): Promise<FailedReplay | null> {
     const initialState = this.#initialState;
     this.#initialState = null;
     const { node, committed } = this.#member;
     if (node === null || node.status().applied >= (committed?.index ?? 0)) return null;
     this.#events.hold();
-    this.#isTryingReplay = true;
+    this.#monitor = monitor;
     if (await isAdvancing(this.#clock)) await this.replay();
-    this.#isTryingReplay = false;
+    await monitor.settled();
+    if (monitor.failure !== null) this.#fail(monitor.failure);
     const error = this.#failure;
     if (error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code)) {
       await this.#stopped;
       return { error, kind: this.#machine.kind, initialState };
     }
+    this.#monitor = null;
     this.#clock.defer(() => this.#events.release());
     return null;
   }
@@ -259,7 +263,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     if (this.node !== null)
       await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
     if (hasEnded()) return;
-    const message = `the state machine threw before startReplica() had resolved, so it is reset and the log is applied now: ${messageOf(error.cause ?? error)}`;
+    const message = `the state machine failed before startReplica() had resolved, so it is reset and the log is applied now: ${messageOf(error.cause ?? error)}`;
     this.#events.emit({ type: 'warning', code: 'replay_postponed', message });
     this.#postponed?.resume();
   }
@@ -268,7 +272,11 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const machine = this.#machine;
     const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
     return {
-      stateMachine: this.#postponed ?? machine,
+      stateMachine: this.#postponed ?? {
+        apply: (entries) => this.#monitor?.apply(machine, entries) ?? machine.apply(entries),
+        snapshot: () => machine.snapshot(),
+        restore: (chunks) => machine.restore(chunks),
+      },
       applyGate: (entries) => this.#postponed?.resumed ?? machine.gate(entries),
       wrapSnapshot: announceSnapshots(this.#pauses, hold, this.#clock),
       traits: {

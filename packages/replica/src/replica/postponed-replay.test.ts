@@ -46,6 +46,23 @@ const binaryList = (tell: () => void) => ({
   },
 });
 
+/** Leaves out an item for which `convert` throws. */
+const catchingList = (convert: (item: number) => number) => ({
+  ...jsonList(quiet),
+  apply(item: number): number | null {
+    try {
+      return this.items.push(convert(item));
+    } catch {
+      return null;
+    }
+  },
+});
+
+function refuseTwo(item: number): number {
+  if (item === 2) throw new ReferenceError('no such item');
+  return item;
+}
+
 const quiet = (): void => undefined;
 
 async function clusterOf(...ids: readonly string[]) {
@@ -96,6 +113,69 @@ it('resets a binary machine, and calls its factory once', async () => {
   const subscribers = new Set();
   expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
   expect(machines).toBe(1);
+});
+
+it.each([{ snapshotEveryEntries: 1_000 }, { snapshotEveryEntries: 1 }])(
+  'loses no command of a machine that catches its use of a later constant (%o)',
+  async (options) => {
+    const start = await withThreeItems();
+    const machine = catchingList((item) => item * rates.unit);
+    await using replica = await start('a', machine, options);
+    const rates = { unit: 10 };
+    expect(await replica.read(({ items }) => items, LONG)).toEqual([10, 20, 30]);
+  },
+);
+
+it('postpones only the replays that need it when several replicas start together', async () => {
+  const [one, two, three] = await Promise.all([withThreeItems(), withThreeItems(), withThreeItems()]);
+  async function startLate(start: typeof one) {
+    const replica = await start('a', () => catchingList((item) => item * rates.unit));
+    const rates = { unit: 10 };
+    return replica;
+  }
+  const [a, b, c] = await Promise.all([
+    startLate(one),
+    startLate(two),
+    three('a', catchingList(refuseTwo)).then((replica) => ({
+      replica,
+      items: [...replica.stateMachine.items],
+    })),
+  ]);
+  for (const replica of [a, b, c.replica]) onTestFinished(() => replica.stop());
+  expect(c.items).toEqual([1, 3]);
+  for (const replica of [a, b]) expect(await replica.read(({ items }) => items, LONG)).toEqual([10, 20, 30]);
+});
+
+it.each<[string, (use: () => void) => void]>([
+  ['a promise', (use) => void Promise.resolve().then(use)],
+  ['a microtask', queueMicrotask],
+  ['the next tick', (use) => process.nextTick(use)],
+])('keeps from the process the use of a later constant in %s', async (_, later) => {
+  const start = await withThreeItems();
+  const emit: unknown = Reflect.get(process, 'emit');
+  const machine = jsonList(() => later(() => void told.push(machine.items.length)), true);
+  await using replica = await start('a', machine);
+  const told: number[] = [];
+  expect(Reflect.get(process, 'emit')).toBe(emit);
+  expect(await replica.propose(4, LONG)).toBe(4);
+  await until('the reset and three commands', () => told.length === 4);
+});
+
+it('repeats a reset that may have hidden its use of a later constant', async () => {
+  const start = await withThreeItems();
+  const machine = {
+    ...jsonList(() => void replica.status()),
+    restore(items: number[]): void {
+      try {
+        this.items = copy(items);
+      } catch {
+        // The state stays as it is.
+      }
+    },
+  };
+  await using replica = await start('a', machine);
+  const copy = (items: number[]): number[] => [...items];
+  expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
 });
 
 it('regains its state without a majority', async () => {

@@ -6,7 +6,7 @@ import { pause } from '../util/pause.ts';
 
 const CHECK_MS = 5;
 
-/** What a start leaves behind whose state machine threw during the replay. */
+/** What a start leaves behind whose state machine failed during the replay. */
 export interface FailedReplay {
   readonly error: Error;
   readonly kind: MachineKind;
@@ -53,9 +53,10 @@ export class PostponedReplay<Result> implements StateMachine<Result> {
     await this.#machine.restore(chunks);
   }
 
-  /** Call before the node starts. `restore()` may need the rest of the program too, so {@link resume} tries again. */
+  /** Call before the node starts. `restore()` may need the rest of the program too, and hide that, so {@link resume} repeats it. */
   async tryReset(): Promise<void> {
-    await this.#reset().catch(() => undefined);
+    if (this.#initialState === null) return;
+    await this.#machine.restore(chunksOf(this.#initialState)).catch(() => undefined);
   }
 
   /** Lets commands be applied. */

@@ -4,6 +4,7 @@ import { openDirectory } from '../node/open-directory.ts';
 import { checkOptions } from './check-options.ts';
 import { LocalReplica } from './local-replica.ts';
 import type { FailedReplay } from './postponed-replay.ts';
+import { ReplayMonitor } from './replay-monitor.ts';
 import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
@@ -18,18 +19,23 @@ import type { Replica, ReplicaOptions } from './types.ts';
 export async function startReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
 ): Promise<Replica<Machine>> {
+  const monitor = new ReplayMonitor();
   try {
     const settings = checkOptions(options);
     const first = await (typeof settings.stateMachine === 'function' ? openLocked(settings) : open(settings));
     // The program may look at its state machine as soon as it has the replica.
-    const failed = await first.tryReplay();
+    const failed = await first.tryReplay(monitor);
     if (failed === null) return first;
     // Or the state machine needs what the program sets up next. Only trying can tell the two kinds of program apart.
     const second = await open({ ...settings, stateMachine: first.stateMachine }, failed);
+    // What the first replay and the reset have begun may still fail.
+    await monitor.settled();
     void second.replayLater(failed.error);
     return second;
   } catch (cause) {
     throw withRemedy(cause);
+  } finally {
+    monitor.stop();
   }
 }
 
