@@ -26,10 +26,11 @@ export class ServerCluster {
     return new ServerCluster(await mkdtemp(join(tmpdir(), 'seaworthy-cluster-')));
   }
 
-  /** Gives these names a peer address each, and makes them the member list of the servers that start from now on. */
-  async setMembers(...names: readonly string[]): Promise<void> {
+  /** Gives these names a peer address each, and makes them the member list of the servers that start from now on. Returns it as `--cluster` takes it. */
+  async setMembers(...names: readonly string[]): Promise<string> {
     this.#members = new Map();
     for (const name of names) this.#members.set(name, { host: '127.0.0.1', port: await freePort() });
+    return [...this.#members].map(([name, { host, port }]) => `${name}=${host}:${port}`).join();
   }
 
   /** Starts or restarts a server. One that is not in the member list is a cluster of its own. */

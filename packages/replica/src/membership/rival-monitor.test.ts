@@ -59,6 +59,17 @@ it.each([
   expect(await reaction()).toBe(expected);
 });
 
+it.each([
+  ['stops', 'a'],
+  ['warns', 'c'],
+])('a restored node %s beside the restored %s if both await further members', async (expected, rival) => {
+  const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
+  const { monitor, appear, reaction } = setUp(['b', ...awaited]);
+  await monitor.start();
+  appear(rival, [rival, ...awaited]);
+  expect(await reaction()).toBe(expected);
+});
+
 it('a restored node does not start beside a rival that prevails', async () => {
   const { monitor, appear } = setUp();
   appear('a', ['a']);

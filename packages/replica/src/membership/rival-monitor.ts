@@ -2,7 +2,7 @@ import type { Cancel, Configuration } from '@seaworthy/core';
 
 import { every } from '../util/every.ts';
 import { MembershipError } from './errors.ts';
-import { nameOf } from './member-id.ts';
+import { nameOf, roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
 import type { PeerInfo } from './peer-requests.ts';
@@ -58,7 +58,9 @@ export class RivalMonitor {
 
   get #members(): readonly string[] {
     const configuration = this.#options.configuration();
-    return configuration === null ? Object.keys(this.#options.identity.founders) : membersOf(configuration);
+    return started(
+      configuration === null ? Object.keys(this.#options.identity.founders) : membersOf(configuration),
+    );
   }
 
   get #mayStop(): boolean {
@@ -103,10 +105,15 @@ export class RivalMonitor {
   }
 }
 
+/** A restored server has a member for each node that it awaits, which holds no data and has no vote. */
+function started(members: readonly string[]): readonly string[] {
+  return members.filter((id) => roleOfUnstarted(id) === null);
+}
+
 function prevails({ place, members, name }: PeerInfo, own: MemberIdentity): boolean {
   // An operator has decided that the recovered node replaces that cluster.
   if (members === null || place?.identity === own.succeeds?.identity) return false;
-  return Object.keys(members.addresses).length > 1 || name < nameOf(own.id);
+  return started(Object.keys(members.addresses)).length > 1 || name < nameOf(own.id);
 }
 
 function describe(rivals: readonly PeerInfo[]): string {

@@ -1,3 +1,6 @@
+import { connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
+
 import { systemClock, type Clock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { inspectStorage, openStorage } from '@seaworthy/storage-fs';
@@ -149,6 +152,28 @@ describe('a restored cluster', () => {
     const refusals = starts.flatMap((each) => (each.status === 'rejected' ? [String(each.reason)] : []));
     expect(refusals.length).toBeGreaterThanOrEqual(2);
     for (const refusal of refusals) expect(refusal).toContain('different cluster');
+  });
+
+  it('goes on with one member if the backup was restored on all, and they meet only after their starts', async () => {
+    const { backup } = await stoppedMember();
+    const [cluster, real, disk] = [await threeAddresses(), await threeAddresses(), new SimulatedFileSystem()];
+    const failures = new Map<string, string>();
+    for (const [id, listen] of Object.entries(real)) {
+      await restoreReplica(optionsOn(disk, { id, cluster }), backup);
+      const { closed } = await start(optionsOn(disk, { id, cluster, listen }));
+      closed.catch((error: Error) => failures.set(id, error.message));
+    }
+    const portOf = (address = ''): number => Number(address.split(':')[1]);
+    for (const [id, address] of Object.entries(cluster)) {
+      const proxy = createServer((near) =>
+        pipeline(near, connect(portOf(real[id]), '127.0.0.1'), near, () => undefined),
+      );
+      proxy.listen(portOf(address), '127.0.0.1');
+      onTestFinished(() => void proxy.close());
+    }
+    await until('two members to stop', () => failures.size >= 2);
+    const refusal = expect.stringContaining('different cluster') as string;
+    expect(Object.fromEntries(failures)).toEqual({ b: refusal, c: refusal });
   });
 
   it('is not made of a backup with any byte changed, missing or added, and no file stays', async () => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { BackupWriter } from '@seaworthy/client/backup';
 import { floorAt } from '@seaworthy/replica/internal';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -115,6 +116,25 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   expect(await call(renewed, 'PUT', 'kv/c', { value: '4' })).toMatchObject({ revision: floor + 1 });
   const { identity } = await call(renewed, 'GET', 'members');
   expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
+});
+
+it('goes on with one server if a backup was restored on all, and they meet only after their starts', async () => {
+  const file = join(directory, 'backup');
+  const about = { cluster: 'seaworthy', createdAt: 0, revision: 0, keys: 0, release: '' };
+  const writer = await BackupWriter.create(file, about, null);
+  for await (const chunk of new KvStateMachine().snapshot()) await writer.add(chunk);
+  await writer.finish();
+  const list = await cluster.setMembers('n1', 'n2', 'n3');
+  const failures = new Map<string, string>();
+  // No server finds a rival that prevails at its own start.
+  for (const name of ['n3', 'n2', 'n1']) {
+    const flags = ['--node-id', name, '--data-dir', join(directory, name), '--cluster', list];
+    expect(await run(file, ...flags)).toMatchObject({ code: EXIT.ok });
+    await (await cluster.start(name, { onFailure: ({ message }) => failures.set(name, message) })).ready();
+  }
+  await until('two servers to stop', () => failures.size >= 2);
+  const refusal = expect.stringContaining('different cluster') as string;
+  expect(Object.fromEntries(failures)).toEqual({ n2: refusal, n3: refusal });
 });
 
 it('writes nothing of a backup that is not whole', async () => {
