@@ -75,9 +75,13 @@ export function exitCodeOf(error: unknown): number {
 
 /** Whether the error or one of its causes is damage of the log or a snapshot, which `--repair` replaces. */
 export function isRepairableDamage(error: unknown): boolean {
+  return hasCause(error, 'corrupt_log', 'corrupt_snapshot');
+}
+
+/** Whether the first error of the storage in the chain of causes has one of these codes. */
+export function hasCause(error: unknown, ...codes: readonly StorageErrorCode[]): boolean {
   for (let cause = error; cause instanceof Error; cause = cause.cause)
-    if (cause instanceof StorageError)
-      return cause.code === 'corrupt_log' || cause.code === 'corrupt_snapshot';
+    if (cause instanceof StorageError) return codes.includes(cause.code);
   return false;
 }
 

@@ -1,3 +1,5 @@
+import { rename, rm } from 'node:fs/promises';
+
 import { nameOf } from '@seaworthy/replica/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
@@ -67,6 +69,16 @@ describe('nodes that are started', () => {
     n2.start();
     await writers[0].confirm(n1);
     await writers[1].confirm(n2);
+  });
+
+  it('under a new name on their data, as in a new container, name the flag that helps', async () => {
+    const [old, renamed] = await processCluster.machines('3f2a9c', '9be04d');
+    await old.start().ready();
+    await old.stop();
+    await rm(renamed.directory, { recursive: true, force: true });
+    await rename(old.directory, renamed.directory);
+    expect(await renamed.start().refusal()).toContain('set --node-id');
+    expect(renamed.program.stdout).toContain('3f2a9c');
   });
 
   it('elsewhere than the list leads the others to say so', async () => {

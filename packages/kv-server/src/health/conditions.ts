@@ -12,6 +12,7 @@ import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { memoryLimit } from '../util/memory-limit.ts';
 
 /** A warning condition that an operator should fix before it becomes a failure. */
 export interface Condition {
@@ -268,7 +269,7 @@ function inWords({ used, limit }: Share): string {
 /** More than any machine has: there is no limit. */
 const NO_LIMIT = 2 ** 50;
 
-function memoryOfProcess(limit = process.constrainedMemory()): readonly Share[] {
+function memoryOfProcess(limit = memoryLimit()): readonly Share[] {
   const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
   const all = { used: process.memoryUsage.rss(), limit: limit > 0 && limit < NO_LIMIT ? limit : 0 };
   return [all, { used: heap, limit: heapLimit }];

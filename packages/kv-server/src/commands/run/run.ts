@@ -20,12 +20,12 @@ import { readConfiguration, type Configuration } from '../../config/configuratio
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
+import { availableMemory } from '../../util/memory-limit.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
 import { VERSION } from '../../version.ts';
-import { EXIT, exitCodeOf, isRepairableDamage } from '../exit-codes.ts';
+import { EXIT, exitCodeOf, hasCause, isRepairableDamage } from '../exit-codes.ts';
 import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery.ts';
 import { AuditFile } from './audit-file.ts';
-import { availableMemory } from './available-memory.ts';
 import { findNodes } from './find-nodes.ts';
 import {
   collectUnderPressure,
@@ -52,6 +52,9 @@ const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
   EXIT.directory,
 ]);
 const REMOVED = 'this node was removed from its cluster';
+const NOT_STARTED = 'the server could not start';
+const OF_ANOTHER_NODE =
+  'If these are its data, set --node-id to the node that they belong to; the default is the host name, which changes when a container is made anew. Otherwise choose another --data-dir';
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
 /** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */
@@ -120,7 +123,10 @@ class Daemon {
     try {
       await started;
     } catch (error) {
-      this.#explain('the server could not start', error);
+      this.#explain(
+        hasCause(error, 'wrong_node') ? `${NOT_STARTED}. ${OF_ANOTHER_NODE}` : NOT_STARTED,
+        error,
+      );
       return exitCodeOf(error);
     }
     const cancel = every(systemClock, RECOVERY_CHECK_MS, () => this.#dropNeedlessRecovery());

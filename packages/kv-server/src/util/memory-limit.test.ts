@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+
+import { cgroupLimit } from './memory-limit.ts';
+
+const V1 = '40 36 0:36 ROOT /sys/fs/cgroup/memory rw,relatime shared:9 - cgroup cgroup rw,memory';
+const V2 = '46 36 0:42 ROOT /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw,nsdelegate';
+const NONE_OF_V1 = '9223372036854771712\n';
+
+/** `files` are named from `/sys/fs/cgroup/` on. */
+function limitOf(
+  memberships: string,
+  mount: string,
+  root: string,
+  files: Record<string, string>,
+): number | undefined {
+  const all: Record<string, string> = {
+    '/proc/self/cgroup': memberships,
+    '/proc/self/mountinfo': `22 1 8:1 / / rw - ext4 /dev/sda1 rw\n${mount.replace('ROOT', root)}\n`,
+  };
+  return cgroupLimit((path) => all[path] ?? files[path.replace('/sys/fs/cgroup/', '')] ?? '');
+}
+
+it('finds the limit of a slice above the service, in version 2', () => {
+  const files = { 'db.slice/memory.max': '512\n', 'db.slice/kv.service/memory.max': 'max\n' };
+  expect(limitOf('0::/db.slice/kv.service\n', V2, '/', files)).toBe(512);
+  expect(
+    limitOf('0::/db.slice/kv.service\n', V2, '/', { ...files, 'db.slice/kv.service/memory.high': '300\n' }),
+  ).toBe(300);
+  expect(limitOf('0::/other.slice\n', V2, '/', files)).toBe(Infinity);
+});
+
+it('finds the limit of a task above what a container has mounted, in version 1', () => {
+  const files = {
+    'memory/memory.limit_in_bytes': NONE_OF_V1,
+    'memory/memory.stat': 'rss 1\nhierarchical_memory_limit 512\n',
+  };
+  expect(limitOf('4:memory:/ecs/task/app\n0::/\n', V1, '/ecs/task/app', files)).toBe(512);
+});
+
+it('follows a cgroup below that of the container, and reads escaped names', () => {
+  const files = { 'memory.max': '512\n', 'service/memory.max': '400\n' };
+  expect(limitOf('0::/my box/service\n', V2, '/my\\040box', files)).toBe(400);
+  expect(limitOf('0::/elsewhere/service\n', V2, '/box', files)).toBe(512);
+});
+
+it('takes no reservation for a limit', () => {
+  const files = { 'memory/memory.limit_in_bytes': '512\n', 'memory/memory.soft_limit_in_bytes': '128\n' };
+  expect(limitOf('4:memory:/\n', V1, '/', files)).toBe(512);
+  expect(limitOf('0::/\n', V2, '/', { 'memory.max': '512\n', 'memory.low': '128\n' })).toBe(512);
+});
+
+it('knows no limit where no cgroup is mounted', () => {
+  expect(cgroupLimit(() => '')).toBeUndefined();
+});
