@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { openStorage } from '../storage.ts';
 import { failureOf } from '../testing/opened.test.support.ts';
@@ -190,3 +191,21 @@ class WithoutFlock extends NodeFileSystem {
     return lockByProcessId(file);
   }
 }
+
+it.runIf(process.platform === 'linux')(
+  'is taken on a full disk, and names its owner once there is room',
+  async () => {
+    const handle = await open(top);
+    const append = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'appendFile');
+    onTestFinished(() => append.mockRestore());
+    await handle.close();
+    append.mockRejectedValue(Object.assign(new Error('no space left on device'), { code: 'ENOSPC' }));
+    await (await lockFile(path)).release();
+    const held = await lockFile(path);
+    await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED' });
+    append.mockRestore();
+    await until('the owner in the file', async () => (await readFile(path, 'utf8')) !== '');
+    expect(await owner()).toMatchObject({ pid: process.pid });
+    await held.release();
+  },
+);

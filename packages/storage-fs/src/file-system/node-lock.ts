@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { link, open, readFile, rename, stat, unlink, writeFile, type FileHandle } from 'node:fs/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import { errno } from '../errors.ts';
 import { LockHeldError, type FileLock } from './file-system.ts';
@@ -27,6 +28,8 @@ import { describeThisProcess, isAlive, parseOwner, whereIs, type Owner } from '.
  * socket beside the file, which has a name of its own and so is never stolen. Who is on another machine cannot be looked for,
  * and keeps the lock until a person removes the file.
  */
+
+const RETRY_MS = 1000;
 
 /** Takes the lock that `path` stands for; see {@link FileLock}. */
 export async function lockFile(path: string): Promise<FileLock> {
@@ -70,21 +73,43 @@ async function lockByFlock(path: string): Promise<FileLock> {
 }
 
 async function keepLock(path: string, handle: FileHandle): Promise<FileLock> {
+  const released = new AbortController();
+  const nameOwner = async (): Promise<void> => {
+    await handle.truncate(0);
+    await handle.appendFile(describeThisProcess(path, { weak: false, door: '', guard: '' }));
+  };
+  let retries = Promise.resolve();
   try {
     const owner = parseOwner(await readText(path));
     // Who has no `flock` program does not see ours.
     if (owner?.more?.weak === true) await assertGone(path, owner);
-    await handle.truncate(0);
-    await handle.appendFile(describeThisProcess(path, { weak: false, door: '', guard: '' }));
+    await nameOwner();
   } catch (error) {
-    await handle.close();
-    throw error;
+    if (errno(error) !== 'ENOSPC' && errno(error) !== 'EDQUOT') {
+      await handle.close();
+      throw error;
+    }
+    // The kernel's lock holds without the text, and a node on a full disk must start to serve reads and to free space.
+    retries = retry(nameOwner, released.signal);
   }
   const release = async (): Promise<void> => {
+    released.abort();
+    await retries;
     // The file stays: to remove it is to let two processes lock two files of one name. An empty one names no owner.
     await handle.truncate(0).finally(() => handle.close());
   };
   return { weak: false, release };
+}
+
+/** Resolves once `attempt` has succeeded, or `signal` is aborted. */
+async function retry(attempt: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted)
+    try {
+      await delay(RETRY_MS, undefined, { signal, ref: false });
+      return await attempt();
+    } catch {
+      // The disk is still full.
+    }
 }
 
 /** Fails with a {@link LockHeldError} unless the owner of a lock is gone for certain. */
