@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { openBackup } from '../../backup/index.ts';
 import { runProgram } from '../run-program.test.support.ts';
@@ -82,6 +82,28 @@ it('never deletes the last backup of a cluster that an empty one has replaced', 
     nameOf(2004),
   ]);
   expect(warnings).toEqual([false, false, true, false, false]);
+});
+
+it.each([
+  ['ahead', [2001, 2099, 2003, 2004, 2005]],
+  ['behind', [2001, 2002, 1970, 2004, 2005]],
+])('keeps the latest backups, and warns of none, although the clock was once %s', async (_, years) => {
+  const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
+  const endpoints = await serve((__, response) => response.end(JSON.stringify(answer)));
+  const folder = dirname(await newFile());
+  const now = vi.spyOn(Date.prototype, 'toISOString');
+  onTestFinished(() => now.mockRestore());
+  for (const [at, year] of years.entries()) {
+    answer.revision++;
+    now.mockReturnValue(`${year}-01-01T00:00:00.000Z`);
+    expect(await runProgram({ args: ['backup', folder, '--keep', '2'], endpoints })).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    const kept = (await readdir(folder)).filter((name) => name !== '.order').map((name) => parseInt(name));
+    expect(kept.sort()).toEqual(years.slice(Math.max(0, at - 1), at + 1).sort());
+  }
+  expect(await readdir(folder)).toHaveLength(2);
 });
 
 /** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */

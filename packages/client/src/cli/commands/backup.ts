@@ -1,11 +1,9 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { mkdir, readdir, unlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFileSync, statSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 
 import type { Command } from 'commander';
 import type { BackupOptions } from '../../admin/backup/take-backup.ts';
-import { readBackupHeader } from '../../backup/backup-file.ts';
 import { BackupError, verifyBackup, type BackupHeader } from '../../backup/index.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import { untilInterrupted } from '../interruption.ts';
@@ -16,8 +14,17 @@ import { unknownWord } from '../parser.ts';
 import { suggestionFor } from '../suggestion.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
+import {
+  markLastOfLostClusters,
+  nextInSeries,
+  placeLast,
+  removeOld,
+  removeUnfinished,
+} from './backup-series.ts';
 
 const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
+const IS_KEPT =
+  'has a higher revision than the next backup, so the cluster may have lost its data. It is kept until you delete it';
 const WEAK_KEY =
   'release 0.1.0 or a program read this binary key as text, so other keys may open this backup too; take a new one';
 const MIB = 1_048_576;
@@ -133,65 +140,14 @@ async function addToSeries(
   { keep, ...options }: BackupOptions & { readonly keep: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
+  const file = nextInSeries(directory);
   await removeUnfinished(directory);
   const header = await take(context, file, options, signal);
+  await placeLast(directory, file);
   context.printer().result(`${file}: ${format(header)}`, describe(file, header));
   if (keep === Infinity) return;
   for (const last of await markLastOfLostClusters(directory)) context.stderr.write(`${last} ${IS_KEPT}\n`);
   await removeOld(directory, keep);
-}
-
-const SUFFIX = '.seaworthy-backup';
-/** A backup is neither deleted nor counted while a file with its name and this ending exists. */
-const MARK = '.keep';
-const IS_KEPT =
-  'has a higher revision than the next backup, so the cluster may have lost its data. It is kept until you delete it';
-
-/**
- * Only files with a generated name belong to the series; others are neither deleted nor counted.
- */
-function isInSeries(name: string): boolean {
-  return name.replace(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/, '/') === `/${SUFFIX}`;
-}
-
-/** The paths of the backups of a series, the oldest first. */
-async function seriesIn(directory: string): Promise<readonly string[]> {
-  const names = (await readdir(directory)).filter((name) => isInSeries(name));
-  return names.sort().map((name) => join(directory, name));
-}
-
-function isMarked(file: string): boolean {
-  return existsSync(`${file}${MARK}`);
-}
-
-/**
- * Marks and returns each backup after which the revision has gone back. Nodes that have all lost their disks form an
- * empty cluster by themselves, whose backups would push out the only copies of the data.
- */
-async function markLastOfLostClusters(directory: string): Promise<readonly string[]> {
-  const marked: string[] = [];
-  let previous = { file: '', revision: 0 };
-  for (const file of await seriesIn(directory)) {
-    const header = await readBackupHeader(file).catch(() => null);
-    if (header === null) continue;
-    if (header.revision < previous.revision && !isMarked(previous.file)) marked.push(previous.file);
-    previous = { file, revision: header.revision };
-  }
-  for (const file of marked) await writeFile(`${file}${MARK}`, '', { flush: true });
-  return marked;
-}
-
-async function removeOld(directory: string, keep: number): Promise<void> {
-  const files = (await seriesIn(directory)).filter((file) => !isMarked(file));
-  for (const file of files.slice(0, Math.max(0, files.length - keep))) await unlink(file);
-}
-
-/** A failed backup of a series is never resumed, because each has a new name. */
-async function removeUnfinished(directory: string): Promise<void> {
-  for (const name of await readdir(directory))
-    if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))
-      await unlink(join(directory, name));
 }
 
 async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
