@@ -9,6 +9,7 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
+import { detached } from '../machine/bytes.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -265,7 +266,9 @@ export class KvService extends DeprecatedMethods {
    * Opens a watch: `onChanges` receives each answer in order, and whether more follow. Returns null if the
    * watch is refused at once. Throws a `TypeError` if the context names no caller.
    */
-  openWatch(encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null {
+  openWatch(given: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null {
+    // The watch keeps its request, to check the caller's rights before each answer.
+    const encoded = detached(given);
     const caller = requireCaller(context);
     const end = (reply: Reply): void => onChanges(reply, false);
     const isAudited = this.#audit !== null && caller !== 'trusted';

@@ -1,3 +1,6 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { describe, expect, it, vi } from 'vitest';
@@ -45,6 +48,37 @@ it('names the compacted revision to a watch from before it, and takes a watch fr
   const again = await watch(4);
   expect(again.send.mock.calls).toMatchObject([[{ created: true }]]);
   expect(again.sendShared).toHaveBeenCalledOnce();
+});
+
+it("keeps no slab of Node's buffer pool alive for a watch", async () => {
+  const { store, respond, done } = virtualEtcd();
+  const slabs: WeakRef<object>[] = [];
+  const beginSlab = (): void => {
+    const { buffer } = Buffer.allocUnsafe(8);
+    let next = buffer;
+    while (next === buffer) next = Buffer.allocUnsafe(1024).buffer;
+    slabs.push(new WeakRef(next));
+  };
+  const ignore = (): void => undefined;
+  const sendShared: Outgoing<WatchResponse>['sendShared'] = (shared, own) => {
+    beginSlab();
+    own.framed(shared.bytes.length + own.bytes.length);
+  };
+  const stream = new WatchStream(store, { send: ignore, sendShared, end: ignore, fail: ignore }, ANONYMOUS);
+  for (let at = 0; at < 40; at++) {
+    beginSlab();
+    stream.onMessage(watchRequest.complete({ create_request: { key: KEY } }));
+    await respond();
+  }
+  await done(store.transact(PUT, ANONYMOUS));
+  expect(slabs).toHaveLength(80);
+  // A WeakRef keeps its target until the current task has ended.
+  await new Promise(setImmediate);
+  setFlagsFromString('--expose-gc');
+  (runInNewContext('gc') as () => void)();
+  setFlagsFromString('--no-expose-gc');
+  expect(slabs.filter((slab) => slab.deref() !== undefined).length).toBeLessThan(10);
+  expect(store.service.watching).toBe(40);
 });
 
 it('fails a stream on a follower that applies nothing, though its client did not ask for a leader', async () => {

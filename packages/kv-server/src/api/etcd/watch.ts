@@ -125,8 +125,9 @@ export class WatchStream implements Incoming<WatchRequest> {
     const longest = Math.max(request.key.length, request.range_end.length);
     const { keyBytes } = this.#store.service.limits;
     if (longest > keyBytes) return this.#refuse(keyTooLong(longest, keyBytes));
-    const key = request.key.length === 0 ? Buffer.alloc(1) : Buffer.from(request.key);
-    const range = rangeOf(key, Buffer.from(request.range_end));
+    const key = request.key.length === 0 ? Buffer.alloc(1) : new Uint8Array(request.key);
+    // `Buffer.from` would copy into a slab of the pool, all of which the watch would keep alive.
+    const range = rangeOf(key, new Uint8Array(request.range_end));
     if (request.start_revision < 0)
       return this.#refuse('etcdserver: mvcc: required revision has been compacted');
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');

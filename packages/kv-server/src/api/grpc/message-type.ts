@@ -1,3 +1,4 @@
+import { detached } from '../../machine/bytes.ts';
 import type { List } from './lazy-list.ts';
 import { malformed, ProtoReader } from './proto-reader.ts';
 import { ProtoWriter, varintLength, type Int } from './proto-writer.ts';
@@ -251,7 +252,7 @@ export class SharedFields<All extends Fields = Fields> {
   }
 
   get bytes(): Buffer {
-    return (this.#bytes ??= this.#type.encode(this.draft));
+    return (this.#bytes ??= detached(this.#type.encode(this.draft)));
   }
 
   /**
@@ -260,7 +261,7 @@ export class SharedFields<All extends Fields = Fields> {
    */
   framed(moreBytes: number): Buffer {
     if (this.#framed === null || this.#moreBytes !== moreBytes)
-      this.#framed = this.#type.encodeFramed(this.draft, moreBytes);
+      this.#framed = detached(this.#type.encodeFramed(this.draft, moreBytes));
     this.#moreBytes = moreBytes;
     return this.#framed;
   }
