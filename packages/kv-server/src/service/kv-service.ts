@@ -286,16 +286,12 @@ export class KvService extends DeprecatedMethods {
     return null;
   }
 
-  #watch(
-    request: WatchRequest,
-    encoded: Uint8Array,
-    onChanges: OnChanges,
-    { caller, whenWritable, maxRevisionBytes }: RequestContext,
-  ): OpenWatch {
+  #watch(watch: WatchRequest, encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch {
+    const { caller, whenWritable, maxRevisionBytes } = context;
     this.#stalls.start();
     return guardWatch(
       (done) => this.#guard.judge(caller, encoded, done),
-      (guarded) => this.#watches.watch({ ...request, maxRevisionBytes }, guarded, whenWritable),
+      (guarded) => this.#watches.watch({ ...watch, maxRevisionBytes }, guarded, whenWritable),
       (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
     );
   }
