@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 
 import { systemClock } from '@seaworthy/core';
 
+import { MemoryGuard } from '../../../packages/kv-server/dist/admission/memory-guard.js';
 import * as messages from '../../../packages/kv-server/dist/api/etcd/messages.js';
 import { GrpcApi } from '../../../packages/kv-server/dist/api/grpc/grpc-api.js';
 import { unaryWithResponder } from '../../../packages/kv-server/dist/api/grpc/method.js';
@@ -40,6 +41,7 @@ const api = new GrpcApi({
     limitScale: 1,
     rates: null,
     memory: { hold: () => true, release: () => undefined, receive: () => ({ free: () => undefined }) },
+    memoryGuard: new MemoryGuard({ clock: systemClock, stateMachine: { heldBytes: 0, appliedBytes: 0 } }),
     togetherUnordered: (read) => read(),
   },
   onViolation: fail,
