@@ -18,10 +18,10 @@ import { changeKey } from './change-key.ts';
 import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
 import { isCheckpoint } from './entries/checkpoint.ts';
+import { HOUSEKEEPING } from './entries/housekeeping.ts';
 import { checkLevel, levelIn, SUCCESSION_LEVEL } from './entries/level.ts';
 import {
   decodeSettings,
-  INITIAL_HISTORY,
   INITIAL_SETTINGS,
   isSettingsCommand,
   sameSettings,
@@ -30,7 +30,7 @@ import {
 import { successionIn, type Succession } from './entries/succession.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
-import { limitHistory } from './keys/history-limit.ts';
+import { historyMsOf, limitHistory } from './keys/history-limit.ts';
 import { HistoryCheckpoints } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
@@ -88,6 +88,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   onApplied: () => void = () => undefined;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
+  /** @internal The entries that leave a member idle. */
+  readonly housekeeping: typeof HOUSEKEEPING = HOUSEKEEPING;
 
   /** `secret` keeps clients from choosing keys that make the store slow; each process should draw its own by chance. */
   constructor(secret: HashSecret = [0, 0], layout: StateLayout = {}) {
@@ -360,8 +362,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (this.#level === 1 || time === 0) return;
     if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level);
     if (now < this.#marks.dueAt) return;
-    const maxAgeMs = this.#settings.historyMs ?? INITIAL_HISTORY.historyMs;
-    const old = this.#marks.advance(now, this.revision, maxAgeMs);
+    const old = this.#marks.advance(now, this.revision, historyMsOf(this.#settings));
     if (old > 0) compactAt(this.#level, this.#store, old);
   }
 

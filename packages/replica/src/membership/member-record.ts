@@ -36,6 +36,11 @@ export interface MemberIdentity {
 export interface ApplyBound {
   readonly commit: LogPosition;
   readonly last: LogPosition;
+  /**
+   * The promise also holds while only housekeeping entries follow `last`, up to this number. Releases that would not keep
+   * this part drop the field when they start. A release that counts other entries as housekeeping needs another field.
+   */
+  readonly housekeeping?: number | undefined;
 }
 
 /** The metadata that a data directory stores beside log and snapshots. */
@@ -80,7 +85,9 @@ const schema: z.ZodType<MemberRecord> = z.object({
     })
     .nullable(),
   marks: marksSchema.optional(),
-  applyBound: z.object({ commit: positionSchema, last: positionSchema }).optional(),
+  applyBound: z
+    .object({ commit: positionSchema, last: positionSchema, housekeeping: count.optional() })
+    .optional(),
 });
 
 export function newRecord(life: string): MemberRecord {

@@ -1,4 +1,4 @@
-import type { Configuration, LogPosition, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
+import type { Configuration, LogPosition, LogStore, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
 import { pause } from '../util/pause.ts';
 import { acknowledgedBy, committedOn, formatLogState, type LogState } from './acknowledged.ts';
@@ -173,9 +173,9 @@ export class Membership implements PeerHooks {
    * The identity stored in the data directory; null if there is none yet. Rejects with a {@link
    * MembershipError}.
    */
-  async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
+  async loadIdentity(stored: StoredState, log?: Pick<LogStore, 'read'>): Promise<MemberIdentity | null> {
     this.#logState = stored.logState;
-    this.restartGuard.load(stored.logState);
+    await this.restartGuard.load(stored.logState, log);
     const memberIdentity = await loadIdentity(
       {
         ...this.#options,

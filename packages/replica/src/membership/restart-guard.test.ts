@@ -5,25 +5,43 @@ import type { ApplyBound } from './member-record.ts';
 import { RestartGuard } from './restart-guard.ts';
 
 const at = (index: number) => ({ term: term(1), index: logIndex(index) });
-const entries = (...indexes: number[]): Entry[] => indexes.map((index) => at(index) as Entry);
+const [WRITE, TIME] = [Uint8Array.of(1), Uint8Array.of(2)];
+const entry = (index: number, data: Uint8Array = WRITE): Entry => ({ ...at(index), kind: 'command', data });
+const entries = (...indexes: number[]): Entry[] => indexes.map((index) => entry(index));
 
-/** A node that has restarted with the bound `commit`, and a log that ends at 5 unless `lastIndex` differs. */
-function setUp(commit: number, { lastIndex = 5, isDurable = true, isDamaged = false } = {}) {
+interface Restart {
+  /** The commands that follow entry 5; null for one that cannot be read. */
+  readonly added?: readonly (Uint8Array | null)[];
+  readonly stored?: Pick<ApplyBound, 'housekeeping'>;
+  readonly isDurable?: boolean;
+  readonly isDamaged?: boolean;
+}
+
+/** A node that has restarted with the bound `commit`, which it stored when its log ended at 5. */
+async function setUp(commit: number, restart: Restart = {}) {
+  const { added = [], stored = { housekeeping: 4 }, isDurable = true, isDamaged = false } = restart;
+  const lastIndex = 5 + added.length;
   const view = { commit, durable: lastIndex, last: lastIndex, leader: 'n2' };
   const saves: { bound: ApplyBound | undefined; end: () => void }[] = [];
   const record = {
-    applyBound: { commit: at(commit), last: at(5) } as ApplyBound | undefined,
+    applyBound: { commit: at(commit), last: at(5), ...stored } as ApplyBound | undefined,
     saveApplyBound: (bound: ApplyBound | undefined) =>
       new Promise<void>((end) => saves.push({ bound: (record.applyBound = bound), end })),
   };
-  const guard = new RestartGuard({ record, isDurable, hasRead: () => false });
-  guard.load(isDamaged ? undefined : { term: 1, lastTerm: 1, lastIndex });
-  guard.start({ inspect: () => ({ view, applied: commit, termAt: () => 1 }) as unknown as NodeInspection });
+  const housekeeping = { includes: (command: Uint8Array) => command === TIME, noOp: TIME };
+  const guard = new RestartGuard({ record, isDurable, housekeeping, hasRead: () => false });
+  const read = () =>
+    Promise.resolve(added.flatMap((data, offset) => (data ? [entry(6 + offset, data)] : [])));
+  await guard.load(isDamaged ? undefined : { term: 1, lastTerm: 1, lastIndex }, { read });
+  guard.start({
+    inspect: () => ({ view, applied: commit, termAt: () => 1 }) as unknown as NodeInspection,
+    propose: () => expect.fail('the guard proposes only after a failed save'),
+  });
   return { guard, view, saves };
 }
 
 it('holds back the entry after a bound until it is durable, and writes nothing for that', async () => {
-  const { guard, view, saves } = setUp(5);
+  const { guard, view, saves } = await setUp(5);
   expect(guard.isCurrent).toBe(true);
   Object.assign(view, { commit: 7, last: 7 });
   const held = guard.gate(entries(6, 7));
@@ -35,7 +53,7 @@ it('holds back the entry after a bound until it is durable, and writes nothing f
 });
 
 it('removes a bound from the disk before it applies the entries that were uncommitted then', async () => {
-  const { guard, view, saves } = setUp(3);
+  const { guard, view, saves } = await setUp(3);
   view.commit = 5;
   expect(guard.gate(entries(3, 4, 5))).toBe(1);
   const held = guard.gate(entries(4, 5));
@@ -45,20 +63,44 @@ it('removes a bound from the disk before it applies the entries that were uncomm
   expect(guard.gate(entries(4, 5))).toBe(2);
 });
 
-it('keeps a new bound from the moment at which its write begins', () => {
-  const { guard, view } = setUp(5);
+it('keeps a new bound from the moment at which its write begins', async () => {
+  const { guard, view } = await setUp(5);
   Object.assign(view, { commit: 6, durable: 6, last: 6 });
   guard.update(true);
   Object.assign(view, { commit: 7, last: 7 });
   expect(guard.gate(entries(6, 7))).toBe(1);
 });
 
-it.each([{ lastIndex: 6 }, { isDurable: false }, { isDamaged: true }])(
-  'neither trusts nor renews a bound with %o',
-  (options) => {
-    const { guard, view, saves } = setUp(5, options);
-    view.commit = view.last;
-    guard.update(true);
-    expect([guard.isCurrent, saves]).toMatchObject([false, [{ bound: undefined }]]);
-  },
-);
+it('applies a housekeeping entry only when the next bound is stored', async () => {
+  const { guard, view, saves } = await setUp(5);
+  Object.assign(view, { durable: 6, last: 6 });
+  guard.update(true);
+  expect(saves).toEqual([]);
+  view.commit = 6;
+  const held = guard.gate([entry(6, TIME)]);
+  expect([held, saves]).toMatchObject([expect.any(Promise), [{ bound: { commit: at(6), last: at(6) } }]]);
+  saves[0]?.end();
+  await held;
+  expect(guard.gate([entry(6, TIME)])).toBe(1);
+});
+
+it('trusts a bound that only housekeeping entries follow', async () => {
+  const { guard } = await setUp(5, { added: [TIME, TIME] });
+  expect([guard.restored, guard.isCurrent]).toEqual([at(5), true]);
+});
+
+it.each<Restart>([
+  { added: [WRITE] },
+  { added: [TIME, WRITE] },
+  { added: [TIME, null] },
+  { added: [TIME, TIME, TIME, TIME, TIME] },
+  // An earlier release applies housekeeping entries without storing a bound.
+  { added: [TIME], stored: {} },
+  { isDurable: false },
+  { isDamaged: true },
+])('neither trusts nor renews a bound with %j', async (options) => {
+  const { guard, view, saves } = await setUp(5, options);
+  view.commit = view.last;
+  guard.update(true);
+  expect([guard.isCurrent, saves]).toMatchObject([false, [{ bound: undefined }]]);
+});

@@ -1,12 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import type { Entry, LogIndex, LogPosition, NodeInspection, RaftNode, Term } from '@seaworthy/core';
+import type { Entry, LogIndex, LogPosition, LogStore, NodeInspection, RaftNode, Term } from '@seaworthy/core';
 
 import type { LogState } from './acknowledged.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import type { ApplyBound } from './member-record.ts';
+import type { MembershipOptions } from './types.ts';
 
-export interface RestartGuardOptions {
+/** The housekeeping entries that may follow a bound: more than are written while its successor is stored. */
+const HOUSEKEEPING_ENTRIES = 4;
+/** Housekeeping entries are far smaller. */
+const READ_BYTES = 65_536;
+
+type GuardedNode = Pick<RaftNode<unknown>, 'inspect' | 'propose'>;
+
+export interface RestartGuardOptions extends Pick<MembershipOptions, 'housekeeping'> {
   readonly record: Pick<MemberRecordStore, 'applyBound' | 'saveApplyBound'>;
   /** False if the disk may lose what it has acknowledged. */
   readonly isDurable: boolean;
@@ -21,10 +29,13 @@ export interface RestartGuardOptions {
  *
  * So a member that is idle, has no leader or stops stores an {@link ApplyBound}, and {@link gate} keeps that true. The next
  * write needs no further sync for this: its own entry makes the bound void, once it is durable here.
+ *
+ * A cluster without clients still writes housekeeping entries. Those leave the bound valid, and are applied only when the next
+ * bound is stored, so the disk of an idle member has a valid bound at every moment.
  */
 export class RestartGuard {
   readonly #options: RestartGuardOptions;
-  #node: Pick<RaftNode<unknown>, 'inspect'> | null = null;
+  #node: GuardedNode | null = null;
   /** The bounds that the disk may hold, until they are replaced there or void for ever. */
   #inForce: ApplyBound[];
   #restored: LogPosition | undefined;
@@ -52,14 +63,22 @@ export class RestartGuard {
   }
 
   /** Takes the state of the log at the start, which is undefined if the log was damaged. */
-  load(log: LogState | undefined): void {
+  async load(state: LogState | undefined, log?: Pick<LogStore, 'read'>): Promise<void> {
     const { record, isDurable } = this.#options;
     const bound = record.applyBound;
-    if (bound === undefined || log === undefined || !isDurable) return;
-    if (log.lastIndex === bound.last.index && log.lastTerm === bound.last.term) this.#restored = bound.commit;
+    if (bound === undefined || state === undefined || !isDurable) return;
+    const { last } = bound;
+    const added = state.lastIndex - last.index;
+    if (added === 0 && state.lastTerm === last.term) this.#restored = bound.commit;
+    if (added <= 0 || state.lastIndex > endOf(bound)) return;
+    // A snapshot may have replaced these entries. If they are damaged, the node finds that out itself.
+    const entries = await log
+      ?.read((last.index + 1) as LogIndex, state.lastIndex as LogIndex, READ_BYTES)
+      .catch(() => null);
+    if (entries?.length === added && entries.every(this.#isHousekeeping)) this.#restored = bound.commit;
   }
 
-  start(node: Pick<RaftNode<unknown>, 'inspect'>): void {
+  start(node: GuardedNode): void {
     this.#node = node;
     this.recheck();
   }
@@ -67,15 +86,22 @@ export class RestartGuard {
   /** The node's `applyGate`. */
   gate(entries: readonly Entry[]): number | Promise<void> {
     if (this.#inForce.length === 0) return entries.length;
-    const { durable = 0, commit = 0 } = this.#node?.inspect().view ?? {};
+    const node = this.#node?.inspect();
+    const { durable = 0, commit = 0 } = node?.view ?? {};
+    const lastWrite = entries.findLast((entry) => entry.index <= durable && !this.#isHousekeeping(entry));
     // An uncommitted end of the log may be replaced and come back, so only a committed one is passed for ever.
-    this.#inForce = this.#inForce.filter(({ last }) => durable <= last.index || commit < last.index);
+    const isVoid = (bound: ApplyBound): boolean =>
+      (durable > endOf(bound) && commit >= endOf(bound)) || (lastWrite?.index ?? 0) > bound.last.index;
+    this.#inForce = this.#inForce.filter((bound) => !isVoid(bound));
+    const first = entries[0] as Entry;
     const limit = Math.min(...this.#inForce.map((bound) => bound.commit.index));
-    const count = Math.min(entries.length, limit + 1 - (entries[0] as Entry).index);
+    const count = Math.min(entries.length, limit + 1 - first.index);
     if (count > 0) return count;
-    // Entries that were in the log already have been committed, and perhaps no further one will come.
-    if (!this.#hasSaveFailed && this.#inForce.some((bound) => bound.commit.index < bound.last.index))
-      this.update(false);
+    // The entry is durable and has not made the bound void, and perhaps no further one will come.
+    if (node !== undefined && first.index <= durable && this.#saving === null && !this.#hasSaveFailed) {
+      const last = Math.min(commit, durable) as LogIndex;
+      this.#save(this.#isHousekeeping(first) ? this.#boundOf(node, last) : undefined);
+    }
     return new Promise((resolve) => (this.#resume = resolve));
   }
 
@@ -85,13 +111,16 @@ export class RestartGuard {
     this.#resume = null;
   };
 
-  /** Stores a bound if one `isWanted` and would delay no write that is under way, and otherwise removes the stored one. */
+  /** Stores a bound if one `isWanted` and would delay no write that is under way. Removes one that is void or unwanted. */
   update(isWanted: boolean): void {
     if (this.#node === null || this.#saving !== null) return;
     const node = this.#node.inspect();
     const { durable, commit, last, leader } = node.view;
     const isIdle = durable === last && (commit === last || leader === null);
-    this.#save(isWanted && isIdle ? this.#boundOf(node) : undefined);
+    // The entry that is under way may be housekeeping.
+    const mayBeValid = this.#inForce.length > 0 && this.isCurrent && !this.#hasSaveFailed;
+    if (isWanted && isIdle) this.#save(this.#boundOf(node));
+    else if (!isWanted || !mayBeValid) this.#save(undefined);
   }
 
   /** Stores the last bound, once the node has stopped. Never rejects. */
@@ -101,13 +130,29 @@ export class RestartGuard {
     await this.#saving;
   }
 
+  readonly #isHousekeeping = ({ kind, data }: Entry): boolean =>
+    kind === 'command' && this.#options.housekeeping?.includes(data) === true;
+
   /** Undefined while an earlier process may have applied more than this one knows to be committed. */
-  #boundOf(node: NodeInspection): ApplyBound | undefined {
-    const { commit, last } = node.view;
+  #boundOf(node: NodeInspection, last: LogIndex = node.view.last): ApplyBound | undefined {
+    const commit = Math.min(node.view.commit, last) as LogIndex;
     const known = this.isCurrent ? commit : this.#restored?.index;
     if (known === undefined || !this.#options.isDurable) return undefined;
     const at = (index: LogIndex): LogPosition => ({ term: node.termAt(index) as Term, index });
-    return { commit: at(known > commit ? known : commit), last: at(last) };
+    const bound = { commit: at(known > commit ? known : commit), last: at(last) };
+    // A bound that outlasts housekeeping needs a disk that takes the next one.
+    if (this.#options.housekeeping === undefined || this.#hasSaveFailed) return bound;
+    return { ...bound, housekeeping: HOUSEKEEPING_ENTRIES };
+  }
+
+  /** Makes the bounds void by entries in the log, which has its space in advance, so that a full disk does not stop applying. */
+  #voidThroughLog(): void {
+    const { housekeeping } = this.#options;
+    if (this.#node === null || housekeeping === undefined) return;
+    const end = Math.max(...this.#inForce.map(endOf));
+    // After a refusal, the next failed save tries again.
+    for (let { last } = this.#node.inspect().view; last <= end; last++)
+      this.#node.propose(housekeeping.noOp, () => undefined);
   }
 
   #save(bound: ApplyBound | undefined): void {
@@ -120,6 +165,7 @@ export class RestartGuard {
       // A full disk may have room at the next update; a failed one ends the node at the next write of its log.
       this.#hasSaveFailed = !isSaved;
       this.#saving = null;
+      if (!isSaved && this.#resume !== null) this.#voidThroughLog();
       this.recheck();
     };
     this.#saving = record.saveApplyBound(bound).then(
@@ -127,4 +173,9 @@ export class RestartGuard {
       () => end(false),
     );
   }
+}
+
+/** The index of the last entry of the longest log for which the bound can hold. */
+function endOf({ last, housekeeping = 0 }: ApplyBound): number {
+  return last.index + housekeeping;
 }

@@ -6,6 +6,13 @@ import type { BootstrapMode, BootstrapOptions } from './bootstrap.ts';
 import type { MembershipError } from './errors.ts';
 import type { PeerTimeouts } from './peer-timeouts.ts';
 
+/** The commands that a program writes although no client does anything. */
+export interface Housekeeping {
+  readonly includes: (command: Uint8Array) => boolean;
+  /** A command that changes nothing, and that any member may propose. */
+  readonly noOp: Uint8Array;
+}
+
 /** What differs between the programs that have members: the server and `startReplica`. */
 export interface ProgramTraits {
   readonly clientUrl: () => string;
@@ -31,6 +38,8 @@ export interface ProgramTraits {
 }
 
 export interface MembershipOptions extends ProgramTraits {
+  /** Default: there is none. */
+  readonly housekeeping?: Housekeeping | undefined;
   readonly name: string;
   readonly clusterId: string;
   /** Where peers reach this node. */

@@ -24,7 +24,7 @@ import { isPeerNetwork, type PeerHooks, type PeerNetwork } from '../membership/p
 import { RivalMonitor } from '../membership/rival-monitor.ts';
 import { historyConflict } from '../membership/rollback-guard.ts';
 import { readStoredState, type StoredState } from '../membership/stored-state.ts';
-import type { ProgramTraits } from '../membership/types.ts';
+import type { Housekeeping, ProgramTraits } from '../membership/types.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { formatAddress, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
@@ -59,7 +59,7 @@ export interface MemberStart {
 
 /** What the program around a member gives to it, and hears from it. */
 export interface MemberProgram<Result> {
-  readonly stateMachine: StateMachine<Result>;
+  readonly stateMachine: StateMachine<Result> & { readonly housekeeping?: Housekeeping };
   readonly applyGate?: NodeOptions<Result>['applyGate'];
   readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
@@ -270,7 +270,7 @@ export class Member<Result> {
       });
       await this.#takePart(ports, id, Object.keys(founders).map(nodeId));
     };
-    const identity = await membership.loadIdentity(stored);
+    const identity = await membership.loadIdentity(stored, log);
     this.#followOrchestrator(membership, network);
     if (identity?.removed === true) return;
     if (identity !== null) return await startAs(identity);
@@ -396,7 +396,11 @@ export class Member<Result> {
   #createMembership(record: MemberRecordStore): Membership {
     const options = membershipOptions(this.#options, this.#members, () => this.peerAddress);
     const onRefused = (error: Error): void => this.#giveUp(error);
-    return new Membership({ ...options, ...this.#program.traits, onRefused }, record);
+    const { traits, stateMachine } = this.#program;
+    return new Membership(
+      { ...options, ...traits, housekeeping: stateMachine.housekeeping, onRefused },
+      record,
+    );
   }
 
   async #createTransport(membership: Membership | null, storage: OpenStorage): Promise<Transport> {

@@ -1,6 +1,6 @@
-import { encodeCommand, type Reply } from '@seaworthy/client/wire';
+import { encodeCommand, encodeTransaction, type Reply } from '@seaworthy/client/wire';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import { ScriptedRun } from './scripted-run.test.support.ts';
 import type { StoreNode } from './store-program.ts';
@@ -9,11 +9,14 @@ const KEY = Buffer.from('k');
 /** Longer than an idle node takes to store how far it has applied. */
 const IDLE_MS = 2_500;
 
-async function put(run: ScriptedRun, value: string): Promise<void> {
+async function write(run: ScriptedRun, command: Uint8Array): Promise<void> {
   let isDone = false;
-  const command = encodeCommand({ op: 'put', key: KEY, value: Buffer.from(value) });
   run.world.senderTo(run.world.leader as StoreNode)(command, (reply) => (isDone = reply?.ok === true));
-  await run.until('the put is acknowledged', () => isDone);
+  await run.until('the write is acknowledged', () => isDone);
+}
+
+async function put(run: ScriptedRun, value: string): Promise<void> {
+  await write(run, encodeCommand({ op: 'put', key: KEY, value: Buffer.from(value) }));
 }
 
 /** The value that a serializable read returns, or the code of its refusal. */
@@ -64,4 +67,41 @@ it('a node that crashed right after a write refuses reads until a majority is ba
   expect(readOn(leader)).toBe('not_leader');
   follower.start();
   await run.until('the node serves again', () => readOn(leader) === 'new');
+});
+
+/** An idle cluster whose leader writes the time into the log every two seconds. */
+async function clusterWithLease(): ReturnType<typeof idleCluster> {
+  const cluster = await idleCluster();
+  const { run } = cluster;
+  const body = encodeTransaction({ if: [], then: [{ do: 'grant', lease: 0, ttlMs: 3_600_000 }], else: [] });
+  await write(run, encodeCommand({ op: 'txn', body }));
+  await run.pass(IDLE_MS);
+  return cluster;
+}
+
+function indexOn({ process }: StoreNode, step: 'last' | 'durable' | 'commit' | 'applied'): number {
+  const node = process?.node?.inspect();
+  return (step === 'applied' ? node?.applied : node?.view[step]) ?? 0;
+}
+
+describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a lease', (role) => {
+  it.each(['last', 'durable', 'commit', 'applied'] as const)(
+    'serves its data alone after a crash at the moment at which the time becomes its %s entry',
+    async (step) => {
+      const { run, [role]: node } = await clusterWithLease();
+      const before = indexOn(node, 'last');
+      await run.until('the time is written', () => indexOn(node, step) > before);
+      await restartAlone(run, node);
+      expect(readOn(node)).toBe('old');
+    },
+  );
+
+  it('goes on applying when its disk has no room for the next bound', async () => {
+    const { run, [role]: node } = await clusterWithLease();
+    const before = indexOn(node, 'last');
+    node.limitDisk(0);
+    await run.until('the node applies further entries', () => indexOn(node, 'applied') > before + 8);
+    await restartAlone(run, node);
+    expect(readOn(node)).toBe('not_leader');
+  });
 });

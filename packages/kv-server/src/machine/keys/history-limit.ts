@@ -16,3 +16,8 @@ export function limitHistory(store: KeyValueStore, settings: Settings): void {
   const free = Math.max(0, historyPoolBytes - store.bytesWithOverhead);
   store.limitHistory(historyBytes, Math.min(MAX_BORROWED_BYTES, free * BORROWED_SHARE));
 }
+
+/** The age at which history is compacted. */
+export function historyMsOf({ historyMs = INITIAL_HISTORY.historyMs }: Settings): number {
+  return historyMs;
+}

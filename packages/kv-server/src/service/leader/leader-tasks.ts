@@ -1,5 +1,4 @@
-import { encodeCommand } from '@seaworthy/client/wire';
-
+import { encodeTime } from '../../machine/entries/housekeeping.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import type { KvNode } from '../kv-node.ts';
 import type { KvServiceOptions } from '../service-options.ts';
@@ -23,8 +22,7 @@ export class LeaderTasks {
       clock: options.clock,
       stateMachine: options.stateMachine,
       now: () => this.stamp(),
-      // Closing no session changes nothing, and can be read by all releases.
-      writeTime: (done) => write(encodeCommand({ op: 'close-session' }), done),
+      writeTime: (done) => write(encodeTime(), done),
     });
   }
 
