@@ -11,9 +11,12 @@ const MARK = '.keep';
 /** Lists the backups, the oldest first, for as long as a wrong clock has given their names another order. */
 const ORDER = '.order';
 
-/** The path for a backup that begins now. */
+/** The path for a backup that begins now. A clock that was set back repeats its times, so a name that is taken moves on by a second. */
 export function nextInSeries(directory: string): string {
-  return join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
+  for (let ms = Date.now(); ; ms += 1_000) {
+    const file = join(directory, `${new Date(ms).toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
+    if (!existsSync(file)) return file;
+  }
 }
 
 /**

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { readBackupHeader } from '../../backup/backup-file.ts';
 import { openBackup } from '../../backup/index.ts';
 import { runProgram } from '../run-program.test.support.ts';
 import { untilShown } from '../../testing/until-shown.test.support.ts';
@@ -104,6 +105,24 @@ it.each([
     expect(kept.sort()).toEqual(years.slice(Math.max(0, at - 1), at + 1).sort());
   }
   expect(await readdir(folder)).toHaveLength(2);
+});
+
+it('replaces no backup when a corrected clock shows the same time again', async () => {
+  const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
+  const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
+  const folder = dirname(await newFile());
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2001, 0) });
+  onTestFinished(() => void vi.useRealTimers());
+  const warnings: boolean[] = [];
+  for (const revision of [900, 1, 2]) {
+    answer.revision = revision;
+    const { stderr } = await runProgram({ args: ['backup', folder, '--keep', '2'], endpoints });
+    warnings.push(stderr.includes('may have lost its data'));
+  }
+  const names = (await readdir(folder)).filter((name) => name.endsWith('backup')).sort();
+  const headers = await Promise.all(names.map((name) => readBackupHeader(join(folder, name))));
+  expect(headers.map(({ revision }) => revision)).toEqual([900, 1, 2]);
+  expect(warnings).toEqual([false, true, false]);
 });
 
 /** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */
