@@ -62,7 +62,9 @@ export class Call extends Pending {
   constructor(options: CallOptions) {
     super(options);
     this.request = options.request;
-    this.bytes = slab.take(commandBytes(options.request));
+    const length = commandBytes(options.request);
+    // A watch stays open, and would keep its whole slab alive.
+    this.bytes = options.request.op === 'watch' ? new Uint8Array(length) : slab.take(length);
     writeCommand(options.request, this.bytes);
     this.#toResult = options.toResult;
     this.#channel = options.channel;

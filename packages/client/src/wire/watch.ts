@@ -59,7 +59,8 @@ export function encodeWatch({
   writeRange(writer, range);
   writer.uint(waitMs);
   writer.float(since);
-  return writer.finish();
+  // A watch keeps its request for long, and the writer's output may share a slab.
+  return writer.finish().slice();
 }
 
 /** @internal Sets the start revision of an encoded watch command, in place. */

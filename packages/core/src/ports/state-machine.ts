@@ -8,7 +8,10 @@ export type SnapshotBytes = Uint8Array | AsyncIterable<Uint8Array>;
  * `Result` is whatever applying one command answers.
  */
 export interface StateMachine<Result> {
-  /** Applies committed commands in order and returns one result for each. Must not fail: refusing is a result; nor answer with a promise. */
+  /**
+   * Applies committed commands in order and returns one result for each. Must not fail: refusing is a result; nor answer with a promise.
+   * An entry's `data` may be a view of a much larger buffer, so copy what the state keeps, as with `new Uint8Array(data)`.
+   */
   apply(commands: readonly Entry[]): readonly Result[];
   /**
    * Captures the state as it is at this call; parts are read later, while `apply` goes on. (Of an `async *` method, only

@@ -63,6 +63,11 @@ export function readEdnValue(text: string, start: Place): Edn {
   return new EdnReader(text, start).whole();
 }
 
+/** V8 keeps the whole text alive for a substring of 13 characters or more. Slicing a joined string copies it first. */
+function detached(text: string): string {
+  return text.length < 13 ? text : ` ${text}`.slice(1);
+}
+
 class EdnReader {
   readonly #text: string;
   readonly #start: Place;
@@ -119,7 +124,7 @@ class EdnReader {
     this.#depth += 1;
     const value = this.#readNext();
     this.#depth -= 1;
-    return value;
+    return typeof value === 'string' ? detached(value) : value;
   }
 
   #readNext(): Edn {

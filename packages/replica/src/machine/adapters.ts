@@ -55,6 +55,13 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
   };
 }
 
+/** `Buffer.from` would copy into a slab of the pool, all of which a state that keeps the copy would keep alive. */
+function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
 export function binaryAdapter(machine: BinaryStateMachine): Adapter {
   return {
     encode(command) {
@@ -72,7 +79,7 @@ export function binaryAdapter(machine: BinaryStateMachine): Adapter {
         index,
         term,
         kind,
-        data: Buffer.from(payload),
+        data: copyOf(payload),
         time,
         level,
       }));

@@ -58,6 +58,14 @@ class Driver {
 }
 
 describe('a replicated machine', () => {
+  it("gives a binary state machine data that keeps no slab of Node's buffer pool alive", () => {
+    const kept: Uint8Array[] = [];
+    const apply = (entries: readonly Entry[]): number[] => entries.map(({ data }) => kept.push(data));
+    new Driver({ ...binary, apply }).send(new Uint8Array(100).fill(7));
+    expect(kept).toEqual([Buffer.alloc(100, 7)]);
+    expect(kept[0]?.buffer.byteLength).toBe(100);
+  });
+
   it.each<[string, unknown]>([
     ['must be an object', undefined],
     ['pass new Driver(), not the class', Driver],

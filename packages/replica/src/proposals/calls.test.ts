@@ -18,6 +18,16 @@ describe('propose', () => {
     expect(follower.node.status().leader).not.toBe(leader.id);
   });
 
+  it("keeps no slab of Node's buffer pool in the log for a fenced command", async () => {
+    const cluster = await TestCluster.start({ size: 1 });
+    const { calls, machine } = cluster.at(0);
+    const apply = vi.spyOn(machine, 'apply');
+    await cluster.run(calls.propose('fenced', {}, () => undefined));
+    const data = apply.mock.lastCall?.[0].at(-1)?.data ?? new Uint8Array(0);
+    expect(Buffer.from(data).toString()).toContain('fenced');
+    expect(data.buffer.byteLength).toBe(data.length);
+  });
+
   it('applies the command as it was at the call', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const command = { list: [1] };

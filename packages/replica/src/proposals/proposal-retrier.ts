@@ -248,8 +248,10 @@ export class ProposalRetrier {
     const { payload } = proposal;
     const { kind } = this.#options.machine;
     proposal.isSent = true;
+    const entry = encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload });
     node.propose(
-      encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload }),
+      // The node does not copy a fenced entry, which would then keep a slab of the buffer pool alive in the log.
+      proposal.fence === undefined ? entry : new Uint8Array(entry),
       (outcome) => this.#settle(proposal, outcome),
       proposal.fence,
     );
