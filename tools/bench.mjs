@@ -1,7 +1,7 @@
 // What Seaworthy costs on real server processes on loopback, every write synced to a majority, next to the floor (the same
 // bytes, syncs and hops with no Raft and no store) and to the other stores that are installed, in one run. Prints tables,
 // the last of them against the targets, and writes all figures to a file of JSON as it goes.
-// npx nx run tools:bench [--quick: some loads and the events, in short]
+// npx nx run tools:bench [--quick: some loads and the events, in short] [--short: everything, too briefly to measure]
 //   [--only TEXT, which may be said again: the sets targets, basic and summary; loads with TEXT in their name; the parts
 //     start, commands, idle, cold, steady (only if named), watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
 //   [--etcd PROGRAM] [--nats PROGRAM] [--against DIRECTORY: another built checkout, in the place of the others in loads]
@@ -66,7 +66,7 @@ async function measureAll(workplace) {
 }
 
 function isPartWanted({ name, isOnRequest = false }) {
-  if (isOnRequest) return flags.only?.includes(name) === true;
+  if (isOnRequest) return flags.only?.includes(name) ?? flags.short;
   return isWanted({ name, sets: ['targets'], quick: flags.only !== undefined });
 }
 

@@ -15,7 +15,7 @@ export async function measureParts(directory) {
   const measured = [];
   for (const { part, program, env } of PARTS) {
     const file = fileURLToPath(new URL(program, import.meta.url));
-    const options = { env: { ...process.env, ...env } };
+    const options = { env: { ...env, ...process.env } };
     const { stdout } = await run(process.execPath, ['--expose-gc', file, directory], options);
     measured.push({ part, lines: stdout.trimEnd().split('\n') });
   }

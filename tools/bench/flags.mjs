@@ -10,6 +10,21 @@ const QUICK = {
   snapshotSeconds: 10,
   idleSeconds: 2,
   coldSeconds: 1,
+  steadySeconds: 600,
+  checkPerfLoad: 's',
+};
+/** Too short to measure anything; it shows that a benchmark runs. */
+export const SHORT = {
+  rounds: 1,
+  seconds: 0.2,
+  heatSeconds: 0.2,
+  warmupSeconds: 0.1,
+  keys: 2000,
+  kills: 1,
+  snapshotSeconds: 1,
+  idleSeconds: 0.5,
+  coldSeconds: 0.2,
+  steadySeconds: 0.2,
   checkPerfLoad: 's',
 };
 const FULL = {
@@ -22,6 +37,7 @@ const FULL = {
   snapshotSeconds: 90,
   idleSeconds: 10,
   coldSeconds: 3,
+  steadySeconds: 600,
   checkPerfLoad: 'l',
 };
 
@@ -31,6 +47,7 @@ export function readFlags(args = process.argv.slice(2)) {
     args: withBlanks(args),
     options: {
       quick: { type: 'boolean', default: false },
+      short: { type: 'boolean', default: false },
       only: { type: 'string', multiple: true },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
@@ -46,7 +63,8 @@ export function readFlags(args = process.argv.slice(2)) {
       json: { type: 'string', default: 'store/bench.json' },
     },
   });
-  const defaults = values.quick ? QUICK : FULL;
+  const usual = values.quick ? QUICK : FULL;
+  const defaults = values.short ? SHORT : usual;
   const rounds = positive('--rounds', values.rounds ?? defaults.rounds);
   if (!Number.isInteger(rounds))
     throw new RangeError(`--rounds: expected a whole number, got ${values.rounds}`);

@@ -17,10 +17,11 @@ export const AXES = [
 export async function measureGrowth(options) {
   const starters = [startFloor, startSeaworthy, ...(options.etcd ? [options.etcd.start] : [])];
   const onRow = ({ shape }) => console.error(`${shape}: done`);
+  const lengths = options.short ? {} : AT_EACH_POINT;
   const growth = {};
   for (const { name, label, values } of AXES) {
     growth[name] = [];
-    for (const value of values) {
+    for (const value of options.short ? values.slice(0, 2) : values) {
       const { nodes = 3, ...plan } = { ...PLAN, [name]: value };
       const shape = {
         name: `put, 256 in flight: ${value} ${label}`,
@@ -28,7 +29,7 @@ export async function measureGrowth(options) {
         plan: { ...plan, fill: name === 'keys' },
       };
       const start = starters.map((starter) => (folder) => starter(folder, { nodes }));
-      const [row] = await measureGroup(start, [shape], { ...options, ...AT_EACH_POINT, onRow });
+      const [row] = await measureGroup(start, [shape], { ...options, ...lengths, onRow });
       growth[name].push({ value, ...row });
     }
   }

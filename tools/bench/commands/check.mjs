@@ -2,9 +2,10 @@
 // figure is worse by more than the tolerance, and again so on new clusters.
 // npx nx run tools:bench-check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
 //   [--only native,etcd-api,quiet: the last is idle CPU, idle memory and latency] [--dir DIRECTORY]
+//   [--short: too briefly to measure, and so without a verdict]
 import { parseArgs } from 'node:util';
 
-import { chosen } from '../flags.mjs';
+import { chosen, SHORT } from '../flags.mjs';
 import { buildLastRelease } from '../last-release.mjs';
 import { measureLoads, wantedGroups } from '../loads.mjs';
 import { measureEtcdApi } from '../parts/etcd-api.mjs';
@@ -29,6 +30,7 @@ const { values: flags } = parseArgs({
     tolerance: { type: 'string', default: '0.15' },
     against: { type: 'string' },
     only: { type: 'string', multiple: true },
+    short: { type: 'boolean', default: false },
     dir: { type: 'string' },
     // Still accepted, for scripts that pass them.
     store: { type: 'boolean' },
@@ -46,13 +48,13 @@ for (const flag of ['store', 'etcd'])
 await withWorkplace(flags.dir, async (workplace) => {
   const against = flags.against ?? buildLastRelease(workplace.directory);
   const options = {
-    ...LENGTHS,
+    ...(flags.short ? SHORT : LENGTHS),
     ...workplace,
     against,
     onRow: ({ shape }) => console.error(`${shape}: done`),
   };
   const first = await compare(options);
-  if (!first.some(({ verdict }) => verdict === 'WORSE')) return;
+  if (flags.short || !first.some(({ verdict }) => verdict === 'WORSE')) return;
   console.log('Measuring again, on new clusters');
   const regressions = confirmedRegressions(first, await compare(options));
   for (const { load, figure } of regressions)

@@ -14,7 +14,6 @@ const LOADS = [
   { shape: 'cold linearizable get', kind: 'get', without: ['floor'] },
 ];
 const STEADY_LOAD = { shape: 'steady put', kind: 'put', without: [] };
-const STEADY_SECONDS = 600;
 
 /** 50 puts a second, and then as many gets, with new servers and a new client in every round. */
 export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
@@ -31,11 +30,11 @@ export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
 }
 
 /** 50 puts a second on servers and a client that have run at this rate for ten minutes, all systems side by side. */
-export async function measureSteady({ directory, etcd, rounds, coldSeconds }) {
+export async function measureSteady({ directory, etcd, rounds, coldSeconds, steadySeconds }) {
   const systems = [];
   for (const start of startersWith(etcd)) systems.push(await startSystem(start, directory));
   await Promise.all(
-    systems.map(({ loader }) => loader.run({ ...PLAN, mix: { put: 1 }, seconds: STEADY_SECONDS })),
+    systems.map(({ loader }) => loader.run({ ...PLAN, mix: { put: 1 }, seconds: steadySeconds })),
   );
   const measured = new Rounds();
   for (let round = 0; round < rounds; round++)

@@ -10,7 +10,7 @@ import { measureWatchers } from './watchers.mjs';
 
 /**
  * What the targets need beside loads. A part gets a directory of its own and returns rows; its caller ends the processes
- * that it leaves. One that `isOnRequest` takes so long that it runs only where `--only` names it.
+ * that it leaves. One that `isOnRequest` takes so long that it runs only where `--only` names it, or with `--short`.
  */
 export const PARTS = [
   { name: 'start', measure: measureStart },

@@ -1,0 +1,25 @@
+/** The arguments with which each benchmark target of `tools/package.json` ends soon. Such a run measures nothing. */
+export const SHORT_RUNS = {
+  bench: '--short',
+  'bench-apiserver': '--objects 600',
+  'bench-bundle': '',
+  'bench-check': '--short --against ..',
+  'bench-checker': '--rounds 1 --transactions 20000',
+  'bench-contention': '--rounds 1',
+  'bench-core': '',
+  'bench-etcd-api': '--short --only transactions',
+  'bench-faults': '--rounds 1',
+  'bench-large': '--mebibytes 10',
+  'bench-locks': '--waiters 2,20 --handovers 5',
+  'bench-maelstrom': '--rounds 1',
+  'bench-page': '--seconds 1 --loads 1',
+  'bench-profile': '--seconds 0.5',
+  'bench-results': '--keys 2000 --rounds 1',
+  // Stores of equal size, because this benchmark fails if the second one is much slower.
+  'bench-scaling': '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5',
+  'bench-security': '--rounds 1 --seconds 0.2',
+  'bench-sim': '--runs 1',
+  'bench-size': '--keys 2000',
+  'bench-storage': '',
+  'bench-watches': '--seconds 0.2 --rate 1000',
+};
