@@ -1,6 +1,7 @@
 // Fills clusters in containers of 512 MiB in different ways: writes must be refused, and no server may be killed for lack of memory.
 // npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
 //   [--value-bytes 64,4096: one run of the scenario saturate for each]
+//   [--node 24,20] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario clients
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -14,6 +15,8 @@ import { positive } from '../bench/flags.mjs';
 import { inMib, MIB } from '../bench/numbers.mjs';
 import { inDirectory } from '../bench/workplace.mjs';
 import { NODES, offlineBaseImage } from './container-cluster.mjs';
+import { clients } from './memory/clients/clients.mjs';
+import { nodeOf } from './memory/clients/server.mjs';
 import { Containers } from './memory/containers.mjs';
 import { lists } from './memory/lists.mjs';
 import { saturate } from './memory/saturate.mjs';
@@ -26,11 +29,16 @@ const { values: options } = parseArgs({
     only: { type: 'string', multiple: true },
     mebibytes: { type: 'string', default: '512' },
     'value-bytes': { type: 'string', default: '64,4096,65536,262144,524288,1048576' },
+    node: { type: 'string', default: '24,20' },
+    tls: { type: 'string', default: 'on,off' },
+    steps: { type: 'string', default: '' },
+    seed: { type: 'string', default: '1' },
     port: { type: 'string' },
     // The bundle of an earlier release, which then writes the store that is too large.
     old: { type: 'string' },
   },
 });
+const IMAGE = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
 const MEBIBYTES = Number(options.mebibytes);
 const VALUE_SIZES = options['value-bytes'].split(',').map((text) => positive('--value-bytes', text));
 
@@ -185,6 +193,10 @@ const SCENARIOS = {
   },
   saturate: { nodes: NODES.length + 1, variants: VALUE_SIZES, run: saturate },
   lists: { run: lists },
+  clients: {
+    variants: options.node.split(',').flatMap((node) => options.tls.split(',').map((tls) => ({ node, tls }))),
+    play: playClients,
+  },
 };
 
 async function play(name, { first, run, nodes = NODES.length }, variant, directory) {
@@ -192,8 +204,7 @@ async function play(name, { first, run, nodes = NODES.length }, variant, directo
     options.port === undefined
       ? await freePorts(nodes)
       : Array.from({ length: nodes }, (_, at) => Number(options.port) + at);
-  const image = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
-  const cluster = new Containers(image, ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
+  const cluster = new Containers(IMAGE, ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
   const kv = createClient({ endpoints: cluster.endpoints.slice(0, NODES.length), timeoutMs: 90_000 });
   const began = performance.now();
   const say = async (text) => {
@@ -216,8 +227,28 @@ async function play(name, { first, run, nodes = NODES.length }, variant, directo
   }
 }
 
+async function playClients(name, _, { node, tls }, directory) {
+  const title = `${name} on Node ${node}, TLS ${tls}`;
+  const began = performance.now();
+  const say = (text) =>
+    console.log(`${title} ${((performance.now() - began) / 1000).toFixed(0).padStart(4)} s  ${text}`);
+  const server = {
+    image: IMAGE,
+    bundle: BUNDLE,
+    mebibytes: MEBIBYTES,
+    node: nodeOf(node),
+    isEncrypted: tls === 'on',
+  };
+  const [seed, steps] = [positive('--seed', options.seed), new RegExp(options.steps)];
+  await clients({ ...server, directory, seed, steps, say }).catch((error) => {
+    process.exitCode = 1;
+    console.error(`${title} failed`, error);
+  });
+}
+
 for (const name of options.only ?? Object.keys(SCENARIOS)) {
   assert.ok(Object.hasOwn(SCENARIOS, name), `--only takes one of ${Object.keys(SCENARIOS).join(', ')}`);
-  for (const variant of SCENARIOS[name].variants ?? [undefined])
-    await inDirectory(undefined, (directory) => play(name, SCENARIOS[name], variant, directory));
+  const scenario = SCENARIOS[name];
+  for (const variant of scenario.variants ?? [undefined])
+    await inDirectory(undefined, (directory) => (scenario.play ?? play)(name, scenario, variant, directory));
 }

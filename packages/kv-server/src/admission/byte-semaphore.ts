@@ -33,6 +33,10 @@ export class ByteSemaphore {
     return true;
   }
 
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
   ended(bytes: number): void {
     this.#inFlight -= bytes;
     while (this.#waiting[0] !== undefined && this.#hasCapacity(this.#waiting[0].bytes)) {

@@ -1,27 +1,29 @@
-import { VirtualClock } from '@seaworthy/core/testing';
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { Headroom } from './headroom.ts';
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { Backups } from '../service/backups.ts';
+import { KvService } from '../service/kv-service.ts';
+import { fakeMemory, type FakeMemory } from '../testing/fake-memory.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { MemoryGuard } from './memory-guard.ts';
 
 const MIB = 1_048_576;
 
-function setUp() {
+function setUp(given: Partial<FakeMemory['use']> = { resident: 320, used: 250 }) {
   const clock = new VirtualClock();
-  const state = { resident: 300 * MIB, heldBytes: 80 * MIB, appliedBytes: 0 };
-  const headroom = new Headroom(
-    512 * MIB,
-    () => 250 * MIB,
-    () => state.resident,
-  );
-  return { clock, state, guard: new MemoryGuard({ clock, headroom, stateMachine: state }) };
+  const state = { heldBytes: 80 * MIB, appliedBytes: 0 };
+  const { headroom, use } = fakeMemory(clock, given);
+  return { clock, state, use, guard: new MemoryGuard({ clock, headroom, stateMachine: state }) };
 }
 
 it('slows the writes while the resident memory is near the limit', () => {
-  const { clock, state, guard } = setUp();
-  const at = (residentMib: number): boolean => {
-    state.resident = residentMib * MIB;
-    clock.advance(10);
+  const { clock, use, guard } = setUp();
+  const at = (resident: number): boolean => {
+    use.resident = resident;
+    clock.advance(100);
     return guard.slowsWrites;
   };
   expect([at(300), at(480), at(400)]).toEqual([false, true, false]);
@@ -38,7 +40,7 @@ it('slows the writes that run far ahead of a snapshot, until it is written', asy
 });
 
 it('ends the unfinished answers that keep overwritten values, once memory is exhausted', () => {
-  const { clock, state, guard } = setUp();
+  const { clock, state, use, guard } = setUp();
   const ended: string[] = [];
   guard.watchAnswer(() => ended.push('sent'))();
   guard.watchAnswer(() => ended.push('old'));
@@ -46,7 +48,74 @@ it('ends the unfinished answers that keep overwritten values, once memory is exh
   guard.watchAnswer(() => ended.push('new'));
   clock.advance(1_000);
   expect(ended).toEqual([]);
-  state.resident = 480 * MIB;
+  use.resident = 480;
   clock.advance(1_000);
   expect(ended).toEqual(['old']);
+});
+
+it('serves long answers of a store that fills the memory by itself, and refuses them beside other use', () => {
+  const { state, guard } = setUp({ resident: 500, used: 430 });
+  const outcomes = [400, 200].map((store) => {
+    state.heldBytes = store * MIB;
+    return [guard.isExhausted, guard.admitsCopies(20 * MIB), guard.admitsCopies(100)];
+  });
+  expect(outcomes).toEqual([
+    [false, true, true],
+    [true, false, true],
+  ]);
+  expect(guard.refusals).toBe(1);
+});
+
+it.each([
+  [300, [true, true, true]],
+  [400, [true, true, false]],
+  [480, [true, false, false]],
+])('with %i MiB resident, takes 1,000, 17,000 and 100,000 watches or not', (resident, expected) => {
+  const { guard } = setUp({ resident });
+  expect([1_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
+});
+
+it('releases what work has reserved when it fails', async () => {
+  const { guard } = setUp();
+  const failed = guard.withReservation(300 * MIB, () => Promise.reject(new Error('failed')));
+  const next = guard.withReservation(300 * MIB, () => Promise.resolve('done'));
+  await expect(failed).rejects.toThrow('failed');
+  expect(await next).toBe('done');
+});
+
+it('begins as much work as memory allows, and once it has run out only the last few that wait, one by one', async () => {
+  const { clock, use, guard } = setUp({ resident: 200, used: 100 });
+  let [running, most] = [0, 0];
+  const work = async (): Promise<string> => {
+    most = Math.max(most, ++running);
+    await Promise.resolve();
+    running--;
+    return 'done';
+  };
+  const ask = (): Promise<string | null> => guard.withReservation(100 * MIB, work);
+  const early = Array.from({ length: 30 }, ask);
+  Object.assign(use, { resident: 500, used: 450 });
+  clock.advance(1_000);
+  const late = ask();
+  const expected = Array.from({ length: 31 }, (_, at) => (at < 2 || (at >= 14 && at < 30) ? 'done' : null));
+  expect([await Promise.all([...early, late]), most]).toEqual([expected, 2]);
+});
+
+it('ends an open backup when memory runs out, and says so once', async () => {
+  const clock = new VirtualClock();
+  const stateMachine = new KvStateMachine();
+  const { headroom, use } = fakeMemory(clock);
+  const options = { stateMachine, clock, headroom, limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS };
+  const service = new KvService({ ...options, findUrl: () => null });
+  service.attach(new FakeNode(stateMachine, clock));
+  const backups = new Backups(service, stateMachine, clock, new SeededRandom(1));
+  let ends = 0;
+  backups.onEnded = () => ends++;
+  clock.advance(1_000);
+  const id = (await backups.begin({ door: 'http', from: '127.0.0.1:1' }, true))?.id ?? '';
+  clock.advance(60_000);
+  expect(await backups.read(id, 0)).toBeInstanceOf(Uint8Array);
+  Object.assign(use, { resident: 500, used: 450 });
+  clock.advance(1_000);
+  expect([await backups.read(id, 0), ends]).toEqual([undefined, 1]);
 });

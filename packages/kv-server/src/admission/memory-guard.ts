@@ -1,19 +1,27 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
+import { ByteSemaphore } from './byte-semaphore.ts';
 import { Headroom } from './headroom.ts';
-import { UnsentAnswers } from './unsent-answers.ts';
+import { OutputBudget } from './output-budget.ts';
 
-/** Reading the memory of the process costs as much as several writes, so a reading counts for this long. */
-const SAMPLE_MS = 10;
-/** Between two checks of the memory while long answers are being sent. */
+/** Between two checks of the memory while long answers or backups are being read. */
 const CHECK_MS = 100;
-/** An answer is ended only after so many bytes were written beside it, or after so long. Until then it keeps little alive. */
+/** An answer keeps little alive until this many bytes were written beside it, or this much time has passed. */
 const GRACE_BYTES = 8 * 1_048_576;
 const GRACE_MS = 60_000;
-/** While a snapshot is written, the log may grow at full speed by this share of the store, or by so many bytes. */
+/** While a snapshot is written, the log may grow at full speed by this share of the store, or by the minimum. */
 const SNAPSHOT_LEAD_SHARE = 1 / 4;
 const MIN_SNAPSHOT_LEAD_BYTES = 32 * 1_048_576;
+const LONG_ANSWER_BYTES = 65_536;
+/** Long answers of this total size still pass when memory has become short, so that reads in flight can finish. */
+const OVERDRAFT_BYTES = 16 * 1_048_576;
+/** Reservations leave this share of the usable memory for other work. */
+const UNRESERVED_SHARE = 1 / 4;
+const FEW_WAITING = 16;
+/** The estimated memory of one object. That of a connection is for TLS. */
+const OBJECT_BYTES = { connection: 32_768, watch: 8_192 } as const;
+const ASSURED_OBJECT_BYTES = 8 * 1_048_576;
 
 export interface MemoryGuardOptions {
   readonly clock: Clock;
@@ -21,41 +29,82 @@ export interface MemoryGuardOptions {
   readonly stateMachine: { readonly heldBytes: number; readonly appliedBytes: number };
 }
 
-/**
- * Bounds the memory of overwritten values that snapshots and long answers still refer to. It slows the writes while memory
- * is short or a snapshot lags, and ends the oldest answers once memory is exhausted.
- */
+/** Applies the level of memory to the work whose size no option limits, so that it cannot get the process killed. */
 export class MemoryGuard {
-  readonly unsent: UnsentAnswers;
+  readonly output: OutputBudget;
+  /** How many requests were refused for lack of memory. */
+  refusals = 0;
   readonly #clock: Clock;
   readonly #headroom: Headroom;
   readonly #machine: MemoryGuardOptions['stateMachine'];
   /** How to end each long answer, the oldest first. */
   readonly #answers = new Map<() => void, { readonly at: number; readonly appliedBytes: number }>();
+  readonly #reservations: ByteSemaphore;
   #cancelCheck: Cancel = () => undefined;
-  #sampledAt = -Infinity;
-  #isNearLimit = false;
+  #overdrawn = 0;
   #maxAppliedBytes = Infinity;
 
-  constructor({ clock, headroom = new Headroom(), stateMachine }: MemoryGuardOptions) {
+  constructor({ clock, headroom = new Headroom(clock), stateMachine }: MemoryGuardOptions) {
     this.#clock = clock;
     this.#headroom = headroom;
     this.#machine = stateMachine;
-    this.unsent = new UnsentAnswers(clock, headroom, stateMachine);
+    this.output = new OutputBudget(clock, headroom);
+    const reservable = (): number => 1 - UNRESERVED_SHARE - headroom.usedBytes / headroom.usableBytes;
+    this.#reservations = new ByteSemaphore(headroom.usableBytes, reservable);
   }
 
-  /** Whether there is memory for writes that copy so many stored bytes, into their answers or otherwise. */
+  /** The usable memory that is not in use. */
+  get spareBytes(): number {
+    return this.#headroom.usableBytes - this.#headroom.usedBytes;
+  }
+
+  /** Whether memory is exhausted, and not by the store alone. */
+  get isExhausted(): boolean {
+    return this.#headroom.sample.level.isCritical && this.#refusesAnswers;
+  }
+
+  get #refusesAnswers(): boolean {
+    const headroom = this.#headroom;
+    const maxBytes = headroom.usableBytes * headroom.sample.level.answersShare;
+    return maxBytes < Infinity && headroom.usedBytes - this.#machine.heldBytes > maxBytes;
+  }
+
+  /** Whether there is memory for a read or write that copies `bytes` of the store. */
   admitsCopies(bytes: number): boolean {
-    return this.#headroom.admitsAnswer(bytes, this.#machine);
+    if (bytes < LONG_ANSWER_BYTES) return true;
+    this.#overdrawn = this.#refusesAnswers ? this.#overdrawn + bytes : 0;
+    return this.#counted(this.#overdrawn <= OVERDRAFT_BYTES);
+  }
+
+  /** Whether there is memory for another object of a kind of which `count` exist. */
+  admitsAnother(kind: keyof typeof OBJECT_BYTES, count: number): boolean {
+    const { usableBytes, sample } = this.#headroom;
+    const maxBytes = Math.max(ASSURED_OBJECT_BYTES, usableBytes * sample.level.objectsShare);
+    return this.#counted(count * OBJECT_BYTES[kind] < maxBytes);
+  }
+
+  #counted(isAdmitted: boolean): boolean {
+    if (!isAdmitted) this.refusals++;
+    return isAdmitted;
+  }
+
+  /** Runs `work` once `bytes` are free or no other such work runs. Null if memory is exhausted and many wait. */
+  async withReservation<T>(bytes: number, work: () => Promise<T>): Promise<T | null> {
+    const isOverrun = (): boolean => this.#reservations.waiting >= FEW_WAITING && this.isExhausted;
+    if (isOverrun()) return null;
+    let begin = (): void => undefined;
+    if (!this.#reservations.take(bytes, () => begin()))
+      await new Promise<void>((resolve) => (begin = resolve));
+    try {
+      return isOverrun() ? null : await work();
+    } finally {
+      this.#reservations.ended(bytes);
+    }
   }
 
   /** Whether writes should enter the log one batch at a time. They never stop, so that clients can still delete. */
   get slowsWrites(): boolean {
-    if (this.#machine.appliedBytes > this.#maxAppliedBytes) return true;
-    const now = this.#clock.monotonicNow();
-    if (now >= this.#sampledAt + SAMPLE_MS)
-      [this.#sampledAt, this.#isNearLimit] = [now, this.#headroom.isNearLimit];
-    return this.#isNearLimit;
+    return this.#machine.appliedBytes > this.#maxAppliedBytes || this.#headroom.sample.level.isCritical;
   }
 
   /** The node's `wrapSnapshot`. */
@@ -65,7 +114,7 @@ export class MemoryGuard {
     await take().finally(() => (this.#maxAppliedBytes = Infinity));
   };
 
-  /** Until the returned function is called, calls `end` if the memory of a long answer is needed. */
+  /** Until the returned function is called, calls `end` if the old values of a long answer or backup fill the memory. */
   watchAnswer(end: () => void): Cancel {
     if (this.#answers.size === 0) this.#cancelCheck = every(this.#clock, CHECK_MS, () => this.#check());
     this.#answers.set(end, { at: this.#clock.monotonicNow(), appliedBytes: this.#machine.appliedBytes });
@@ -77,16 +126,11 @@ export class MemoryGuard {
   }
 
   #check(): void {
-    if (!this.#headroom.isExhaustedBeside(this.#machine.heldBytes)) return;
-    for (const [end, { at, appliedBytes }] of [...this.#answers].slice(
-      0,
-      Math.ceil(this.#answers.size / 4),
-    )) {
-      if (
-        this.#clock.monotonicNow() < at + GRACE_MS &&
-        this.#machine.appliedBytes < appliedBytes + GRACE_BYTES
-      )
-        return;
+    if (!this.isExhausted) return;
+    const oldest = [...this.#answers].slice(0, Math.ceil(this.#answers.size / 4));
+    for (const [end, { at, appliedBytes }] of oldest) {
+      const isRecent = this.#clock.monotonicNow() < at + GRACE_MS;
+      if (isRecent && this.#machine.appliedBytes < appliedBytes + GRACE_BYTES) return;
       this.#forget(end);
       end();
     }

@@ -10,9 +10,11 @@ import {
 } from '@seaworthy/replica/internal';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
+import type { Headroom } from '../admission/headroom.ts';
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { memoryLimit } from '../util/memory-limit.ts';
+import { residentBytes } from '../util/used-bytes.ts';
 
 /** A warning condition that an operator should fix before it becomes a failure. */
 export interface Condition {
@@ -35,6 +37,7 @@ export interface ConditionsOptions {
   };
   /** What the process may use. Default: the limit of its container, if it has one. */
   readonly memoryBytes?: number | undefined;
+  readonly headroom?: Headroom;
   /** Null while the storage is not open. */
   readonly disk: () => Disk | null;
   /** Free and total disk space, in bytes; null if unknown. */
@@ -184,7 +187,7 @@ export class Conditions {
   }
 
   #checkMemory(wasWrong: boolean): string | null {
-    for (const share of this.#options.memory?.() ?? memoryOfProcess(this.#options.memoryBytes))
+    for (const share of this.#options.memory?.() ?? memoryOfProcess(this.#options))
       if (isNearlyAll(share, wasWrong))
         return `the process uses ${inWords(share)} of memory. Beyond that it is ended: give it more, delete keys, or lower --history-bytes`;
     return null;
@@ -269,8 +272,12 @@ function inWords({ used, limit }: Share): string {
 /** More than any machine has: there is no limit. */
 const NO_LIMIT = 2 ** 50;
 
-function memoryOfProcess(limit = memoryLimit()): readonly Share[] {
+/** A server without `memoryBytes` has no sampler, and is still ended at the limit of its container. */
+function memoryOfProcess({
+  memoryBytes: limit = memoryLimit(),
+  headroom,
+}: ConditionsOptions): readonly Share[] {
   const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
-  const all = { used: process.memoryUsage.rss(), limit: limit > 0 && limit < NO_LIMIT ? limit : 0 };
+  const all = { used: headroom?.sample.chargedBytes || residentBytes(), limit: limit < NO_LIMIT ? limit : 0 };
   return [all, { used: heap, limit: heapLimit }];
 }

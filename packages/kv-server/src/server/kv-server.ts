@@ -331,10 +331,11 @@ export class KvServer {
   }
 
   #startConditions(storage: OpenStorage): Conditions {
-    const { clock, onWarning, memoryBytes } = this.#options;
+    const { clock, onWarning, memoryBytes, headroom } = this.#options;
     return new Conditions({
       clock,
       memoryBytes,
+      headroom,
       stateMachine: this.#stateMachine,
       disk: () => this.#monitor.disk(),
       space: async () => (await storage.space?.()) ?? null,

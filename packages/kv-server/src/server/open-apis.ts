@@ -52,10 +52,9 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const watchers = new WatchLimiter();
   const onInternal = (error: unknown): void =>
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
-  const { headroom } = options;
   const message =
-    'the open backups were ended, because the old values that they keep fill the memory. Take the backup again';
-  backups.limitBy(headroom, () => onWarning({ component: 'server', code: 'backups_ended', message }));
+    'a backup was ended, because the old values that it keeps fill the memory. Take the backup again';
+  backups.onEnded = () => onWarning({ component: 'server', code: 'backups_ended', message });
   const { methods: etcd, health: etcdHealth } = createEtcdApi({
     service,
     machine,
@@ -67,7 +66,6 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     changeMembers,
     accounts,
     backups,
-    headroom,
   });
   const onViolation = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });

@@ -34,7 +34,6 @@ import type { StateLayout } from '../machine/state-layout.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-import { residentBytes, usedBytes } from '../util/used-bytes.ts';
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
@@ -134,6 +133,8 @@ export interface KvServerOptions extends EngineOptions {
    * member that has the least. Default: unknown, as the program may need any part of its memory itself; the server derives no limits.
    */
   readonly memoryBytes?: number | undefined;
+  /** @internal The sampler of that memory, if the process has one. */
+  readonly headroom?: Headroom;
   /**
    * Bytes of requests in memory, of all clients. Default 64 MiB, or a sixteenth of `memoryBytes` if that is
    * less.
@@ -195,8 +196,6 @@ export interface KvServerOptions extends EngineOptions {
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
-    /** Shared by all APIs of the server. */
-    readonly headroom: Headroom;
     /** The part of `memoryBytes` that is left for the replicated state; null where that is unknown. */
     readonly stateMemory: number | null;
   };
@@ -272,7 +271,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     ...(memoryBytes === undefined ? {} : buffersFor(memoryBytes)),
     ...options,
     limits,
-    headroom: new Headroom(memoryBytes, usedBytes, residentBytes),
+    headroom: options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes),
     stateMemory: memoryBytes === undefined ? null : stateMemoryOf(memoryBytes, options),
     id: nodeId(options.nodeId),
   };

@@ -1,8 +1,6 @@
 import { encodeCommand } from '@seaworthy/client/wire';
 import type { Cancel, Clock, Random } from '@seaworthy/core';
-import { every } from '@seaworthy/replica/internal';
 
-import { Headroom } from '../admission/headroom.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Caller } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
@@ -14,8 +12,6 @@ const IDLE_MS = 300_000;
 const MAX_OPEN = 2;
 /** A backup that is not read for this long may be evicted for a new one. */
 const QUIET_MS = 10_000;
-/** Between two checks of the memory while a backup is open. */
-const CHECK_MS = 100;
 /** Larger pieces would exceed the answer size that clients accept. */
 const PIECE_BYTES = 524_288;
 
@@ -35,6 +31,7 @@ interface Backup {
   piece: Promise<Uint8Array | null>;
   readAt: number;
   cancel: Cancel;
+  readonly unwatch: Cancel;
 }
 
 /** The open backups: snapshots of the store at one revision each, which clients read piece by piece. */
@@ -44,24 +41,14 @@ export class Backups {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #open = new Map<string, Backup>();
-  #headroom = new Headroom();
-  #onEnded: () => void = () => undefined;
-  #cancelCheck: Cancel | null = null;
+  /** Called when a backup was ended because the old values that it keeps would get the process killed. */
+  onEnded: () => void = () => undefined;
 
   constructor(service: KvService, machine: KvStateMachine, clock: Clock, random: Random) {
     this.#service = service;
     this.#machine = machine;
     this.#clock = clock;
     this.#random = random;
-  }
-
-  /**
-   * From now on, ends open backups and calls `onEnded` when the pages that they pin would get the process
-   * killed.
-   */
-  limitBy(headroom: Headroom, onEnded: () => void): void {
-    this.#headroom = headroom;
-    this.#onEnded = onEnded;
   }
 
   /**
@@ -85,9 +72,12 @@ export class Backups {
       piece: nothing,
       readAt: 0,
       cancel: () => undefined,
+      unwatch: this.#service.memoryGuard.watchAnswer(() => {
+        this.end(id);
+        this.onEnded();
+      }),
     });
     this.#wait(id);
-    this.#cancelCheck ??= every(this.#clock, CHECK_MS, () => this.#checkMemory());
     this.#service.privileges.noteDone(caller, 'backup', '');
     return { id, revision, keys, possiblyStale };
   }
@@ -114,10 +104,8 @@ export class Backups {
 
   end(id: string): void {
     this.#open.get(id)?.cancel();
+    this.#open.get(id)?.unwatch();
     this.#open.delete(id);
-    if (this.#open.size > 0) return;
-    this.#cancelCheck?.();
-    this.#cancelCheck = null;
   }
 
   close(): void {
@@ -134,12 +122,6 @@ export class Backups {
       // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- each API maps refusals to its own errors
       this.#service.execute(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal)), TRUSTED),
     );
-  }
-
-  #checkMemory(): void {
-    if (!this.#headroom.isExhaustedBeside(this.#machine.heldBytes)) return;
-    this.close();
-    this.#onEnded();
   }
 
   #evictOne(): boolean {

@@ -1,5 +1,5 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
-import type { ErrorCode, ErrorReply, Limits, Operation, Reply, WatchRequest } from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply, Limits, Operation, Reply } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
@@ -10,6 +10,7 @@ import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { detached } from '../machine/bytes.ts';
+import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -25,8 +26,8 @@ import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
 import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
-import { costOf, NO_COST, sizeOf } from './write-cost.ts';
-import { answerRead, type Read } from './read.ts';
+import { costOf, costOfCas, NO_COST, sizeOf, type WriteCost } from './write-cost.ts';
+import { Reads, type Read } from './read.ts';
 import {
   NOT_CURRENT,
   notLeading,
@@ -40,11 +41,11 @@ import {
 import { readBody, type BodyRequest } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
+import { reserveAnswer } from './reserve-answer.ts';
 import type { KvServiceOptions } from './service-options.ts';
 import { emptyTransaction, SortedIndexBuilder } from './sorted-index-builder.ts';
-import { guardWatch } from './watch/guard-watch.ts';
-import { StallDetector } from './watch/stall-detector.ts';
-import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
+import { WatchService } from './watch/watch-service.ts';
+import type { OnChanges, OpenWatch } from './watch/watches.ts';
 import { whyUnwatchable } from './watch/why-unwatchable.ts';
 
 export const DEFAULT_MAX_IN_FLIGHT = 131_072;
@@ -68,8 +69,7 @@ export class KvService extends DeprecatedMethods {
   readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
   readonly #leaderTasks: LeaderTasks;
-  readonly #watches: Watches;
-  readonly #stalls: StallDetector;
+  readonly #watchService: WatchService;
   /** @internal */
   readonly scans: ScanScheduler;
   /** @internal */
@@ -80,6 +80,7 @@ export class KvService extends DeprecatedMethods {
   readonly privileges: Privileges;
   readonly #audit: Audit | null;
   readonly #tracer: Tracer | null;
+  readonly #reads: Reads;
   readonly #batcher: WriteBatcher<Read>;
   /** Reused to parse the current request. */
   readonly #request = new CommandReader();
@@ -102,15 +103,6 @@ export class KvService extends DeprecatedMethods {
     this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
       this.#write('close-session', tick, done, TRUSTED),
     );
-    this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
-    this.#stalls = new StallDetector({
-      clock: options.clock,
-      applied: () => options.stateMachine.lastIndex,
-      // A leader applies what it commits, and steps down where it cannot reach a majority.
-      catchUp: (done) => (this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok))),
-      isNeeded: () => this.#watches.waiting > 0,
-      onChange: (isStalled) => this.#watches.stall(isStalled),
-    });
     this.scans = new ScanScheduler(options.clock, this.bulkThrottle);
     this.#tracer = options.tracer ?? null;
     const { audit, privileges } = createAuth(options, {
@@ -124,6 +116,11 @@ export class KvService extends DeprecatedMethods {
       },
     });
     [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
+    // A leader applies what it commits, and steps down where it cannot reach a majority.
+    this.#watchService = new WatchService(options, this.#guard, this.#counters, (done) =>
+      this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok)),
+    );
+    this.#reads = new Reads(options, this.#guard, this.memoryGuard, this.#counters);
     this.#batcher = new WriteBatcher({
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
@@ -136,7 +133,7 @@ export class KvService extends DeprecatedMethods {
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
       onRead: (read, outcome) =>
-        outcome.ok ? this.#answer(read) : this.#refuseFor(read.respond, outcome.error),
+        outcome.ok ? this.#reads.answer(read) : this.#refuseFor(read.respond, outcome.error),
     });
     this.#sortedIndex = new SortedIndexBuilder(options.clock, options.stateMachine, (done) =>
       this.#write('txn', emptyTransaction(), done, TRUSTED),
@@ -160,7 +157,7 @@ export class KvService extends DeprecatedMethods {
 
   /** Watches that are open. */
   get watching(): number {
-    return this.#watches.waiting;
+    return this.#watchService.watches.waiting;
   }
 
   /** @internal The factor by which `--max-transaction-keys` raises the limits of etcd's requests. */
@@ -248,7 +245,7 @@ export class KvService extends DeprecatedMethods {
         const { delaysGets = false, isCancelled } = context;
         const whenWritable = delaysGets ? context.whenWritable : undefined;
         const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded };
-        if (isSerializable) this.#answer(read);
+        if (isSerializable) this.#reads.answer(read);
         else this.#batcher.read(read);
         return;
       }
@@ -257,6 +254,10 @@ export class KvService extends DeprecatedMethods {
       case 'watch':
         this.#handleBody(op, encoded, respond, context);
         return;
+      case 'cas': {
+        const cost = costOfCas(this.#request.key, encoded, this.#options.stateMachine);
+        return this.#takeCopying(op, encoded, respond, context, cost);
+      }
       default:
         this.#takeWrite(op, encoded, respond, context);
     }
@@ -279,21 +280,11 @@ export class KvService extends DeprecatedMethods {
       const request = this.#readBody('watch', this.#request.body);
       if (request.op === 'watch') {
         const audited = isAudited ? this.#audit.followWatch(caller, encoded, onChanges) : onChanges;
-        return this.#watch(request.watch, encoded, audited, context);
+        return this.#watchService.open(request.watch, encoded, audited, context);
       }
       if (request.op === 'refused') this.#refuse(refuse, request.refusal);
     }
     return null;
-  }
-
-  #watch(watch: WatchRequest, encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch {
-    const { caller, whenWritable, maxRevisionBytes } = context;
-    this.#stalls.start();
-    return guardWatch(
-      (done) => this.#guard.judge(caller, encoded, done),
-      (guarded) => this.#watches.watch({ ...watch, maxRevisionBytes }, guarded, whenWritable),
-      (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
-    );
   }
 
   /** Executes the operations of feature level 2, which have a body. */
@@ -303,18 +294,18 @@ export class KvService extends DeprecatedMethods {
     respond: ReplyCallback,
     context: RequestContext,
   ): void {
-    const { caller, forwardWrites = false, whenWritable = alwaysWritable, isCancelled } = context;
+    const { caller, forwardWrites = false, whenWritable: whenRead = alwaysWritable, isCancelled } = context;
     const { body, isSerializable } = this.#request;
     const request = this.#readBody(op, body, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') {
-      this.#watch({ ...request.watch, stays: false }, encoded, respond, { caller });
+      this.#watchService.open({ ...request.watch, stays: false }, encoded, respond, { caller });
       return;
     }
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
-      const write = (cost = NO_COST): void => this.#takeWrite(op, encoded, respond, context, cost);
+      const write = (cost = NO_COST): void => this.#takeCopying(op, encoded, respond, context, cost);
       if (this.#whyNoWrites(forwardWrites) !== null) return write();
       const measured = (): void => {
         const { stateMachine } = this.#options;
@@ -324,9 +315,10 @@ export class KvService extends DeprecatedMethods {
       };
       return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
-    const whenDue: WhenWritable = usesOrder ? (run) => this.scans.take(whenWritable, run) : whenWritable;
-    const read = { key: body, isQuery: true, respond, whenWritable: whenDue, isCancelled, caller, encoded };
-    const go = (): void => (isSerializable ? this.#answer(read) : this.#batcher.read(read));
+    const whenWritable: WhenWritable = usesOrder ? (run) => this.scans.take(whenRead, run) : whenRead;
+    const estimate = (): number => copyCostOf(transaction, this.#options.stateMachine.store);
+    const read = { key: body, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate };
+    const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
   }
@@ -338,6 +330,18 @@ export class KvService extends DeprecatedMethods {
     if (stateMachine.level === 1 && this.#leader === null)
       return { op: 'refused', refusal: notLeading(null, findUrl) };
     return readBody(op, body, this.limits, stateMachine, isWide);
+  }
+
+  #takeCopying(
+    op: Operation,
+    encoded: Uint8Array,
+    respond: ReplyCallback,
+    context: RequestContext,
+    cost: WriteCost,
+  ): void {
+    reserveAnswer(context, cost.copiedBytes, respond, (why, reserved) =>
+      why === null ? this.#takeWrite(op, encoded, reserved, context, cost) : this.#refuse(respond, why),
+    );
   }
 
   #takeWrite(
@@ -416,12 +420,12 @@ export class KvService extends DeprecatedMethods {
     this.#stopping = true;
     this.handoverGate.open();
     this.#stopTimers();
-    this.#watches.close();
+    this.#watchService.watches.close();
   }
 
   #stopTimers(): void {
     this.#leaderTasks.stop();
-    this.#stalls.stop();
+    this.#watchService.stopTimers();
   }
 
   /** Resolves when no request is in flight. */
@@ -456,10 +460,6 @@ export class KvService extends DeprecatedMethods {
     return null;
   }
 
-  #answer(read: Read): void {
-    answerRead(read, this.#options, this.#guard, this.#counters);
-  }
-
   #write(
     op: Operation,
     encoded: Uint8Array,
@@ -481,7 +481,7 @@ export class KvService extends DeprecatedMethods {
     this.#leads = role === 'leader';
     this.#leader = leader;
     this.startup.hasHadLeader ||= leader !== null;
-    this.#watches.follow(leader !== null);
+    this.#watchService.watches.follow(leader !== null);
     this.#leaderTasks.stop();
     if (this.#leads) this.#leaderTasks.start(node);
     // Last, because the writes that were held back need the new leader's log time.

@@ -1,10 +1,12 @@
-import type { ErrorReply, Reply } from '@seaworthy/client/wire';
+import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
+import type { MemoryGuard } from '../admission/memory-guard.ts';
+import type { OutputAccount } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/when-writable.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';
-import { CLIENT_GONE, INTERNAL, refusal } from './refusals.ts';
+import { CLIENT_GONE, INTERNAL, NO_MEMORY_FOR_ANSWER } from './refusals.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { KvServiceOptions } from './service-options.ts';
 
@@ -18,57 +20,93 @@ export interface Read {
   readonly whenWritable: WhenWritable | undefined;
   readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
+  /** About how many bytes a query would return now. */
+  readonly estimate?: () => number;
   /** The whole command. */
   readonly encoded: Uint8Array;
 }
 
-type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal' | 'headroom'>;
+type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal'>;
 
-/** Answers a read from the current state, if its caller is authorised. */
-export function answerRead(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
-  const { respond, whenWritable } = read;
-  if (whenWritable === undefined && !guard.isOn) return respond(replyTo(read, source, counters));
-  answerWhenAllowed(read, source, guard, counters);
-}
+/** Answers reads from the current state, when their callers are authorised and their connections may send. */
+export class Reads {
+  readonly #source: Source;
+  readonly #guard: AccessGuard;
+  readonly #memory: MemoryGuard;
+  readonly #counters: RequestCounters;
 
-/** A function of its own, because V8 allocates the scope of its closures at every call. */
-function answerWhenAllowed(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
-  const { stateMachine: machine } = source;
-  const { respond, whenWritable, isCancelled, caller, encoded } = read;
-  const answer = (why: ErrorReply | null): void => {
-    if (why !== null) respond(counters.replied({ ok: false, refusal: why }));
-    else respond(replyTo(read, source, counters));
-  };
-  guard.judge(caller, encoded, (why) => {
-    if (why !== null || whenWritable === undefined) return answer(why);
-    const judgedAt = machine.lastIndex;
-    whenWritable((isWanted) => {
-      if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
-      else if (machine.lastIndex === judgedAt) answer(null);
-      // The client controls how long its query waits, and may have lost the permission meanwhile.
-      else guard.judge(caller, encoded, answer);
-    });
-  });
-}
-
-/** A read changes nothing, so the node can go on after one that fails. */
-function replyTo(
-  { key, isQuery, whenWritable }: Read,
-  { stateMachine, onInternal, headroom }: Source,
-  counters: RequestCounters,
-): Reply {
-  try {
-    const reply: Reply = isQuery ? stateMachine.query(key) : { ok: true, answer: stateMachine.get(key) };
-    if (whenWritable === undefined) return reply;
-    const bytes = reply.ok ? ((reply.answer.result ?? reply.answer.current?.value)?.length ?? 0) : 0;
-    if (headroom?.admitsAnswer(bytes, stateMachine) !== false) return counters.replied(reply);
-    const why = refusal(
-      'busy',
-      'the server has too little memory for the answer; try again, or ask for fewer keys',
-    );
-    return counters.replied({ ok: false, refusal: why });
-  } catch (error) {
-    onInternal?.(error);
-    return counters.replied({ ok: false, refusal: INTERNAL });
+  constructor(source: Source, guard: AccessGuard, memory: MemoryGuard, counters: RequestCounters) {
+    this.#source = source;
+    this.#guard = guard;
+    this.#memory = memory;
+    this.#counters = counters;
   }
+
+  answer(read: Read): void {
+    if (read.whenWritable === undefined && !this.#guard.isOn) this.#answerNow(read);
+    else this.#answerWhenAllowed(read);
+  }
+
+  /** A method of its own, because V8 allocates the scope of its closures at every call. */
+  #answerWhenAllowed(read: Read): void {
+    const { stateMachine: machine } = this.#source;
+    const { respond, whenWritable, isCancelled, caller, encoded } = read;
+    const answer = (why: ErrorReply | null): void => {
+      if (why !== null) this.#refuse(read, why);
+      else this.#answerNow(read);
+    };
+    this.#guard.judge(caller, encoded, (why) => {
+      if (why !== null || whenWritable === undefined) return answer(why);
+      const judgedAt = machine.lastIndex;
+      whenWritable((isWanted) => {
+        if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
+        else if (machine.lastIndex === judgedAt) answer(null);
+        // The client controls how long its query waits, and may have lost the permission meanwhile.
+        else this.#guard.judge(caller, encoded, answer);
+      });
+    });
+  }
+
+  #answerNow(read: Read): void {
+    const { caller, respond, whenWritable } = read;
+    const output = caller === 'trusted' ? undefined : caller.output;
+    // The estimate saves running a query whose answer would have to wait. It may be too low.
+    const expected = read.estimate !== undefined && output?.budget.isContended === true ? read.estimate() : 0;
+    if (expected > 0 && output?.admits(expected) === false) return this.#answerLater(read, output, expected);
+    const reply = this.#replyTo(read);
+    if (!reply.ok) return this.#refuse(read, reply.refusal);
+    const bytes = storedBytesIn(reply.answer);
+    if ((expected === 0 || bytes > 2 * expected) && output?.admits(bytes) === false)
+      this.#answerLater(read, output, bytes);
+    else if (whenWritable === undefined || this.#memory.admitsCopies(bytes)) respond(reply);
+    else this.#refuse(read, NO_MEMORY_FOR_ANSWER);
+  }
+
+  /** The read is repeated, so it takes no memory meanwhile. A later state is as valid an answer. */
+  #answerLater(read: Read, output: OutputAccount, bytes: number): void {
+    output.wait(bytes, (isWanted) => {
+      if (isWanted) this.answer(read);
+      else read.respond({ ok: false, refusal: CLIENT_GONE });
+    });
+  }
+
+  /** A read changes nothing, so the node can go on after one that fails. */
+  #replyTo({ key, isQuery }: Read): Reply {
+    const { stateMachine, onInternal } = this.#source;
+    try {
+      return isQuery ? stateMachine.query(key) : { ok: true, answer: stateMachine.get(key) };
+    } catch (error) {
+      onInternal?.(error);
+      return { ok: false, refusal: INTERNAL };
+    }
+  }
+
+  #refuse({ respond }: Read, why: ErrorReply): void {
+    respond(this.#counters.replied({ ok: false, refusal: why }));
+  }
+}
+
+/** The bytes of keys and values that an answer carries. */
+export function storedBytesIn({ result, current }: Answer): number {
+  return (result ?? current?.value)?.length ?? 0;
 }

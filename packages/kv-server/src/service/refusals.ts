@@ -89,3 +89,8 @@ export function whyNoKey(bytes: number, { keyBytes }: Limits): ErrorReply | null
   if (bytes <= keyBytes) return null;
   return refusal('key_too_long', `the key has ${bytes} bytes; the maximum is ${keyBytes} (--max-key-bytes)`);
 }
+
+export const NO_MEMORY_FOR_ANSWER: ErrorReply = refusal(
+  'busy',
+  'the server has too little memory for the answer; try again, or ask for fewer keys',
+);

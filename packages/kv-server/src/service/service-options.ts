@@ -41,7 +41,7 @@ export interface KvServiceOptions {
   readonly maxInFlight?: number;
   /** Memory for those requests, including the ones still arriving, in bytes. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
-  /** @internal The memory that is left for long answers. Default: there is always enough. */
+  /** @internal The sampler of the node's memory. Default: there is always enough. */
   readonly headroom?: Headroom;
   /** @internal Whether the state may be older than one that this node has served, or than its joining. Default: it is not. */
   readonly isReplaying?: () => boolean;

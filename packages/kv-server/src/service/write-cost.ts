@@ -25,3 +25,10 @@ export function sizeOf(command: Uint8Array, { copiedBytes }: WriteCost): number 
 export function costOf(transaction: Transaction, machine: KvStateMachine): WriteCost {
   return { scanCost: scanCostOf(transaction, machine), copiedBytes: copyCostOf(transaction, machine.store) };
 }
+
+/** A refused compare-and-set returns the current value, which may be far longer than its `command`. */
+export function costOfCas(key: Uint8Array, command: Uint8Array, { store }: KvStateMachine): WriteCost {
+  const location = store.currentLocationOf(key);
+  const copiedBytes = location === null ? 0 : store.contentBytesAt(location);
+  return copiedBytes > command.length ? { scanCost: 0, copiedBytes } : NO_COST;
+}

@@ -34,7 +34,7 @@ export function headersFrame(stream: number, headers: readonly Header[] = REQUES
 
 export interface TestConnection {
   readonly session: Http2Session;
-  readonly unsent: { bytes: number; isOverLimit: boolean };
+  readonly output: { readonly bytes: number; readonly isBlocked: boolean };
   /** What the server has sent. */
   readonly frames: Frame[];
   readonly streams: Http2Stream[];
@@ -70,11 +70,11 @@ export function connect({
   const streams: Http2Stream[] = [];
   let aborted = 0;
   const heard: string[] = [];
-  const unsent = { bytes: 0, isOverLimit: false };
+  const output = { bytes: 0, isBlocked: false, hold: (bytes: number) => void (output.bytes += bytes) };
   const session = new Http2Session({
     socket,
     clock,
-    unsent,
+    output,
     maxStreams: 100,
     onRequest: (stream) => {
       streams.push(stream);
@@ -102,7 +102,7 @@ export function connect({
   };
   return {
     session,
-    unsent,
+    output,
     heard,
     frames,
     streams,

@@ -1,23 +1,22 @@
 import { expect, it } from 'vitest';
 
-import { cgroupLimit } from './memory-limit.ts';
+import { cgroupLimit, cgroupUse } from './memory-limit.ts';
 
 const V1 = '40 36 0:36 ROOT /sys/fs/cgroup/memory rw,relatime shared:9 - cgroup cgroup rw,memory';
 const V2 = '46 36 0:42 ROOT /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw,nsdelegate';
 const NONE_OF_V1 = '9223372036854771712\n';
 
 /** `files` are named from `/sys/fs/cgroup/` on. */
-function limitOf(
-  memberships: string,
-  mount: string,
-  root: string,
-  files: Record<string, string>,
-): number | undefined {
+function filesOf(memberships: string, mount: string, root: string, files: Record<string, string>) {
   const all: Record<string, string> = {
     '/proc/self/cgroup': memberships,
     '/proc/self/mountinfo': `22 1 8:1 / / rw - ext4 /dev/sda1 rw\n${mount.replace('ROOT', root)}\n`,
   };
-  return cgroupLimit((path) => all[path] ?? files[path.replace('/sys/fs/cgroup/', '')] ?? '');
+  return (path: string): string => all[path] ?? files[path.replace('/sys/fs/cgroup/', '')] ?? '';
+}
+
+function limitOf(...system: Parameters<typeof filesOf>): number | undefined {
+  return cgroupLimit(filesOf(...system));
 }
 
 it('finds the limit of a slice above the service, in version 2', () => {
@@ -51,4 +50,23 @@ it('takes no reservation for a limit', () => {
 
 it('knows no limit where no cgroup is mounted', () => {
   expect(cgroupLimit(() => '')).toBeUndefined();
+});
+
+it('counts sockets and the other services of a slice, but no page cache, in version 2', () => {
+  const read = filesOf('0::/db.slice/kv.service\n', V2, '/', {
+    'db.slice/memory.max': '512\n',
+    'db.slice/memory.stat': 'anon 300\nfile 150\nsock 60\nshmem 2\nanon_thp 100\n',
+    'db.slice/kv.service/memory.stat': 'anon 100\nsock 50\n',
+  });
+  expect(cgroupUse(read, 4_096)()).toEqual({ freeBytes: 150, socketBytes: 50 });
+  expect(cgroupUse(read, 512)()).toEqual({ freeBytes: Infinity, socketBytes: 0 });
+});
+
+it('counts the cgroups below a limit, in version 1', () => {
+  const read = filesOf('4:memory:/task/app\n', V1, '/', {
+    'memory/task/memory.limit_in_bytes': '512\n',
+    'memory/task/memory.stat':
+      'rss 0\nshmem 1\ntotal_cache 90\ntotal_rss 400\ntotal_rss_huge 9\ntotal_shmem 2\n',
+  });
+  expect(cgroupUse(read, 4_096)()).toEqual({ freeBytes: 110, socketBytes: 0 });
 });

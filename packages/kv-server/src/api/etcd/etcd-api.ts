@@ -1,6 +1,5 @@
 import type { Clock } from '@seaworthy/core';
 
-import type { Headroom } from '../../admission/headroom.ts';
 import type { Check, NodeLocation, ServerStatus } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
@@ -35,7 +34,6 @@ export interface EtcdOptions {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
-  readonly headroom?: Headroom;
 }
 
 const SERVING = 1;

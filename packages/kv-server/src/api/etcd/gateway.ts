@@ -10,10 +10,13 @@ import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-re
 import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { callerIn, isClosed, throttleOf } from '../http/dispatch.ts';
+import { holdForResponse } from '../http/hold-for-response.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
+import { streamHeaders } from '../http/stream-headers.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { readExactJson } from '../shared/json-document.ts';
+import { abortable } from '../shared/work.ts';
 
 /** The paths of etcd's JSON gateway under `/v3/`, and their gRPC methods. */
 export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
@@ -91,6 +94,9 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
 /** The most messages in the body of a stream. They are all handled in one tick. */
 const MAX_STREAM_MESSAGES = 1_000;
 
+/** About the longest piece of a long answer. */
+const JSON_PIECE_BYTES = 1_048_576;
+
 export interface GatewayOptions {
   readonly service: KvService;
   readonly methods: ReadonlyMap<string, Method>;
@@ -135,7 +141,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
       // The signal misses a connection that closed while the request was queued.
       isCancelled: () => signal.aborted || isClosed(context),
     };
-    if (method.kind === 'stream') return answerInLines(method, requests, call, options.onInternal);
+    if (method.kind === 'stream') return answerInLines(method, requests, call, context, options.onInternal);
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
     const response = await method.answer(requests[0], call, onGone);
@@ -155,8 +161,12 @@ function answerInSteps(
   context: Context,
   { service, onInternal }: GatewayOptions,
 ): Response {
+  const { output } = callerIn(context);
   let unwatch = (): void => undefined;
+  const ended = new AbortController();
+  const throttle = abortable(throttleOf(service), ended.signal);
   const release = (): void => {
+    ended.abort();
     unwatch();
     pieces.return();
   };
@@ -170,6 +180,9 @@ function answerInSteps(
     },
     cancel: release,
     pull: async (controller) => {
+      holdForResponse(context, 0);
+      await output?.admitted(JSON_PIECE_BYTES);
+      if (ended.signal.aborted) return;
       let step: IteratorResult<string, void>;
       try {
         step = pieces.next();
@@ -182,8 +195,9 @@ function answerInSteps(
         release();
         return controller.close();
       }
+      holdForResponse(context, step.value.length);
       controller.enqueue(Buffer.from(step.value));
-      await service.memory.throttle(step.value.length);
+      await throttle(step.value.length);
     },
   });
   return new Response(body, { headers: { 'content-type': 'application/json' } });
@@ -221,17 +235,23 @@ function answerInLines(
   method: StreamMethod,
   requests: readonly unknown[],
   call: CallContext,
+  context: Context,
   onInternal: GatewayOptions['onInternal'],
 ): Response {
   const encoder = new TextEncoder();
   let incoming: Incoming | null = null;
   let isOver = false;
+  let queuedBytes = 0;
   let hasCapacity = (): boolean => true;
   const backpressure = new ReplyBackpressure(() => hasCapacity());
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
       hasCapacity = () => (controller.desiredSize ?? 0) > 0;
-      const write = (line: unknown): void => controller.enqueue(encoder.encode(`${JSON.stringify(line)}\n`));
+      const write = (line: unknown): void => {
+        const bytes = encoder.encode(`${JSON.stringify(line)}\n`);
+        holdForResponse(context, (queuedBytes += bytes.length));
+        controller.enqueue(bytes);
+      };
       const end = (): void => {
         if (isOver) return;
         isOver = true;
@@ -260,7 +280,10 @@ function answerInLines(
       for (const request of requests) if (!isOver) incoming.onMessage(request);
       incoming.onEnd();
     },
-    pull: () => backpressure.resume(),
+    pull: () => {
+      holdForResponse(context, (queuedBytes = 0));
+      backpressure.resume();
+    },
     cancel: () => {
       // A response may still be in flight, and writing to a cancelled stream throws.
       isOver = true;
@@ -268,7 +291,5 @@ function answerInLines(
       backpressure.close();
     },
   });
-  // By default, nginx would hold the messages back until its buffer is full.
-  const unbuffered = { 'cache-control': 'no-store', 'x-accel-buffering': 'no' };
-  return new Response(body, { headers: { 'content-type': 'application/json', ...unbuffered } });
+  return new Response(body, { headers: streamHeaders(context, 'application/json') });
 }

@@ -112,7 +112,7 @@ export class RangePlan {
   /** Filters and sorts. That takes an object for each key, so long ranges wait until there is memory for all of them. */
   async #arrange(store: EtcdStore, call: CallContext, found: List<KeyItem>): Promise<readonly KeyItem[]> {
     const arrange = async (): Promise<readonly KeyItem[] | null> => {
-      if (found.length > ASSURED_KEYS && store.headroom.isExhausted) return null;
+      if (found.length > ASSURED_KEYS && store.service.memoryGuard.isExhausted) return null;
       const items: KeyItem[] = [];
       for (let from = 0; from < found.length; from += KEYS_PER_TICK) {
         if (from > 0) await pause(store, call);
@@ -123,7 +123,7 @@ export class RangePlan {
     const isShort = found.length <= KEYS_PER_TICK;
     const items = await (isShort
       ? arrange()
-      : store.headroom.withReservation(found.length * ITEM_BYTES, arrange));
+      : store.service.memoryGuard.withReservation(found.length * ITEM_BYTES, arrange));
     if (items === null) throw this.#refusal(TOO_LITTLE_MEMORY);
     return items;
   }
@@ -168,7 +168,7 @@ export class RangePlan {
       await scan.select(list, most - list.length);
       if (list.bytes > MAX_ANSWER_BYTES)
         throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
-      if (list.length > ASSURED_KEYS && store.headroom.isExhaustedBeside(store.machine.heldBytes))
+      if (list.length > ASSURED_KEYS && store.service.memoryGuard.isExhausted)
         throw this.#refusal(TOO_LITTLE_MEMORY);
     }
   }

@@ -10,7 +10,6 @@ import type {
 import type { Clock } from '@seaworthy/core';
 import { pause } from '@seaworthy/replica/internal';
 
-import { Headroom } from '../../admission/headroom.ts';
 import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -32,7 +31,6 @@ export interface EtcdStoreOptions {
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly location: () => NodeLocation;
-  readonly headroom?: Headroom;
 }
 
 /**
@@ -44,7 +42,6 @@ export class EtcdStore {
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly history: HistoryPins;
-  readonly headroom: Headroom;
   readonly #location: () => NodeLocation;
   readonly #host: ExecutionHost;
   /** The ids in the header of every response, with the names that they were made from. */
@@ -52,8 +49,7 @@ export class EtcdStore {
   readonly #startedAt: number;
   #firstLeader: Promise<void> | null = null;
 
-  constructor({ service, machine, clock, location, headroom = new Headroom() }: EtcdStoreOptions) {
-    this.headroom = headroom;
+  constructor({ service, machine, clock, location }: EtcdStoreOptions) {
     this.service = service;
     this.machine = machine;
     this.clock = clock;

@@ -264,12 +264,11 @@ it('takes watches on a stream until memory is exhausted', async () => {
   const heard = outgoing<WatchResponse>();
   const stream = new WatchStream(store, heard, ANONYMOUS);
   const request = watchRequest.complete({ create_request: { key: KEY } });
-  for (let count = 0; count <= 16_384; count++) stream.onMessage(request);
-  vi.spyOn(store.headroom, 'isExhausted', 'get').mockReturnValue(true);
-  stream.onMessage(request);
+  vi.spyOn(store.service.memoryGuard, 'admitsAnother').mockImplementation((_, count) => count < 100);
+  for (let count = 0; count <= 100; count++) stream.onMessage(request);
   await new Promise(setImmediate);
   const reasons = heard.send.mock.calls.map(([{ cancel_reason }]) => cancel_reason);
-  expect(reasons.findIndex((reason) => reason?.includes('--memory-bytes'))).toBe(16_385);
+  expect(reasons.findIndex((reason) => reason?.includes('--memory-bytes'))).toBe(100);
 });
 
 describe('with access control', () => {

@@ -30,8 +30,6 @@ const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDe
 const RETRY_MS = 500;
 /** After this many consecutive refusals the stream fails, so that the client fails over to another server. */
 const MAX_RETRIES = 20;
-/** A stream gets more watches than this only while memory is not exhausted. */
-const ASSURED_WATCHERS = 16_384;
 /** Memory needed to encode the events of a revision, as a multiple of their bytes. */
 const ENCODING_FACTOR = 6;
 const NO_MEMORY = 'this server has too little memory (--memory-bytes)';
@@ -96,7 +94,7 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
     // Refusals that wait for their turn take memory too.
-    if (this.#answers.waiting > this.#watchers.size + ASSURED_WATCHERS && this.#store.headroom.isExhausted)
+    if (!this.#store.service.memoryGuard.admitsAnother('watch', this.#answers.waiting - this.#watchers.size))
       this.#outgoing.fail(etcdError('resourceExhausted', `too many requests: ${NO_MEMORY}`));
     else if (create_request !== undefined) this.#create(create_request);
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
@@ -133,7 +131,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
     if (this.#watchers.has(request.watch_id) && request.watch_id !== 0)
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
-    if (this.#watchers.size >= ASSURED_WATCHERS && this.#store.headroom.isExhausted)
+    const { memoryGuard, watching } = this.#store.service;
+    if (!memoryGuard.admitsAnother('watch', watching + this.#answers.waiting))
       return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, { watch_id: id });
@@ -335,8 +334,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 }
 
-function revisionLimitOf({ headroom }: EtcdStore): () => number {
-  return () => Math.min(MAX_ANSWER_BYTES, headroom.spareBytes / ENCODING_FACTOR);
+function revisionLimitOf({ service }: EtcdStore): () => number {
+  return () => Math.min(MAX_ANSWER_BYTES, service.memoryGuard.spareBytes / ENCODING_FACTOR);
 }
 
 function optionsOf({

@@ -354,7 +354,7 @@ describe('calls', () => {
     expect(status).toBe('0');
     // Nothing is read, so the stream is given up when too much waits.
     await once(request, 'close').catch(() => undefined);
-    expect(request.rstCode).toBe(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    expect(request.rstCode).toBe(constants.NGHTTP2_INTERNAL_ERROR);
     other.destroy();
   });
 

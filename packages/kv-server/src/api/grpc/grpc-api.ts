@@ -6,6 +6,7 @@ import type { Clock } from '@seaworthy/core';
 import type { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { InputThrottle } from '../../admission/input-throttle.ts';
+import { outputOf } from '../../admission/output-account.ts';
 import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { remoteOf } from '../../util/remote-address.ts';
@@ -30,6 +31,7 @@ export interface GrpcApiOptions {
 export class GrpcApi {
   readonly #options: GrpcApiOptions;
   readonly #connections = new Set<GrpcConnection>();
+  readonly #streams = { count: 0 };
   #isDraining = false;
 
   constructor(options: GrpcApiOptions) {
@@ -54,13 +56,13 @@ export class GrpcApi {
     // RFC 9113, section 9.2.1.
     if (socket instanceof TLSSocket) socket.disableRenegotiation();
     const remote = remoteOf(socket);
-    const connection = new GrpcConnection(this.#options, socket);
+    const connection = new GrpcConnection(this.#options, socket, this.#streams);
     this.#connections.add(connection);
     const throttle = new InputThrottle(clock, socket, service.memory);
     const session = new Http2Session({
       socket,
       clock,
-      unsent: service.memoryGuard.unsent,
+      output: outputOf(socket) ?? { hold: () => undefined, isBlocked: false },
       maxStreams: service.limits.inFlight,
       postpones: (piece) => priority?.postpones(socket, piece) === true || throttle.postpones(piece),
       together: (read) => service.togetherUnordered(read),

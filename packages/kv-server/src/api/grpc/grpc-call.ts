@@ -19,8 +19,6 @@ export interface GrpcCallOptions {
   readonly context: CallContext;
   /** Resolves once the client has read most of what the stream has written; null if it has already. */
   readonly untilDrained: (stream: Http2Stream) => Promise<void> | null;
-  /** Resolves when a long answer that waits for memory should check again. */
-  readonly untilMemoryCheck: () => Promise<void>;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -173,7 +171,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     if (this.#isOver) return false;
     if (stream.unsentBytes > MAX_UNREAD_BYTES + this.#sharedBytes) {
       // Reset the stream: a client that does not read would not read a status either.
-      stream.reset('calm');
+      stream.drop();
       return false;
     }
     this.#begin();
@@ -318,10 +316,16 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
 
   /** The connection starts no other query while this answer can advance, or none of many would finish until all did. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
-    const { api, context, method, stream, untilDrained, untilMemoryCheck } = this.#options;
+    const { api, context, method, stream, untilDrained } = this.#options;
     const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
-    const unwatch = api.service.memoryGuard.watchAnswer(() => stream.reset('calm'));
+    const unwatch = api.service.memoryGuard.watchAnswer(() => stream.drop());
+    const { output } = context.caller;
     let release = context.hold?.();
+    const meanwhileOthers = async (waiting: Promise<void>): Promise<void> => {
+      release?.();
+      await waiting;
+      release = context.hold?.();
+    };
     try {
       const work = encodeLong(method.response, response);
       let step = work.next();
@@ -330,23 +334,19 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
         await nextTick();
         if (this.#isOver) return;
       }
-      while (!this.#isOver && api.service.memoryGuard.unsent.isOverLimit) await untilMemoryCheck();
-      if (this.#isOver) return;
       this.#begin();
       this.#isMidMessage = true;
       // The client decides how fast it reads.
       this.#endsAt = this.#deadline;
       for (const piece of step.value) {
+        if (output?.admits(piece.length) === false) await meanwhileOthers(output.admitted(piece.length));
+        if (this.#isOver) return;
         this.#writePiece(piece);
         // Short pieces share a tick. The answer thus counts as unsent before the next one is allowed to begin.
         if (stream.unsentBytes < SHORT_PIECES_BYTES) continue;
         await nextTick();
         const drained = untilDrained(stream);
-        if (drained !== null) {
-          release?.();
-          await drained;
-          release = context.hold?.();
-        }
+        if (drained !== null) await meanwhileOthers(drained);
         if (this.#isOver) return;
       }
       this.end();

@@ -20,6 +20,8 @@ import { GrpcError } from './status.ts';
 const FULL_BYTES = 1_048_576;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
+const NO_MEMORY_FOR_STREAM =
+  'etcdserver: too many requests: too little memory for another stream (--memory-bytes)';
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
 const NO_POST = encodeHeaders([
   { name: ':status', value: '405' },
@@ -44,13 +46,12 @@ export class GrpcConnection implements TrackedConnection {
   readonly #options: GrpcApiOptions;
   readonly #socket: Socket;
   readonly #caller: Caller;
+  readonly #streams: { count: number };
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: ReplyBackpressure;
   /** Writes have their own queue, so that they do not wait for long reads. */
   readonly #writes: ExpectedAnswers;
   #writesResumedAtCheck = 0;
-  /** Wake the long answers that wait for the server's memory. */
-  readonly #longAnswers: (() => void)[] = [];
   /** Work that is postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, (() => void)[]>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
@@ -61,13 +62,15 @@ export class GrpcConnection implements TrackedConnection {
   /** The caller with the most recent credentials; a client sends the same ones with each call. */
   #lastCaller: Caller;
 
-  constructor(options: GrpcApiOptions, socket: Socket) {
+  /** `streams` counts the streaming and long-running calls of all connections. */
+  constructor(options: GrpcApiOptions, socket: Socket, streams: { count: number }) {
+    this.#streams = streams;
     this.#options = options;
     this.#socket = socket;
     this.#caller = callerAt(socket, 'grpc');
     this.#lastCaller = this.#caller;
     this.#backpressure = new ReplyBackpressure(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
-    this.#writes = new ExpectedAnswers(() => (this.#longAnswers.length > 0 ? Infinity : this.#unsentBytes));
+    this.#writes = new ExpectedAnswers(() => this.#unsentBytes);
   }
 
   get #unsentBytes(): number {
@@ -112,6 +115,11 @@ export class GrpcConnection implements TrackedConnection {
       meter.end('resourceExhausted', 0);
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
     }
+    const isLongRunning = method.kind === 'stream' || method.isLongRunning;
+    if (isLongRunning && !service.memoryGuard.admitsAnother('watch', this.#streams.count)) {
+      meter.end('unavailable', 0);
+      return refuse(stream, new GrpcError('unavailable', NO_MEMORY_FOR_STREAM));
+    }
     const { caller, needsLeader } = read;
     const onProgress = (): void => begun.extendDeadline();
     const whenWritable =
@@ -130,11 +138,11 @@ export class GrpcConnection implements TrackedConnection {
       headers: read,
       context,
       untilDrained: this.#untilDrained,
-      untilMemoryCheck: this.#untilMemoryCheck,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
     this.#calls.add(begun);
+    if (isLongRunning) this.#streams.count++;
     this.#cancelCheck ??= clock.schedule(CHECK_MS, this.#check);
     begun.open();
     return begun;
@@ -146,12 +154,6 @@ export class GrpcConnection implements TrackedConnection {
       if (isWanted && isFull(stream)) this.#postpone(stream, () => this.#whenStreamWritable(stream, run));
       else run(isWanted);
     });
-  }
-
-  readonly #untilMemoryCheck = (): Promise<void> => new Promise((wake) => this.#longAnswers.push(wake));
-
-  #wakeLongAnswers(): void {
-    for (const wake of this.#longAnswers.splice(0)) wake();
   }
 
   readonly #untilDrained = (stream: Http2Stream): Promise<void> | null =>
@@ -167,8 +169,6 @@ export class GrpcConnection implements TrackedConnection {
   onWritable(): void {
     if (this.#backpressure.isWaiting || this.#writes.isWaiting || this.#session?.withholdsWindow === true)
       this.#session?.outbox.resetStalled();
-    if (this.#longAnswers.length > 0 && !this.#options.service.memoryGuard.unsent.isOverLimit)
-      this.#wakeLongAnswers();
     this.#backpressure.resume();
     this.#writes.resume();
     for (const [stream, postponed] of this.#postponed) {
@@ -203,7 +203,6 @@ export class GrpcConnection implements TrackedConnection {
     this.#cancelCheck?.();
     this.#backpressure.close();
     this.#writes.close();
-    this.#wakeLongAnswers();
     this.onWritable();
   }
 
@@ -219,7 +218,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#options.service.rates?.charge(this.#socket.remoteAddress ?? '', bytes);
 
   readonly #onOver = (call: GrpcCall): void => {
-    this.#calls.delete(call);
+    if (this.#calls.delete(call) && call.isLongRunning) this.#streams.count--;
     this.#backpressure.resume();
     this.#writes.resume();
   };
@@ -231,10 +230,8 @@ export class GrpcConnection implements TrackedConnection {
       for (const call of this.#calls) call.extendDeadline();
     this.#writesResumedAtCheck = this.#writes.resumed;
     for (const call of [...this.#calls]) call.check(now);
-    this.#session?.outbox.dropUnread();
+    this.#session?.outbox.resetUnread(() => this.#options.service.memoryGuard.output.isOverLimit);
     this.onWritable();
-    // An answer whose call has ended must give up its memory and its hold on the connection.
-    this.#wakeLongAnswers();
     const isIdle = this.#calls.size === 0 && this.#session?.outbox.holdsData !== true;
     this.#cancelCheck = isIdle ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };

@@ -8,10 +8,11 @@ import {
 import type { Socket } from 'node:net';
 
 import { until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { GrpcMeter } from '../../health/grpc-meter.ts';
 import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
+import { fakeMemory } from '../../testing/fake-memory.ts';
 import { testClock } from '../../testing/test-clock.ts';
 import { GrpcApi } from './grpc-api.ts';
 import { bytes, MessageType } from './message-type.ts';
@@ -59,7 +60,7 @@ beforeEach(async () => {
     close: () => api.close(),
     closeNow: () => api.closeNow(),
   } as unknown as GrpcApi;
-  apis = await openApis({ grpc });
+  apis = await openApis({ grpc, headroom: fakeMemory(testClock()).headroom });
   const api: GrpcApi = new GrpcApi({
     meter: new GrpcMeter(),
     service: apis.service,
@@ -104,26 +105,32 @@ it('resets unread answers that keep the client from sending requests', async () 
   expect(await statusOf(begin('/test/Echo'))).toBe('0');
 });
 
-it('begins no long answer while the server holds too many unsent ones', async () => {
-  const { unsent } = apis.service.memoryGuard;
-  const isOverLimit = vi.spyOn(unsent, 'isOverLimit', 'get').mockReturnValue(true);
+/** Uses up the node's budget for unsent bytes until the returned function is called. */
+function exhaustBudget(): () => void {
+  const { output } = apis.service.memoryGuard;
+  output.add(512 * MIB);
+  return () => output.add(-512 * MIB);
+}
+
+it('sends no long answer while the server holds too many unsent ones', async () => {
+  const release = exhaustBudget();
   const long = begin('/test/Echo', 1_200_000);
-  const onResponse = vi.fn();
-  long.on('response', onResponse);
+  let received = 0;
+  long.on('data', ({ length }: Buffer) => (received += length));
   await until('the request to arrive', () => echoes === 1);
   // Each call takes a tick, as do the steps of a long answer.
   for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Echo'))).toBe('0');
-  expect(onResponse).not.toHaveBeenCalled();
-  isOverLimit.mockRestore();
+  expect(received).toBeLessThan(100);
+  release();
   expect(await statusOf(long)).toBe('0');
-  expect(unsent.bytes).toBe(0);
+  await until('nothing to be unsent', () => apis.service.memoryGuard.output.bytes === 0);
 });
 
-it('lets the queries of a connection go on when a long answer that waits for memory is cancelled', async () => {
-  vi.spyOn(apis.service.memoryGuard.unsent, 'isOverLimit', 'get').mockReturnValue(true);
+it('lets the queries of a connection go on while a long answer waits for memory, and after it is cancelled', async () => {
+  exhaustBudget();
   const long = begin('/test/Echo', 1_200_000);
   await until('the request to arrive', () => echoes === 1);
-  for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Query'))).toBe('0');
   long.close(constants.NGHTTP2_CANCEL);
   expect(await statusOf(begin('/test/Query'))).toBe('0');
 });

@@ -14,6 +14,7 @@ import type { z } from 'zod';
 
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { storedBytesIn } from '../../service/read.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
@@ -21,6 +22,7 @@ import { checked } from '../shared/input.ts';
 import { readDocument, type JsonDocument } from '../shared/json-document.ts';
 import type { Execute } from '../shared/store-calls.ts';
 import type { Throttle } from '../shared/work.ts';
+import { holdForResponse } from './hold-for-response.ts';
 import { HttpError } from './http-error.ts';
 import { keyFromPath } from './range-query.ts';
 import { mediaType, readBody, type Allocate, type Body } from './read-body.ts';
@@ -79,10 +81,12 @@ export async function send(service: KvService, context: Context, encoded: Uint8A
   if (service.handoverGate.isClosed) await service.handoverGate.opened();
   const forwardWrites = shouldForward(service, context);
   const isCancelled = (): boolean => isClosed(context);
+  holdForResponse(context, 0);
   return await new Promise<Answer>((resolve, reject) => {
     const respond = (reply: Reply): void => {
-      if (reply.ok) resolve(reply.answer);
-      else reject(redirected(reply.refusal, context.req.url));
+      if (!reply.ok) return reject(redirected(reply.refusal, context.req.url));
+      holdForResponse(context, storedBytesIn(reply.answer));
+      resolve(reply.answer);
     };
     service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled });
   });

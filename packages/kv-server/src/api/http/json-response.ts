@@ -1,5 +1,5 @@
 import { CHUNK_CHARACTERS, chunksOf, textOf } from '../shared/json-text.ts';
-import type { Throttle } from '../shared/work.ts';
+import { abortable, type Throttle } from '../shared/work.ts';
 
 const encoder = new TextEncoder();
 
@@ -20,15 +20,18 @@ export function jsonResponse(
     if (piece.done === true) return new Response(first, init);
     first += piece.value;
   }
-  const rest = chunksOf(text, throttle);
+  const cancelled = new AbortController();
+  const rest = chunksOf(text, abortable(throttle, cancelled.signal));
   const body = new ReadableStream<Uint8Array>(
     {
       start: (controller) => controller.enqueue(encoder.encode(first)),
       pull: async (controller) => {
         const { done, value } = await rest.next();
+        if (cancelled.signal.aborted) return;
         if (done === true) controller.close();
         else controller.enqueue(encoder.encode(value));
       },
+      cancel: () => cancelled.abort(),
     },
     { highWaterMark: 0 },
   );

@@ -12,20 +12,16 @@ import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
 import { refuseBoth } from '../shared/key-range.ts';
 import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-text.ts';
 import { admitWatch, WatchFeed, type FeedPage } from '../shared/watch-feed.ts';
+import { abortable } from '../shared/work.ts';
 import { executorOf, throttleOf } from './dispatch.ts';
 import { bytesInQuery, rangeInQuery } from './range-query.ts';
 import type { Handler, Router } from './router.ts';
+import { streamHeaders } from './stream-headers.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
 /** A client that reads nothing for this long is disconnected. It can resume with `Last-Event-ID`. */
 export const SLOW_READER_MS = 30_000;
-const HEADERS = {
-  'content-type': EVENTS,
-  'cache-control': 'no-store',
-  // Without this, proxies buffer the events.
-  'x-accel-buffering': 'no',
-};
 
 /** The watch route, which streams changes as server-sent events. */
 export function addWatchRoutes(
@@ -57,8 +53,9 @@ function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock):
     const last = lastSeen(context);
     const request = { range: rangeOf(context), previous, only: only ?? 'all' } as const;
     const feed = new WatchFeed(executorOf(service, context), request, last === null ? since : last + 1);
-    if (context.req.method === 'HEAD') return new Response(null, { headers: HEADERS });
-    const leave = admitWatch(watchers);
+    const headers = streamHeaders(context, EVENTS);
+    if (context.req.method === 'HEAD') return new Response(null, { headers });
+    const leave = admitWatch(watchers, service);
     try {
       const first = await feed.begin().catch((error: unknown) => {
         // If a reconnect gets a status other than 200, EventSource stops for good and hides the reason. Send
@@ -67,10 +64,14 @@ function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock):
         throw error;
       });
       const form = { ...AS_TEXT, encoding };
-      const texts = eventsOf(feed, first, (page) =>
-        chunksOf(pageText(page, form, previous), throttleOf(service)),
-      );
-      return new Response(streamOf(context, texts, leave, clock), { headers: HEADERS });
+      const ended = new AbortController();
+      const throttle = abortable(throttleOf(service), ended.signal);
+      const texts = eventsOf(feed, first, (page) => chunksOf(pageText(page, form, previous), throttle));
+      const onEnd = (): void => {
+        ended.abort();
+        leave();
+      };
+      return new Response(streamOf(context, texts, onEnd, clock), { headers });
     } catch (error) {
       leave();
       throw error;

@@ -6,6 +6,7 @@ import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
+import { openAccount } from '../../admission/output-account.ts';
 import { TickBudget } from '../../admission/tick-budget.ts';
 import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -99,6 +100,7 @@ export class LineApi {
 
   #receive(socket: Socket): void {
     const { limiter, ...others } = this.#options;
+    openAccount(socket, others.service.memoryGuard.output);
     const connection = new LineConnection({ ...others, socket, budget: this.#budget });
     this.#open.set(socket, connection);
     socket.once('close', () => {

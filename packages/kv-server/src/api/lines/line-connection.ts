@@ -16,6 +16,8 @@ import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
 import { byRevision, changesText, type Form, type Members } from '../shared/outcome-text.ts';
 import type { Execute } from '../shared/store-calls.ts';
 import { admitWatch, type FeedPage, type WatchFeed } from '../shared/watch-feed.ts';
+import { abortable } from '../shared/work.ts';
+import { HeldAnswer } from './held-answer.ts';
 import { operationOf, type Kind, type LineClient } from './line-operations.ts';
 import { LineSplitter } from './line-splitter.ts';
 
@@ -51,7 +53,7 @@ interface LineRequest {
   /** The client's request id, echoed in the response. */
   readonly id: unknown;
   readonly kind: Kind;
-  readonly run: () => Promise<Members>;
+  readonly run: (client: LineClient) => Promise<Members>;
 }
 
 interface Watch {
@@ -61,14 +63,15 @@ interface Watch {
 }
 
 /** One connection of the line protocol. Each line is a request; responses are sent in request order. */
-export class LineConnection implements LineClient {
-  readonly execute: Execute = (operation) => {
+export class LineConnection {
+  readonly #execute: Execute = (operation) => {
     // Small commands are submitted synchronously, which preserves their order.
     if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation));
-    return encodeCommandInSteps(operation, NO_SESSION, this.throttle).then((encoded) => this.#send(encoded));
+    return encodeCommandInSteps(operation, NO_SESSION, this.#throttle).then((encoded) => this.#send(encoded));
   };
-  readonly throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
+  readonly #throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
   readonly #options: LineConnectionOptions;
+  readonly #closed = new AbortController();
   readonly #splitter: LineSplitter;
   /** Replaced when the client logs in, or when `isLightClient` changes. */
   #context: Omit<RequestContext, 'caller'> & { readonly caller: Caller };
@@ -97,7 +100,8 @@ export class LineConnection implements LineClient {
     );
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
-      for (const watch of [...this.#watches.keys()]) this.unwatch(watch);
+      this.#closed.abort();
+      for (const watch of [...this.#watches.keys()]) this.#unwatch(watch);
     });
   }
 
@@ -153,30 +157,40 @@ export class LineConnection implements LineClient {
     this.#endIfDone();
   }
 
-  async watch(
+  #clientOf(held: HeldAnswer): LineClient {
+    return {
+      execute: held.execute,
+      throttle: this.#throttle,
+      watch: (feed, form, withPrevious) => this.#watch(feed, form, withPrevious, held),
+      login: (authorization) => {
+        this.#context = { ...this.#context, caller: { ...this.#context.caller, authorization } };
+      },
+      unwatch: (watch) => this.#unwatch(watch),
+    };
+  }
+
+  async #watch(
     feed: WatchFeed,
     form: Form,
     withPrevious: boolean,
+    held: HeldAnswer,
   ): Promise<{ readonly watch: number; readonly since: number }> {
-    const leave = admitWatch(this.#options.watchers);
+    const leave = admitWatch(this.#options.watchers, this.#options.service);
     const first = await feed.begin().catch((error: unknown) => {
       leave();
       throw error;
     });
+    held.isOfWatch = true;
     const watch = ++this.#lastWatch;
     const write = ({ changes }: FeedPage): JsonText => linesOf(watch, changes, form, withPrevious);
     this.#watches.set(watch, { feed, write, leave });
     // If the socket closed while the watch was starting, the `close` handler has missed this watch.
-    if (this.#options.socket.destroyed) this.unwatch(watch);
-    this.#beginning.push(() => void this.#follow(watch, first));
+    if (this.#options.socket.destroyed) this.#unwatch(watch);
+    this.#beginning.push(() => void this.#follow(watch, first).finally(() => held.release()));
     return { watch, since: first.since };
   }
 
-  login(authorization: string): void {
-    this.#context = { ...this.#context, caller: { ...this.#context.caller, authorization } };
-  }
-
-  unwatch(watch: number): boolean {
+  #unwatch(watch: number): boolean {
     this.#watches.get(watch)?.leave();
     return this.#watches.delete(watch);
   }
@@ -193,7 +207,7 @@ export class LineConnection implements LineClient {
     } catch (error) {
       if (this.#watches.has(watch)) await this.#write(lineOf({ watch, ...this.#explain(error) }));
     }
-    this.unwatch(watch);
+    this.#unwatch(watch);
     this.#endIfDone();
   }
 
@@ -229,13 +243,13 @@ export class LineConnection implements LineClient {
     let id: unknown;
     try {
       const isSmall = line.length <= SMALL_BYTES;
-      const document = await readDocument(line, this.throttle);
+      const document = await readDocument(line, this.#throttle);
       const { op, id: given, ...members } = document.root as Record<string, unknown>;
       id = idOf(given);
       this.#limitRate(line.length);
       const operation = operationOf(op);
       const run = operation.prepare(String(op), members, document);
-      return { id, kind: isSmall ? operation.kind : 'alone', run: () => run(this) };
+      return { id, kind: isSmall ? operation.kind : 'alone', run };
     } catch (error) {
       const fail = async (): Promise<never> => {
         throw error;
@@ -255,18 +269,26 @@ export class LineConnection implements LineClient {
   async #answer(together: readonly LineRequest[]): Promise<void> {
     if (together.length === 0) return;
     this.#waiting += together.length;
-    const answers: Promise<JsonText>[] = [];
+    const answers: { readonly text: Promise<JsonText>; readonly held: HeldAnswer }[] = [];
     this.#options.service.together(() => {
-      for (const { id, run } of together)
-        answers.push(
-          run().then(
-            (members) => lineOf({ id, ...members }),
-            (error: unknown) => lineOf({ id, ...this.#explain(error) }),
-          ),
+      for (const { id, run } of together) {
+        const held = new HeldAnswer(this.#execute, this.#context.caller.output);
+        const text = run(this.#clientOf(held)).then(
+          (members) => lineOf({ id, ...members }),
+          (error: unknown) => lineOf({ id, ...this.#explain(error) }),
         );
+        answers.push({ text, held });
+      }
     });
-    const texts = await Promise.all(answers);
-    await this.#write(inOrder(texts));
+    let texts: JsonText[] = [];
+    for (const answer of answers) {
+      texts.push(await answer.text);
+      // A long answer is written at once, because later ones may wait for its memory.
+      if (!answer.held.isLong && answer !== answers.at(-1)) continue;
+      await this.#write(inOrder(texts));
+      if (!answer.held.isOfWatch) answer.held.release();
+      texts = [];
+    }
     this.#waiting -= together.length;
     for (const begin of this.#beginning.splice(0)) begin();
     this.#endIfDone();
@@ -295,7 +317,7 @@ export class LineConnection implements LineClient {
     const { socket, onInternal } = this.#options;
     this.#written = this.#written
       .then(async () => {
-        for await (const chunk of chunksOf(text, this.throttle)) {
+        for await (const chunk of chunksOf(text, abortable(this.#throttle, this.#closed.signal))) {
           if (!socket.writable) return;
           if (!socket.write(chunk)) await this.#drained();
         }

@@ -4,6 +4,8 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@seaworthy/core';
 
 import { ConnectionLimiter } from '../../admission/connection-limiter.ts';
+import type { MemoryGuard } from '../../admission/memory-guard.ts';
+import { openAccount } from '../../admission/output-account.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import { HttpConnection } from './http-connection.ts';
@@ -31,14 +33,20 @@ export class Acceptor {
   /** Total number of connections rejected at the limit. */
   turnedAway = 0;
   readonly #clock: Clock;
+  readonly #guard: MemoryGuard | undefined;
   readonly #connections = new WeakMap<object, HttpConnection>();
   readonly #open = new Set<HttpConnection>();
   /** When an HTTP connection last closed. */
   #closedAt = -Infinity;
   readonly #silent = new Set<Socket>();
 
-  constructor(clock: Clock, count: number) {
-    this.limiter = new ConnectionLimiter(clock, count);
+  constructor(clock: Clock, count: number, guard?: MemoryGuard) {
+    this.limiter = new ConnectionLimiter(
+      clock,
+      count,
+      (open) => guard?.admitsAnother('connection', open) ?? true,
+    );
+    this.#guard = guard;
     this.#clock = clock;
   }
 
@@ -51,6 +59,7 @@ export class Acceptor {
     socket.on('error', () => socket.destroy());
     const tracked = new HttpConnection(socket, this.#clock);
     if (!this.limiter.take(tracked)) return this.#serveHealthCheckOnly(socket, serve);
+    if (this.#guard !== undefined) openAccount(socket, this.#guard.output);
     this.#connections.set(socket, tracked);
     this.#open.add(tracked);
     socket.once('close', () => {

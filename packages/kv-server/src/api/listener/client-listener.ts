@@ -196,7 +196,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     clock = systemClock,
     scheduler = options.backlog ?? clock,
   } = options;
-  const acceptor = new Acceptor(clock, maxConnections);
+  const acceptor = new Acceptor(clock, maxConnections, native.memoryGuard);
   const listen = requestListener((request, bindings) => options.fetch(request, bindings));
   const unreadBodies = new UnreadBodies(clock, scheduler);
   const priority = new AcceptPriority(clock);

@@ -2,6 +2,7 @@ import type { Context, Hono } from 'hono';
 
 import type { NodeReport } from '../../health/node-report.ts';
 import { HttpError } from '../http/http-error.ts';
+import { streamHeaders } from '../http/stream-headers.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
@@ -25,14 +26,9 @@ export function addLiveRoutes(
   });
 }
 
-function streamTo({ req }: Context, feed: LiveFeed): Response {
-  const headers = {
-    'content-type': 'application/x-ndjson',
-    'cache-control': 'no-store',
-    // Without this, proxies buffer the lines.
-    'x-accel-buffering': 'no',
-  };
-  if (req.method === 'HEAD') return new Response(null, { headers });
+function streamTo(context: Context, feed: LiveFeed): Response {
+  const headers = streamHeaders(context, 'application/x-ndjson');
+  if (context.req.method === 'HEAD') return new Response(null, { headers });
   if (feed.viewers >= MAX_VIEWERS)
     throw new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
   const encoder = new TextEncoder();

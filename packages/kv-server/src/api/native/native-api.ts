@@ -20,7 +20,8 @@ import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import type { ClientSocket } from './client-socket.ts';
-import { CLOSE, NativeConnection, REQUESTS_PER_TICK } from './native-connection.ts';
+import { CLOSE } from './close-codes.ts';
+import { NativeConnection, REQUESTS_PER_TICK } from './native-connection.ts';
 import { RecentRedirects } from './recent-redirects.ts';
 import { webClientSocket } from './web-client-socket.ts';
 
@@ -73,6 +74,11 @@ export class NativeApi {
     });
     this.#server.on('wsClientError', (error, socket) => refuseUpgrade(socket, 400, error.message));
     this.#scheduleCheck();
+  }
+
+  /** @internal The listener counts the connections of all APIs against it. */
+  get memoryGuard(): KvService['memoryGuard'] {
+    return this.#options.service.memoryGuard;
   }
 
   /** Number of open connections. */

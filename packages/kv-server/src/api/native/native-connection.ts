@@ -28,21 +28,11 @@ import { refusal, tooFast } from '../../service/refusals.ts';
 import type { RequestContext } from '../../service/request-context.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
+import { CLOSE } from './close-codes.ts';
 import { DeprecatedMembers } from './deprecated-members.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
-
-/** The close codes of RFC 6455 §7.4.1 that this API uses. */
-export const CLOSE = {
-  goingAway: 1001,
-  protocolError: 1002,
-  unsupported: 1003,
-  policy: 1008,
-  internalError: 1011,
-  /** From the IANA registry that the RFC refers to. */
-  tryAgainLater: 1013,
-} as const;
 
 /** High-water mark: above this many unsent bytes, the server stops reading from the client. */
 export const PAUSE_BYTES = 4_194_304;
@@ -306,6 +296,9 @@ export class NativeConnection extends DeprecatedMembers {
   }
 
   #onWatch(id: number, bytes: Uint8Array): void {
+    const { memoryGuard, watching } = this.#options.service;
+    if (!memoryGuard.admitsAnother('watch', watching))
+      return this.#refuseBusy(id, 'the server has too little memory for another watch');
     this.#inFlight++;
     this.#watches.begin(id, (onEnd) =>
       this.#options.service.openWatch(
@@ -391,7 +384,7 @@ export class NativeConnection extends DeprecatedMembers {
       ? { id, answer: reply.answer }
       : { id, answer: null, refusal: this.#refusals.encode(reply.refusal) };
     this.#outgoing.push(outgoing);
-    this.#outgoingBytes += replyBytes(outgoing);
+    this.#setOutgoingBytes(this.#outgoingBytes + replyBytes(outgoing));
     if (this.#unsentBytes() > ABANDON_BYTES)
       return this.#closeForViolation(
         CLOSE.policy,
@@ -427,7 +420,7 @@ export class NativeConnection extends DeprecatedMembers {
       start = end;
     }
     this.#outgoing = start === replies.length || this.#closing ? [] : replies.slice(start);
-    this.#outgoingBytes = this.#outgoing.length === 0 ? 0 : this.#outgoingBytes - bytes;
+    this.#setOutgoingBytes(this.#outgoing.length === 0 ? 0 : this.#outgoingBytes - bytes);
     if (this.#closing) return;
     this.#bufferedBytes = socket.bufferedAmount;
     this.#backpressure.resume();
@@ -477,6 +470,11 @@ export class NativeConnection extends DeprecatedMembers {
   #resumeReading(): void {
     if (this.#pausedSince === null && this.#queuedParts === 0 && !this.#isBackingOff)
       this.#options.socket.resume();
+  }
+
+  #setOutgoingBytes(bytes: number): void {
+    this.#options.caller.output?.hold(bytes - this.#outgoingBytes);
+    this.#outgoingBytes = bytes;
   }
 
   #unsentBytes(): number {

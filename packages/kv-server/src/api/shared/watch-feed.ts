@@ -1,6 +1,13 @@
-import { type Changes, decodeChanges, encodeWatch, type WatchRequest } from '@seaworthy/client/wire';
+import {
+  type Changes,
+  decodeChanges,
+  encodeWatch,
+  type KeyChange,
+  type WatchRequest,
+} from '@seaworthy/client/wire';
 
 import type { WatchLimiter } from '../../admission/watch-limiter.ts';
+import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from './api-error.ts';
 import { only, query, type Execute } from './store-calls.ts';
 
@@ -10,14 +17,14 @@ const WAIT_MS = 15_000;
 /**
  * Takes a slot for a watch and returns the function that releases it. Throws {@link ApiError} at the limit.
  */
-export function admitWatch(limiter: WatchLimiter): () => void {
-  const leave = limiter.enter();
+export function admitWatch(limiter: WatchLimiter, { memoryGuard, watching }: KvService): () => void {
+  const leave = memoryGuard.admitsAnother('watch', watching) ? limiter.enter() : null;
   if (leave === null)
     throw new ApiError('busy', `too many watches are open on this server: ${limiter.count}`);
   return leave;
 }
 
-/** All changes from revision `since` through `through`. */
+/** All changes from revision `since` through `through`. They are valid until the feed is read again. */
 export interface FeedPage {
   readonly since: number;
   readonly through: number;
@@ -33,6 +40,7 @@ export class WatchFeed {
   readonly #request: Pick<WatchRequest, 'range' | 'previous' | 'only'>;
   /** The next revision to deliver. If undefined, {@link begin} starts after the current revision. */
   #since: number | undefined;
+  #changes: KeyChange[] = [];
 
   constructor(execute: Execute, request: Pick<WatchRequest, 'range' | 'previous' | 'only'>, since?: number) {
     this.#execute = execute;
@@ -59,12 +67,15 @@ export class WatchFeed {
 
   /** Waits for changes for up to `waitMs`. Rejects with an {@link ApiError} if the watch cannot continue. */
   async read(waitMs: number = WAIT_MS): Promise<FeedPage> {
+    // The consumer's variables would keep the last page alive for as long as the next one takes.
+    this.#changes.length = 0;
     const since = this.#since ?? 0;
     const answer = await this.#execute({
       op: 'watch',
       body: encodeWatch({ ...this.#request, since, waitMs }),
     });
     this.#since = answer.revision + 1;
-    return { since, through: answer.revision, changes: decodeChanges(answer.result ?? new Uint8Array(0)) };
+    this.#changes = [...decodeChanges(answer.result ?? new Uint8Array(0))];
+    return { since, through: answer.revision, changes: this.#changes };
   }
 }

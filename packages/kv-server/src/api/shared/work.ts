@@ -14,3 +14,17 @@ export async function runInSteps<Result>(work: Work<Result>, throttle: Throttle)
     await throttle(step.value);
   }
 }
+
+/** A throttle that also ends its wait at `signal`, so that an answer for a lost client does not stay in memory until its turn. */
+export function abortable(throttle: Throttle, signal: AbortSignal): Throttle {
+  return (bytes) =>
+    new Promise((resolve) => {
+      const done = (): void => {
+        signal.removeEventListener('abort', done);
+        resolve();
+      };
+      if (signal.aborted) return resolve();
+      signal.addEventListener('abort', done);
+      void throttle(bytes).then(done);
+    });
+}

@@ -74,6 +74,24 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
   expect(after(499, 300)).toBe(3);
 });
 
+it('returns pages whenever the resident memory has grown while it is short', () => {
+  const clock = new VirtualClock();
+  let [resident, releases] = [0, 0];
+  const heap = {
+    resident: () => resident,
+    used: () => 0,
+    collect: () => undefined,
+    release: () => void releases++,
+  };
+  collectUnderPressure(clock, 500 * MIB, heap);
+  const after = (mebibytes: number): number => {
+    resident = mebibytes * MIB;
+    clock.advance(1_000);
+    return releases;
+  };
+  expect([370, 380, 400, 410, 310, 380].map(after)).toEqual([0, 1, 1, 2, 2, 3]);
+});
+
 it('collects under pressure once a second while requests are refused, although memory does not grow', () => {
   const clock = new VirtualClock();
   let [collections, refusals] = [0, 0];

@@ -4,7 +4,8 @@ import { runInNewContext } from 'node:vm';
 import type { Cancel, Clock } from '@seaworthy/core';
 import { alignedDelay, every } from '@seaworthy/replica/internal';
 
-import { residentBytes, usedBytes } from '../../util/used-bytes.ts';
+import { LEVELS, MAX_GROWTH_BYTES_PER_MS, type Headroom } from '../../admission/headroom.ts';
+import { usedBytes } from '../../util/used-bytes.ts';
 
 /**
  * How much V8 may allocate between two full collections, in percent of the heap that survived the last one.
@@ -89,11 +90,11 @@ const PRESSURE_CHECK_MS = 20;
 const PRESSURE_SHARE = 0.6;
 /** With more free memory than this, the process cannot run out before the next infrequent check. */
 const AMPLE_BYTES = 1024 * MIB;
-/** Memory grows no faster than this, so checks are rare while little of it is resident. */
-const MAX_GROWTH_BYTES_PER_MS = 2 * MIB;
 /** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
+/** Pages are returned whenever the resident memory has grown by this share of the limit, while memory is short. */
+const RELEASE_SHARE = 1 / 20;
 /** Refusals cause a collection no more often than this. */
 const REFUSING_MS = 1_000;
 
@@ -106,9 +107,16 @@ export interface Heap {
   readonly resident: () => number;
   readonly used: () => number;
   readonly collect: () => void;
+  /** Returns the pages that V8 keeps after a collection, which buffers cannot use. */
+  readonly release?: () => void;
 }
 
-const HEAP: Heap = { resident: residentBytes, used: usedBytes, collect: collectGarbage };
+export function heapOf(headroom: Headroom): Heap {
+  const release = (): void => {
+    if (heapSizes().objects <= MAX_OBJECT_BYTES) releaseMemory();
+  };
+  return { resident: () => headroom.sample.chargedBytes, used: usedBytes, collect: collectGarbage, release };
+}
 
 /**
  * Collects garbage more often as the process nears `limitBytes`. V8 does not count buffers against a
@@ -118,16 +126,17 @@ const HEAP: Heap = { resident: residentBytes, used: usedBytes, collect: collectG
 export function collectUnderPressure(
   clock: Clock,
   limitBytes: number,
-  heap: Heap = HEAP,
+  heap: Heap,
   refusals: () => number = () => 0,
 ): PressureChecks {
   let last = { at: -Infinity, refusals: 0 };
-  let [kept, before, activeAt] = [0, 0, 0];
+  let [kept, before, activeAt, released] = [0, 0, 0, 0];
   let isIdle = false;
   const check = (): void => {
     const resident = heap.resident();
     if (resident > before + MIB) activeAt = clock.monotonicNow();
     before = resident;
+    released = Math.min(released, resident);
     isIdle = clock.monotonicNow() > activeAt + IDLE_AFTER_MS;
     const left = limitBytes - resident;
     const untilPressureMs = (limitBytes * PRESSURE_SHARE - resident) / MAX_GROWTH_BYTES_PER_MS;
@@ -141,8 +150,16 @@ export function collectUnderPressure(
     // Buffers are freed some time after a collection.
     kept = Math.min(kept, used);
     const isRefusing = refusals() > last.refusals && clock.monotonicNow() >= last.at + REFUSING_MS;
-    if (!isRefusing && used < kept + Math.max(MIN_GARBAGE_BYTES, left * GARBAGE_SHARE)) return;
+    const mustRelease =
+      heap.release !== undefined &&
+      resident > Math.max(limitBytes * LEVELS.short.from, released + limitBytes * RELEASE_SHARE);
+    if (!isRefusing && !mustRelease && used < kept + Math.max(MIN_GARBAGE_BYTES, left * GARBAGE_SHARE))
+      return;
     heap.collect();
+    if (mustRelease) {
+      heap.release();
+      released = resident;
+    }
     kept = heap.used();
     last = { at: clock.monotonicNow(), refusals: refusals() };
   };

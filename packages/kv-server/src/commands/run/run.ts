@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 
+import { Headroom } from '../../admission/headroom.ts';
 import { systemClock } from '@seaworthy/core';
 import {
   every,
@@ -30,6 +31,7 @@ import { findNodes } from './find-nodes.ts';
 import {
   collectUnderPressure,
   giveMemoryBack,
+  heapOf,
   shrinkYoungGeneration,
   tuneHeap,
   type PressureChecks,
@@ -88,6 +90,7 @@ function say(text: string): number {
 class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
+  readonly #headroom: Headroom;
   readonly #pressureChecks: PressureChecks;
   #optimizeEarly: ReturnType<typeof optimizeEarly> | null = null;
   #server: KvServer | null = null;
@@ -101,13 +104,10 @@ class Daemon {
     for (const warning of warnings) this.#logger.warn(warning);
     giveMemoryBack(systemClock, () => usedBytes() - (this.#server?.storeBytes ?? 0));
     shrinkYoungGeneration(systemClock);
-    const refusals = (): number => this.#server?.service.refusals.get('busy') ?? 0;
-    this.#pressureChecks = collectUnderPressure(
-      systemClock,
-      configuration.memoryBytes ?? Infinity,
-      undefined,
-      refusals,
-    );
+    const limitBytes = configuration.memoryBytes ?? Infinity;
+    this.#headroom = new Headroom(systemClock, limitBytes);
+    const refusals = (): number => this.#server?.service.memoryGuard.refusals ?? 0;
+    this.#pressureChecks = collectUnderPressure(systemClock, limitBytes, heapOf(this.#headroom), refusals);
   }
 
   async run(): Promise<number> {
@@ -180,6 +180,7 @@ class Daemon {
       limits,
       peerDetectionMs: peerDetectionMsAt(options.listenPeers, options.electionTimeoutMs),
       clock: systemClock,
+      headroom: this.#headroom,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
         this.#optimizeEarly?.(event);

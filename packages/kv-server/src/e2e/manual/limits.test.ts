@@ -2,11 +2,11 @@ import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH, WIDE_SHAPE } from '@seaworthy/c
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
+import { UNREAD_MS } from '../../admission/output-account.ts';
 import { MAX_WATCHERS } from '../../admission/watch-limiter.ts';
 import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
 import { MAX_NESTED_OPERATIONS, MAX_OPERATIONS } from '../../api/etcd/txn.ts';
 import * as http2 from '../../api/grpc/http2/session.ts';
-import { UNREAD_CONNECTION_MS } from '../../api/grpc/http2/outbox.ts';
 import * as stalled from '../../api/grpc/http2/stalled-streams.ts';
 import { MAX_MESSAGE_BYTES } from '../../api/grpc/message-reader.ts';
 import { MAX_REQUEST_FIELDS } from '../../api/grpc/message-type.ts';
@@ -77,7 +77,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'unread server-sent events': [events.SLOW_READER_MS],
   'unread lines': [lines.SLOW_READER_MS],
   'unread gRPC answers of a connection': [stalled.MAX_BYTES, stalled.UNREAD_MS],
-  'unread gRPC answers of a node': [stalled.UNREAD_MS, UNREAD_CONNECTION_MS],
+  'unsent bytes of a node': [stalled.UNREAD_MS, UNREAD_MS],
   'unanswered WebSocket ping': [native.SILENCE_MS],
   'unanswered gRPC ping': [http2.ANSWER_MS, http2.SILENCE_MS, 2 * http2.SILENCE_MS],
   'open consoles of a node': [MAX_VIEWERS, MAX_UNREAD_BYTES],
@@ -94,7 +94,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'conditions and operations of a transaction, with nested ones': [MAX_NESTED_OPERATIONS],
   'levels of a transaction': [WIDE_SHAPE.depth],
   'response to a range': [MAX_ANSWER_BYTES],
-  'watches of one stream, and one revision in a watch': [],
+  'watches, streams, and one revision in a watch': [],
 };
 
 it('the page of limits gives the constants of the code', () => {

@@ -1,6 +1,9 @@
-import { encodeChange, type WatchRequest } from '@seaworthy/client/wire';
+import { encodeChange, type KeyChange, type WatchRequest } from '@seaworthy/client/wire';
 
 import type { KeyValueStore } from '../keys/key-value-store.ts';
+import { itemBytes } from './ranges.ts';
+
+type Selection = Pick<WatchRequest, 'range' | 'previous' | 'only'>;
 
 /** The changes of a range, encoded, and the revision up to which these are all. */
 export interface ChangePage {
@@ -19,12 +22,34 @@ export const MAX_REVISION_BYTES = 48 * 1_048_576;
 /** Reads changes from `since` on, all of a revision or none. Null where those of `since` itself are too many bytes. */
 export function readChanges(
   store: KeyValueStore,
-  { range, previous, only }: Pick<WatchRequest, 'range' | 'previous' | 'only'>,
+  request: Selection,
   since: number,
   maxFirstBytes = MAX_REVISION_BYTES,
 ): ChangePage | null {
+  const page = pageOf(store, request, since, maxFirstBytes, encodeChange);
+  if (page === null) return null;
+  const { pieces, through } = page;
+  return { result: Buffer.concat(pieces), isEmpty: pieces.length === 0, through };
+}
+
+/** About how long the result of {@link readChanges} would be. It copies nothing. */
+export function measureChanges(store: KeyValueStore, request: Selection, since: number): number {
+  const measure = ({ item, previous }: KeyChange) => ({
+    length: itemBytes(item) + (previous === null ? 0 : itemBytes(previous)),
+  });
+  const pieces = pageOf(store, request, since, MAX_REVISION_BYTES, measure)?.pieces;
+  return pieces?.reduce((sum, { length }) => sum + length, 0) ?? MAX_REVISION_BYTES;
+}
+
+function pageOf<Piece extends { readonly length: number }>(
+  store: KeyValueStore,
+  { range, previous, only }: Selection,
+  since: number,
+  maxFirstBytes: number,
+  pieceOf: (change: KeyChange) => Piece,
+): { readonly pieces: readonly Piece[]; readonly through: number } | null {
   const { journal, revision: newest } = store;
-  const pieces: Uint8Array[] = [];
+  const pieces: Piece[] = [];
   let bytes = 0;
   const start = journal.find(since);
   let through = newest;
@@ -42,7 +67,7 @@ export function readChanges(
     if (!store.isIn(location, range)) continue;
     if (only !== 'all' && journal.isDeletionAt(at) !== (only === 'deletes')) continue;
     const before = previous && journal.bytesAt(at) > 0 ? store.itemAt(journal.previousAt(at) - 1) : null;
-    const piece = encodeChange({ item: store.itemAt(location), previous: before });
+    const piece = pieceOf({ item: store.itemAt(location), previous: before });
     if (revision > current) {
       current = revision;
       first = pieces.length;
@@ -55,5 +80,5 @@ export function readChanges(
     through = current - 1;
     break;
   }
-  return { result: Buffer.concat(pieces), isEmpty: pieces.length === 0, through };
+  return { pieces, through };
 }

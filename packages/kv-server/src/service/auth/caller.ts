@@ -5,6 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
 import { creditOf, type ClientCredit } from '../../admission/client-credit.ts';
+import { outputOf, type OutputAccount } from '../../admission/output-account.ts';
 import { remoteOf } from '../../util/remote-address.ts';
 
 /**
@@ -31,6 +32,8 @@ export interface Caller {
   readonly outlivesLogin?: boolean;
   /** The connection's credit, which tells light clients from bulk clients. */
   readonly credit?: ClientCredit;
+  /** @internal The connection's account of unsent bytes. */
+  readonly output?: OutputAccount | undefined;
 }
 
 const ofOtherOrigins = new WeakSet<IncomingMessage>();
@@ -60,6 +63,7 @@ export function callerAt(socket: Socket | TLSSocket, door: Caller['door']): Call
     from: remoteOf(socket),
     certificate: certificateOf(socket),
     credit: creditOf(socket),
+    output: outputOf(socket),
   };
 }
 

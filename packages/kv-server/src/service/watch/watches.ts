@@ -1,13 +1,14 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
+import type { OutputAccount } from '../../admission/output-account.ts';
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
 import { mapKeyOf } from '../../machine/bytes.ts';
 import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import { followsGap } from '../../machine/keys/revision-gap.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { MAX_REVISION_BYTES, readChanges } from '../../machine/transactions/changes.ts';
+import { MAX_REVISION_BYTES, measureChanges, readChanges } from '../../machine/transactions/changes.ts';
 import { compacted } from '../../machine/transactions/transactions.ts';
 import { INTERNAL, refusal } from '../refusals.ts';
 import { RangeIndex } from './range-index.ts';
@@ -38,6 +39,7 @@ interface Waiter {
   readonly onChanges: OnChanges;
   /** Backpressure: delays an answer until the client has read the earlier ones. */
   readonly whenWritable: WhenWritable;
+  readonly output: OutputAccount | undefined;
   /** Delivers the pending changes; passed to `whenWritable`. */
   readonly run: (isWanted: boolean) => void;
   /** Whether a delivery is queued, which will include all changes up to the time it runs. */
@@ -111,7 +113,12 @@ export class Watches {
     return this.#waiting;
   }
 
-  watch(request: WantedWatch, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
+  watch(
+    request: WantedWatch,
+    onChanges: OnChanges,
+    whenWritable: WhenWritable = alwaysWritable,
+    output?: OutputAccount,
+  ): OpenWatch {
     const { since, waitMs, stays = false } = request;
     const { revision } = this.#machine;
     const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : null;
@@ -127,6 +134,7 @@ export class Watches {
       waitMs: Math.min(waitMs, MAX_WAIT_MS),
       onChanges,
       whenWritable,
+      output,
       run: (isWanted) => this.#notifyNow(group, waiter, isWanted),
       isQueued: false,
       isOver: false,
@@ -301,6 +309,15 @@ export class Watches {
     else waiter.whenWritable(waiter.run);
   }
 
+  /** The waiter keeps only its cursor until the node has memory for its page. */
+  #waitsForMemory(waiter: Waiter, bytes: number): boolean {
+    const { output } = waiter;
+    if (output === undefined || output.admits(bytes)) return false;
+    waiter.isQueued = true;
+    output.wait(bytes, (isWanted) => (isWanted ? waiter.whenWritable(waiter.run) : waiter.run(false)));
+    return true;
+  }
+
   #notifyNow(group: Group, waiter: Waiter, isWanted: boolean): void {
     waiter.isQueued = false;
     if (!isWanted || waiter.isOver) return;
@@ -309,14 +326,18 @@ export class Watches {
     if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
     if (followsGap(store.gap, since))
       return this.#end(group, waiter, historyLost(since, store.gap.before - 1));
-    let page: WatchPage | null;
+    let page: WatchPage | null | undefined = this.#pageCache.find(group, since, revision);
+    // Measuring saves reading a page that would have to wait.
+    const isMeasured = page === undefined && waiter.output?.budget.isContended === true;
     try {
-      page = this.#pageCache.find(group, since, revision) ?? this.#read(group, since);
+      if (isMeasured && this.#waitsForMemory(waiter, measureChanges(store, group.request, since))) return;
+      page ??= this.#read(group, since);
     } catch (error) {
       this.#onInternal(error);
       return this.#end(group, waiter, { ok: false, refusal: INTERNAL });
     }
     if (page === null) return this.#end(group, waiter, tooLarge(since));
+    if (!isMeasured && this.#waitsForMemory(waiter, page.bytes)) return;
     waiter.since = page.through + 1;
     // The page is empty if only filtered changes occurred.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { UnsentAnswers } from '../../../admission/unsent-answers.ts';
+import type { OutputAccount } from '../../../admission/output-account.ts';
 import { FLAG, FRAME, MAX_FRAME_BYTES } from './frames.ts';
 import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
@@ -12,11 +12,8 @@ import type { Http2Stream } from './stream.ts';
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
 const HIGH_WATER_BYTES = 1_048_576;
 
-/** A connection counts as unread if it needs longer to drain `HIGH_WATER_BYTES`, as does a link below about 200 kB/s. */
-export const UNREAD_CONNECTION_MS = 5_000;
-
-/** The sum over all connections of the server. */
-export type AllUnsent = Pick<UnsentAnswers, 'bytes' | 'isOverLimit'>;
+/** The connection's account of unsent bytes. */
+export type Output = Pick<OutputAccount, 'hold' | 'isBlocked'>;
 
 const SENT = new Uint8Array(0);
 
@@ -44,13 +41,11 @@ export class Outbox {
   /** Unsent bytes of the streams in `#ready` and `#held`. */
   #heldBytes = 0;
   readonly #stalled: StalledStreams;
-  #all: AllUnsent;
-  /** Since when `dropUnread` has found the connection blocked, and the DATA frames at that time. */
-  #blocked: { readonly since: number; readonly dataFrames: number } | null = null;
+  readonly #output: Output;
 
   /** `onWritable` is called when the amount of unsent data may have dropped. */
-  constructor(socket: Socket, clock: Clock, all: AllUnsent, onWritable: () => void) {
-    this.#all = all;
+  constructor(socket: Socket, clock: Clock, output: Output, onWritable: () => void) {
+    this.#output = output;
     this.#socket = socket;
     this.#clock = clock;
     this.#stalled = new StalledStreams(clock);
@@ -68,7 +63,7 @@ export class Outbox {
 
   /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
-    return this.unreadBytes + this.#heldBytes - (this.#all.isOverLimit ? 0 : this.#stalled.exemptBytes);
+    return this.unreadBytes + this.#heldBytes - this.#stalled.exemptBytes;
   }
 
   /** Whether any stream has data that waits for the client. */
@@ -86,15 +81,9 @@ export class Outbox {
     if (this.#hasCapacity) this.#stalled.resetExcess();
   }
 
-  /** While all connections together hold too much, resets the unread streams, or closes a connection that is not read at all. */
-  dropUnread(): void {
-    this.#stalled.resetUnread(() => this.#all.isOverLimit);
-    const now = this.#clock.monotonicNow();
-    if (this.#hasCapacity || !this.holdsData) this.#blocked = null;
-    else if (this.#blocked?.dataFrames !== this.dataFrames)
-      this.#blocked = { since: now, dataFrames: this.dataFrames };
-    else if (now - this.#blocked.since >= UNREAD_CONNECTION_MS && this.#all.isOverLimit)
-      this.#socket.destroy();
+  /** Resets the streams that their client does not read, for as long as `isNeeded`. */
+  resetUnread(isNeeded: () => boolean): void {
+    this.#stalled.resetUnread(isNeeded);
   }
 
   send(type: number, flags: number, stream: number, payload: Uint8Array): void {
@@ -161,13 +150,12 @@ export class Outbox {
     this.#ready.clear();
     this.#held.clear();
     this.#addHeld(-this.#heldBytes);
-    // Calls may still write while they are being ended, and nothing would subtract those bytes.
-    this.#all = { bytes: 0, isOverLimit: false };
   }
 
   #addHeld(bytes: number): void {
     this.#heldBytes += bytes;
-    this.#all.bytes += bytes;
+    this.#output.hold(bytes);
+    this.#output.isBlocked = this.window <= 0;
   }
 
   #count(stream: Http2Stream): void {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { connect, headersFrame } from '../../../testing/http2-session.ts';
+import { HTTP2_CODES } from './errors.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
 
@@ -92,33 +93,28 @@ it('resets as many unread streams as hold up the others, after two seconds', asy
 });
 
 it('resets unread streams below its own limit while the server holds too many answers', async () => {
-  const { session, unsent, streams, say, after, aborted } = connect();
+  const { session, output, streams, frames, say, after, aborted } = connect();
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
-  const dropAfter = async (ms: number): Promise<unknown> => {
+  const resetAfter = async (ms: number, isOverLimit: boolean): Promise<unknown> => {
     await after(ms);
-    session.outbox.dropUnread();
-    return [aborted(), unsent.bytes, session.outbox.unsentBytes >= 1_048_576];
+    session.outbox.resetUnread(() => isOverLimit);
+    await after(0);
+    return [aborted(), output.bytes];
   };
-  expect(await dropAfter(3_000)).toEqual([0, 1_048_576, false]);
-  unsent.isOverLimit = true;
-  expect(session.outbox.unsentBytes).toBeGreaterThanOrEqual(1_048_576);
-  expect(await dropAfter(0)).toEqual([1, 0, false]);
+  expect(await resetAfter(1_000, true)).toEqual([0, 1_048_576]);
+  expect(await resetAfter(2_000, false)).toEqual([0, 1_048_576]);
+  expect(await resetAfter(0, true)).toEqual([1, 0]);
+  // etcd's clients resume their watches after this code.
+  expect(frames.at(-1)).toMatchObject({ type: FRAME.reset, payload: numbers(HTTP2_CODES.internal) });
 });
 
-it('closes a connection that takes no data while the server holds too many answers', async () => {
-  const { session, unsent, streams, say, after, isOver } = connect();
+it('tells the account of a connection that its window is used up', () => {
+  const { output, streams, say } = connect();
   // The stream has window left, and the connection has none.
   say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(2 ** 30)));
-  streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576), Buffer.alloc(1));
-  unsent.isOverLimit = true;
-  const isOverAfter = async (ms: number): Promise<boolean> => {
-    await after(ms);
-    session.outbox.dropUnread();
-    await after(0);
-    return isOver();
-  };
-  expect([await isOverAfter(0), await isOverAfter(4_900)]).toEqual([false, false]);
-  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(1)));
-  expect([await isOverAfter(100), await isOverAfter(5_000), unsent.bytes]).toEqual([false, true, 0]);
+  streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(100_000), Buffer.alloc(1));
+  expect(output).toMatchObject({ bytes: 100_000 - 65_535, isBlocked: true });
+  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
+  expect(output).toMatchObject({ bytes: 0, isBlocked: false });
 });

@@ -17,14 +17,14 @@ import {
 } from './frames.ts';
 import { HeaderBlocks, MAX_HEADER_BYTES, type HeaderBlock } from './header-blocks.ts';
 import type { Header } from './hpack.ts';
-import { Outbox, type AllUnsent } from './outbox.ts';
+import { Outbox, type Output } from './outbox.ts';
 import { areTrailers, checkRequest } from './request-headers.ts';
 import { Http2Stream, type StreamLink, type StreamListener } from './stream.ts';
 
 export interface SessionOptions {
   readonly socket: Socket;
   readonly clock: Clock;
-  readonly unsent: AllUnsent;
+  readonly output: Output;
   /** Maximum number of concurrent streams. */
   readonly maxStreams: number;
   /** Whether received bytes were put back into the socket, to be read later. Default: never. */
@@ -105,7 +105,7 @@ export class Http2Session implements StreamLink {
   constructor(options: SessionOptions) {
     const { socket, clock, maxStreams } = options;
     this.#options = options;
-    this.#outbox = new Outbox(socket, clock, options.unsent, () => this.#onWritable());
+    this.#outbox = new Outbox(socket, clock, options.output, () => this.#onWritable());
     socket.setNoDelay(true).setKeepAlive(true, 60_000);
     socket.on('data', (piece: Buffer) => this.#onBytes(piece));
     socket.on('error', () => socket.destroy());
@@ -129,7 +129,7 @@ export class Http2Session implements StreamLink {
   }
 
   /** The send side, for the connection's backpressure. */
-  get outbox(): Pick<Outbox, 'unsentBytes' | 'holdsData' | 'resetStalled' | 'dropUnread'> {
+  get outbox(): Pick<Outbox, 'unsentBytes' | 'holdsData' | 'resetStalled' | 'resetUnread'> {
     return this.#outbox;
   }
 

@@ -54,7 +54,7 @@ export class StalledStreams {
   resetUnread(isNeeded: () => boolean): void {
     for (const [stream, since] of this.#since) {
       if (this.#clock.monotonicNow() - since < UNREAD_MS || !isNeeded()) return;
-      stream.reset('calm');
+      stream.drop();
     }
   }
 
@@ -69,7 +69,7 @@ export class StalledStreams {
       if (now - since >= UNREAD_MS) this.#lastResetAt = now;
       else if (now - this.#lastResetAt > UNREAD_MS) return;
       else if (this.#read.has(stream)) continue;
-      stream.reset('calm');
+      stream.drop();
     }
   }
 }

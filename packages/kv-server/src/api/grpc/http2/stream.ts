@@ -102,6 +102,14 @@ export class Http2Stream {
     if (!this.isOver) this.#link.pump(this);
   }
 
+  /**
+   * Resets a stream that the client reads too slowly. etcd's clients resume a watch after INTERNAL_ERROR, and give it up
+   * after ENHANCE_YOUR_CALM or CANCEL. REFUSED_STREAM would tell them that a write had no effect.
+   */
+  drop(): void {
+    this.reset('internal');
+  }
+
   /** Resets the stream with RST_STREAM. */
   reset(code: Http2Code): void {
     if (!this.isOver) this.#link.reset(this, code);

@@ -1,0 +1,100 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+
+import { VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { fakeMemory } from '../testing/fake-memory.ts';
+import { OutputAccount, UNREAD_MS } from './output-account.ts';
+import { OutputBudget } from './output-budget.ts';
+
+const MIB = 1_048_576;
+
+async function setUp(count: number, sockets = 0) {
+  const clock = new VirtualClock();
+  const budget = new OutputBudget(clock, fakeMemory(clock, { sockets }).headroom);
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const connections: { client: Socket; socket: Socket; account: OutputAccount }[] = [];
+  while (connections.length < count) {
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => undefined);
+    const [socket] = (await once(server, 'connection')) as [Socket];
+    connections.push({ client, socket, account: new OutputAccount(socket, budget) });
+    socket.on('error', () => undefined);
+  }
+  onTestFinished(() => {
+    for (const { client, socket } of connections) [client, socket].forEach((end) => end.destroy());
+    server.close();
+  });
+  type Connection = (typeof connections)[number];
+  return { clock, budget, connections: connections as [Connection, Connection, Connection, ...Connection[]] };
+}
+
+it('lets short answers pass at the limit, and serves the long ones round robin when there is room', async () => {
+  const { clock, connections } = await setUp(3);
+  const [{ account: full }, { account: one }, { account: other }] = connections;
+  full.hold(60 * MIB);
+  expect([one.admits(100), one.admits(2 * MIB), full.admits(100)]).toEqual([true, false, false]);
+  const served: unknown[] = [];
+  for (const [name, account] of [
+    ['one', one],
+    ['one', one],
+    ['other', other],
+  ] as const)
+    account.wait(2 * MIB, () => served.push([name, account.admits(2 * MIB)]));
+  clock.advance(1_000);
+  expect(served).toEqual([]);
+  full.hold(-60 * MIB);
+  clock.runDeferred();
+  expect(served).toEqual([
+    ['one', true],
+    ['other', true],
+    ['one', true],
+  ]);
+});
+
+it('frees what a closed connection held, and gives it no more long answers', async () => {
+  const { budget, connections } = await setUp(1);
+  const [{ socket, account }] = connections;
+  account.hold(60 * MIB);
+  const woken = new Promise((resolve) => account.wait(MIB, resolve));
+  socket.destroy();
+  await woken;
+  account.hold(-MIB);
+  expect([budget.bytes, budget.accounts.size]).toEqual([0, 0]);
+  expect([account.admits(100), account.admits(2 * MIB)]).toEqual([true, false]);
+  expect(await new Promise((resolve) => account.wait(2 * MIB, resolve))).toBe(false);
+});
+
+it('closes the connections that are not read, and only while the node is at its limit', async () => {
+  const { clock, budget, connections } = await setUp(3);
+  const [unread, blocked, busy] = connections;
+  const states = (): boolean[] => connections.map(({ socket }) => socket.destroyed);
+  unread.socket.write(Buffer.alloc(40 * MIB));
+  blocked.account.isBlocked = true;
+  blocked.account.hold(MIB);
+  clock.advance(2 * UNREAD_MS);
+  expect([budget.isOverLimit, states()]).toEqual([false, [false, false, false]]);
+  // The server itself is slow to write these bytes.
+  busy.account.hold(30 * MIB);
+  clock.advance(1_000);
+  expect(states()).toEqual([true, true, false]);
+});
+
+it.runIf(process.platform === 'linux')(
+  "counts the kernel's send queues where the limit covers them",
+  async () => {
+    const { clock, budget, connections } = await setUp(2, 100);
+    const [unread, read] = connections;
+    read.client.resume();
+    for (const { socket } of connections) socket.write(Buffer.alloc(MIB));
+    await until('the reader to have all', () => read.client.bytesRead === MIB);
+    const onlyUnread = (): boolean => {
+      clock.advance(500);
+      return budget.bytes <= MIB;
+    };
+    await until('the queue of the reader to be empty', onlyUnread);
+    expect(budget.bytes).toBeGreaterThan(unread.socket.writableLength);
+  },
+);

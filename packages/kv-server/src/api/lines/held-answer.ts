@@ -1,0 +1,36 @@
+import { SHORT_ANSWER_BYTES, type OutputAccount } from '../../admission/output-account.ts';
+import { storedBytesIn } from '../../service/read.ts';
+import type { Execute } from '../shared/store-calls.ts';
+
+/** Counts the latest answer of the store to one request or watch as unsent, while lines are written from it. */
+export class HeldAnswer {
+  readonly execute: Execute;
+  /** The first changes of a watch are written after the response to its request. */
+  isOfWatch = false;
+  readonly #output: OutputAccount | undefined;
+  #bytes = 0;
+
+  constructor(execute: Execute, output: OutputAccount | undefined) {
+    this.#output = output;
+    this.execute = async (operation) => {
+      this.release();
+      const answer = await execute(operation);
+      const bytes = storedBytesIn(answer);
+      if (bytes >= SHORT_ANSWER_BYTES) this.#hold(bytes);
+      return answer;
+    };
+  }
+
+  get isLong(): boolean {
+    return this.#bytes > 0;
+  }
+
+  release(): void {
+    if (this.isLong) this.#hold(0);
+  }
+
+  #hold(bytes: number): void {
+    this.#output?.hold(bytes - this.#bytes);
+    this.#bytes = bytes;
+  }
+}

@@ -1,0 +1,36 @@
+import type { ErrorReply } from '@seaworthy/client/wire';
+
+import { SHORT_ANSWER_BYTES } from '../admission/output-account.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
+import { CLIENT_GONE, NO_MEMORY_FOR_ANSWER } from './refusals.ts';
+import type { RequestContext } from './request-context.ts';
+
+/**
+ * Counts the expected answer of a write as unsent from before it is proposed, since it cannot be delayed after the commit.
+ * Calls `go` with a refusal, or with null and the callback to use in place of `respond`.
+ */
+export function reserveAnswer(
+  context: RequestContext,
+  bytes: number,
+  respond: ReplyCallback,
+  go: (why: ErrorReply | null, respond: ReplyCallback) => void,
+): void {
+  const { caller, isCancelled } = context;
+  if (bytes < SHORT_ANSWER_BYTES || caller === 'trusted' || caller.output === undefined)
+    return go(null, respond);
+  const { output, door } = caller;
+  // The pipelined writes of these APIs keep their order, so one cannot wait while the next goes ahead.
+  const isOrdered = door === 'websocket' || door === 'lines';
+  if (isOrdered && output.budget.isOverLimit) return go(NO_MEMORY_FOR_ANSWER, respond);
+  if (!isOrdered && !output.admits(bytes))
+    return output.wait(bytes, (isWanted) =>
+      isWanted && isCancelled?.() !== true
+        ? reserveAnswer(context, bytes, respond, go)
+        : go(CLIENT_GONE, respond),
+    );
+  output.hold(bytes);
+  go(null, (reply) => {
+    output.hold(-bytes);
+    respond(reply);
+  });
+}

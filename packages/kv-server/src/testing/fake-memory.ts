@@ -1,0 +1,29 @@
+import type { Clock } from '@seaworthy/core';
+
+import { Headroom } from '../admission/headroom.ts';
+
+const MIB = 1_048_576;
+
+export interface FakeMemory {
+  readonly headroom: Headroom;
+  /** In MiB, apart from `heapShare`. The sampler sees a change within a second. */
+  readonly use: Record<'resident' | 'used' | 'free' | 'sockets' | 'heapShare', number>;
+}
+
+/** A sampler of a node with 512 MiB, whose use the test sets. */
+export function fakeMemory(
+  clock: Pick<Clock, 'monotonicNow'>,
+  given: Partial<FakeMemory['use']> = {},
+): FakeMemory {
+  const use = { resident: 200, used: 100, free: Infinity, sockets: 0, heapShare: 0, ...given };
+  const headroom = new Headroom(clock, 512 * MIB, {
+    read: () => ({
+      residentBytes: use.resident * MIB,
+      freeBytes: use.free * MIB,
+      socketBytes: use.sockets * MIB,
+      heapShare: use.heapShare,
+    }),
+    used: () => use.used * MIB,
+  });
+  return { headroom, use };
+}

@@ -1,0 +1,28 @@
+import { getHeapStatistics } from 'node:v8';
+
+import { cgroupUse, type CgroupUse } from './memory-limit.ts';
+import { residentBytes, usedBytes } from './used-bytes.ts';
+
+export interface MemoryReading extends CgroupUse {
+  readonly residentBytes: number;
+  /** How full V8's heap is. It has a limit of its own, which is about half of a container's. */
+  readonly heapShare: number;
+}
+
+/** The port through which a node measures its memory. */
+export interface MemoryGauges {
+  read(): MemoryReading;
+  /** See {@link usedBytes}. */
+  used(): number;
+}
+
+let readCgroups: (() => CgroupUse) | undefined;
+
+export const PROCESS_GAUGES: MemoryGauges = {
+  read: () => {
+    const { used_heap_size: used, total_available_size: available } = getHeapStatistics();
+    const cgroups = (readCgroups ??= cgroupUse())();
+    return { ...cgroups, residentBytes: residentBytes(), heapShare: used / (used + available) };
+  },
+  used: usedBytes,
+};

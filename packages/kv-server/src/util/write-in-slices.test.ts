@@ -1,0 +1,50 @@
+import { randomBytes } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+
+import { expect, it } from 'vitest';
+
+import { writeInSlices } from './write-in-slices.ts';
+
+function setUp(later: (done: (error?: Error) => void) => void) {
+  const writes: Buffer[] = [];
+  let progress = 0;
+  const stream = new Writable({
+    decodeStrings: false,
+    writev: (chunks, done) => {
+      writes.push(Buffer.concat(chunks.map(({ chunk }) => Buffer.from(chunk as string))));
+      later(done);
+    },
+    write: (chunk: string, _, done) => {
+      writes.push(Buffer.from(chunk));
+      later(done);
+    },
+  });
+  writeInSlices(
+    stream as Socket,
+    () => 100,
+    (bytes) => (progress += bytes),
+  );
+  return { stream, writes, progress: () => progress };
+}
+
+it.each([
+  ['at once', (done: () => void) => done()],
+  ['later', (done: () => void) => void setImmediate(done)],
+])('passes on all bytes in order and in slices, to a socket that takes them %s', async (_, later) => {
+  const { stream, writes, progress } = setUp(later);
+  const chunks = [randomBytes(350), 'short', '', 'ü€'.repeat(90), randomBytes(100), randomBytes(1)];
+  for (const chunk of chunks) stream.write(chunk);
+  await finished(stream.end());
+  const expected = Buffer.concat(chunks.map((chunk) => Buffer.from(chunk)));
+  expect(Buffer.concat(writes)).toEqual(expected);
+  expect(Math.max(...writes.map(({ length }) => length))).toBe(100);
+  expect(progress()).toBe(expected.length);
+});
+
+it('fails the write at the first slice that fails', async () => {
+  const { stream, writes } = setUp((done) => done(new Error('reset')));
+  await expect(finished(stream.end(randomBytes(350)))).rejects.toThrow('reset');
+  expect(writes).toHaveLength(1);
+});

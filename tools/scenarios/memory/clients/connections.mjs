@@ -1,0 +1,232 @@
+// One raw connection to each API, with the same methods. It counts the bytes that arrive and parses nothing, so that hundreds
+// of them read faster than the server writes.
+import { once } from 'node:events';
+import { connect as connectHttp2 } from 'node:http2';
+import { connect as connectTcp } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+
+import {
+  encodeCommand,
+  encodeItems,
+  encodeTransaction,
+  encodeWatch,
+  FRAME_REQUESTS,
+  NATIVE_PATH,
+  NATIVE_PROTOCOL,
+} from '@seaworthy/client/wire';
+import WebSocket from 'ws';
+
+import { bytesField, casRequest, numberField, rangeRequest } from '../../../bench/etcd/protobuf.mjs';
+import { MIB } from '../../../bench/numbers.mjs';
+
+const HOST = '127.0.0.1';
+const bytesOf = (text) => Buffer.from(text);
+const base64 = (text) => bytesOf(text).toString('base64');
+const endOf = (prefix) => prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
+const etcdRevision = (revision) => (revision === undefined ? 0 : revision + 1);
+
+class Connection {
+  bytes = 0;
+  /** Whether the server has closed the connection or ended a stream. */
+  isDropped = false;
+  /** Whether the connection can have several watches. */
+  isMultiplexed = true;
+  #socket;
+
+  constructor(socket) {
+    this.#socket = socket.on('error', () => undefined).on('close', () => (this.isDropped = true));
+  }
+
+  count = (data) => (this.bytes += data.length);
+
+  stopReading() {
+    this.#socket.pause();
+  }
+
+  close() {
+    this.#socket.destroy();
+  }
+}
+
+class Native extends Connection {
+  #webSocket;
+  #lastId = 0;
+
+  static async open(server) {
+    const socket = await openSocket(server, server.port);
+    const url = `ws://${HOST}:${server.port}${NATIVE_PATH}`;
+    const connection = new Native(socket);
+    connection.#webSocket = new WebSocket(url, NATIVE_PROTOCOL, { createConnection: () => socket });
+    await once(
+      connection.#webSocket.on('error', () => undefined),
+      'message',
+    );
+    connection.#webSocket.on('message', connection.count);
+    return connection;
+  }
+
+  #send(request) {
+    this.#webSocket.send(
+      encodeItems(FRAME_REQUESTS, [{ id: ++this.#lastId, bytes: encodeCommand(request) }]),
+    );
+  }
+
+  watch(prefix, since = 0) {
+    const range = { key: bytesOf(prefix), end: bytesOf(endOf(prefix)) };
+    const body = encodeWatch({ range, since, waitMs: 30_000, previous: false, only: 'all', stays: true });
+    this.#send({ op: 'watch', body });
+  }
+
+  get(key) {
+    this.#send({ op: 'get', key: bytesOf(key), serializable: false });
+  }
+
+  list(prefix) {
+    const range = { key: bytesOf(prefix), end: bytesOf(endOf(prefix)) };
+    const then = [{ do: 'get', range, limit: 0, revision: 0, reverse: false, want: 'values' }];
+    this.#send({ op: 'query', body: encodeTransaction({ if: [], then, else: [] }), serializable: false });
+  }
+
+  mismatch(key) {
+    this.#send({ op: 'cas', key: bytesOf(key), expected: bytesOf('x'), value: bytesOf('y') });
+  }
+
+  stopReading() {
+    this.#webSocket.pause();
+  }
+}
+
+export class Grpc extends Connection {
+  #session;
+  #watches = null;
+  #stallsStreams = false;
+
+  static async open(server) {
+    const socket = await openSocket(server, server.port, 'h2');
+    const connection = new Grpc(socket);
+    const options = {
+      createConnection: () => socket,
+      settings: { initialWindowSize: MIB },
+      maxSessionMemory: 100,
+    };
+    connection.#session = connectHttp2(`http://${HOST}`, options).on('error', () => undefined);
+    await once(connection.#session, 'remoteSettings');
+    connection.#session.setLocalWindowSize(16 * MIB);
+    return connection;
+  }
+
+  stream(method) {
+    if (this.#session.destroyed) return null;
+    const headers = {
+      ':method': 'POST',
+      ':path': `/etcdserverpb.${method}`,
+      'content-type': 'application/grpc',
+    };
+    const stream = this.#session.request(headers).on('error', () => (this.isDropped = true));
+    return this.#stallsStreams ? stream : stream.on('data', this.count);
+  }
+
+  watch(prefix, since) {
+    const request = [
+      bytesField(1, bytesOf(prefix)),
+      bytesField(2, bytesOf(endOf(prefix))),
+      numberField(3, etcdRevision(since)),
+    ];
+    (this.#watches ??= this.stream('Watch/Watch'))?.write(framed(bytesField(1, Buffer.concat(request))));
+  }
+
+  get(key) {
+    this.stream('KV/Range')?.end(framed(rangeRequest(bytesOf(key), false)));
+  }
+
+  list(prefix) {
+    const range = [bytesField(1, bytesOf(prefix)), bytesField(2, bytesOf(endOf(prefix)))];
+    this.stream('KV/Range')?.end(framed(Buffer.concat(range)));
+  }
+
+  mismatch(key) {
+    this.stream('KV/Txn')?.end(framed(casRequest(bytesOf(key), bytesOf('x'), bytesOf('y'))));
+  }
+
+  /** As a program does that takes no messages from its library, which still reads the socket. */
+  stopReading() {
+    this.#stallsStreams = true;
+    this.#watches?.pause();
+  }
+
+  close() {
+    this.#session.destroy();
+  }
+}
+
+/** A connection to which requests are written as text, one behind the other. */
+class Text extends Connection {
+  constructor(socket) {
+    super(socket);
+    socket.on('data', this.count);
+    this.write = (text) => socket.write(text);
+  }
+
+  /** The server closes a connection that sends no first request within seconds. */
+  kept() {
+    this.request('/livez');
+    return this;
+  }
+
+  request(path, json) {
+    const body = json === undefined ? '' : JSON.stringify(json);
+    const head = `${json === undefined ? 'GET' : 'POST'} ${path} HTTP/1.1\r\nhost: ${HOST}\r\n`;
+    this.write(`${head}content-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  }
+}
+
+class Http extends Text {
+  isMultiplexed = false;
+  static open = async (server) => new Http(await openSocket(server, server.port)).kept();
+  watch = (prefix, since) => this.request(`/v1/watch?prefix=${prefix}${since ? `&since=${since}` : ''}`);
+  get = (key) => this.request(`/v1/kv/${key}`);
+  list = (prefix) => this.request(`/v1/kv?prefix=${prefix}`);
+  mismatch = (key) => this.request(`/v1/kv/${key}/cas`, { expected: 'x', value: 'y' });
+}
+
+class Gateway extends Text {
+  isMultiplexed = false;
+  static open = async (server) => new Gateway(await openSocket(server, server.port)).kept();
+  #range = (prefix) => ({ key: base64(prefix), range_end: base64(endOf(prefix)) });
+  watch = (prefix, since) =>
+    this.request('/v3/watch', {
+      create_request: { ...this.#range(prefix), start_revision: etcdRevision(since) },
+    });
+  get = (key) => this.request('/v3/kv/range', { key: base64(key) });
+  list = (prefix) => this.request('/v3/kv/range', this.#range(prefix));
+  mismatch = (key) =>
+    this.request('/v3/kv/txn', {
+      compare: [{ key: base64(key), target: 'VALUE', value: base64('x') }],
+      success: [{ request_put: { key: base64(key) } }],
+      failure: [{ request_range: { key: base64(key) } }],
+    });
+}
+
+class Lines extends Text {
+  static open = async (server) => new Lines(await openSocket(server, server.linesPort));
+  #line = (request) => this.write(`${JSON.stringify(request)}\n`);
+  watch = (prefix, since) => this.#line({ op: 'watch', prefix, since });
+  get = (key) => this.#line({ op: 'get', key });
+  list = (prefix) => this.#line({ op: 'list', prefix });
+  mismatch = (key) => this.#line({ op: 'cas', key, expected: 'x', value: 'y' });
+}
+
+export const APIS = { native: Native, grpc: Grpc, gateway: Gateway, http: Http, lines: Lines };
+
+export function framed(message) {
+  const head = Buffer.alloc(5);
+  head.writeUInt32BE(message.length, 1);
+  return Buffer.concat([head, message]);
+}
+
+async function openSocket({ tls }, port, protocol = 'http/1.1') {
+  const options = { host: HOST, port, noDelay: true };
+  const socket = tls ? connectTls({ ...options, ...tls, ALPNProtocols: [protocol] }) : connectTcp(options);
+  await once(socket, tls ? 'secureConnect' : 'connect');
+  return socket;
+}

@@ -1,0 +1,117 @@
+// What the clients of one API do to a server. Each load resolves with a remark, and leaves its connections to its caller.
+import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { until } from '@seaworthy/test-support';
+
+import { inMib } from '../../../bench/numbers.mjs';
+
+export const VALUE = 'v'.repeat(1_000_000);
+export const LISTED = { keys: 10_000, value: 'l'.repeat(2_000) };
+const MAX_WATCHERS = 700;
+/** A key that ends so is in the range of every watcher of its step. */
+export const LONGEST_SUFFIX = 'k'.repeat(MAX_WATCHERS);
+/** The server drops readers after 5 s, and then serves the next ones. */
+const UNREAD_MS = 8_000;
+const QUIET_MS = 1_500;
+const TIMEOUT_MS = 240_000;
+
+export const LOADS = {
+  /** Each watcher has a range of its own, or all have the same. All read at full speed, and must get the event. */
+  async 'fan-out'(place) {
+    const { watchers, key } = await watchOneKey(place);
+    await place.kv.put(key, VALUE);
+    return await untilServed(watchers);
+  },
+
+  /** As after a failover, all watchers begin at a revision that has passed. */
+  async 'catch-up'({ open, between, name, kv }) {
+    const watchers = await open(between(500, MAX_WATCHERS));
+    const { revision } = await kv.put(name + LONGEST_SUFFIX, VALUE);
+    for (const [at, watcher] of watchers.entries()) watcher.watch(name + 'k'.repeat(at), revision);
+    return await untilServed(watchers);
+  },
+
+  async 'unread events'(place) {
+    const { watchers, key } = await watchOneKey(place);
+    for (const watcher of watchers) watcher.stopReading();
+    for (let count = 0; count < 8; count++) await place.kv.put(key, VALUE);
+    await delay(UNREAD_MS);
+    return `${watchers.length} watchers`;
+  },
+
+  async 'unread answers'({ open, between }) {
+    const connections = await open(between(300, 400));
+    for (const [at, connection] of connections.entries()) {
+      connection.stopReading();
+      const ask = [
+        () => connection.get('large'),
+        () => connection.mismatch('large'),
+        () => connection.list('list'),
+      ];
+      for (let count = 0; count < 16; count++) ask[at % ask.length]();
+    }
+    await delay(UNREAD_MS);
+    return `${connections.length} connections with 16 requests each`;
+  },
+
+  async 'large answers'({ open, between }) {
+    const connections = await open(between(300, 400));
+    for (const connection of connections) connection.get('large');
+    await untilServed(connections, VALUE.length);
+    for (const connection of connections) connection.mismatch('large');
+    return `${connections.length} connections read ${inMib(await untilQuiet(connections))}`;
+  },
+
+  /** etcd's API answers with all keys, and the others with a page. */
+  async lists({ open, between, listsAll }) {
+    const connections = await open(between(40, 60));
+    for (const connection of connections) connection.list('list');
+    return await untilServed(connections, listsAll ? LISTED.keys * LISTED.value.length : VALUE.length);
+  },
+
+  /** Many watches on few connections, or many connections, and then an event for all of them. */
+  async 'small objects'({ open, kv, name }) {
+    const [{ isMultiplexed }] = await open(1);
+    const connections = await open(isMultiplexed ? 100 : 8_000);
+    const each = isMultiplexed ? 1_500 : 1;
+    for (const connection of connections) {
+      for (let count = 0; count < each; count++) connection.watch(name);
+      await delay(0);
+    }
+    await untilQuiet(connections);
+    await kv.put(name, LISTED.value);
+    await untilQuiet(connections);
+    return `${connections.length * each} watches were asked for on ${connections.length} connections`;
+  },
+};
+
+async function watchOneKey({ open, between, name, metric }) {
+  const watchers = await open(between(500, MAX_WATCHERS));
+  const prefixes = between(0, 1) === 0 ? 1 : watchers.length;
+  const before = await metric('watches');
+  for (const [at, watcher] of watchers.entries()) watcher.watch(name + 'k'.repeat(at % prefixes));
+  const accept = (watches) => watches >= before + watchers.length;
+  await until('the watches to begin', () => metric('watches'), { accept, timeoutMs: TIMEOUT_MS });
+  return { watchers, key: name + LONGEST_SUFFIX };
+}
+
+async function untilServed(connections, bytes = VALUE.length) {
+  const isServed = (one) => one.bytes >= bytes;
+  const isOver = () => connections.every((one) => isServed(one) || one.isDropped) || undefined;
+  await until(`${bytes} bytes to reach every client`, isOver, { timeoutMs: TIMEOUT_MS });
+  assert.equal(connections.filter(isServed).length, connections.length, 'clients that read were dropped');
+  return `all ${connections.length} clients got ${inMib(bytes)}`;
+}
+
+/** Waits until no more bytes arrive, and resolves with their number. */
+async function untilQuiet(connections) {
+  const sum = () => connections.reduce((total, { bytes }) => total + bytes, 0);
+  const isQuiet = async () => {
+    const before = sum();
+    await delay(QUIET_MS);
+    return sum() === before || undefined;
+  };
+  await until('the answers to end', isQuiet, { timeoutMs: TIMEOUT_MS });
+  return sum();
+}
