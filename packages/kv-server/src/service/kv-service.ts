@@ -19,6 +19,7 @@ import { isAdvertised } from './advertised-address.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Audit } from './auth/audit.ts';
 import { createAuth } from './auth/create-auth.ts';
+import { judgeWrite } from './auth/judge-write.ts';
 import type { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
 import { DeprecatedMethods } from './deprecated-methods.ts';
@@ -107,7 +108,7 @@ export class KvService extends DeprecatedMethods {
     this.#tracer = options.tracer ?? null;
     const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
-      hasLeader: () => this.#leader !== null,
+      canCatchUp: () => this.#leader !== null && !this.#leaderTasks.isSettled,
       follows: () => !this.#leads && this.#leader !== null,
       write: (entry, respond, sender) => {
         const why = this.#whyClosed();
@@ -364,21 +365,21 @@ export class KvService extends DeprecatedMethods {
       const redacted =
         sender === undefined || (op !== 'append' && op !== 'txn') ? respond : withoutLength(respond);
       const write = (entry: Uint8Array): void => this.#write(op, entry, redacted, context, cost, sender);
-      if (op === 'open-session') this.#guard.ownSession(caller, encoded, write);
+      if (op === 'open-session') this.#guard.ownSession(caller, encoded, write, go);
       else write(encoded);
     };
-    if (this.#guard.isOn) this.#whenUpToDate(respond, () => this.#guard.judge(caller, encoded, go));
-    else go(null);
+    if (!this.#guard.isOn) return go(null);
+    const judge = this.#guard.judge.bind(this.#guard, caller, encoded);
+    judgeWrite(this.#leaderTasks.isSettled, (run) => this.#whenUpToDate(respond, run), judge, go);
   }
 
   /**
-   * Read barrier: calls `run` once every acknowledged write is applied here, since one may have revoked a
-   * permission.
+   * Read barrier: calls `run` once every acknowledged write is applied here, since one may have changed a
+   * permission. A leader needs it too, as it may have been deposed.
    */
   #whenUpToDate(respond: ReplyCallback, run: () => void): void {
     const why = this.#whyClosed();
     if (why !== null) return this.#refuse(respond, why);
-    if (this.#leads && !this.#leaderTasks.isPending) return run();
     this.#batcher.barrier((outcome) => {
       if (outcome.ok) run();
       else this.#refuseFor(respond, outcome.error);

@@ -90,13 +90,22 @@ export class AccessGuard {
 
   /**
    * Calls `done` with the command that opens a session owned by the caller's user. The owner is recorded even
-   * while access control is off, so that the session survives turning it on.
+   * while access control is off, so that the session survives turning it on. If it is turned on while the owner is
+   * looked up, `refuse` is called instead, since nobody has authorised the request.
    */
-  ownSession(caller: Caller, encoded: Uint8Array, done: (entry: Uint8Array) => void): void {
+  ownSession(
+    caller: Caller,
+    encoded: Uint8Array,
+    done: (entry: Uint8Array) => void,
+    refuse: OnVerdict,
+  ): void {
     if (this.#machine.access.users.size === 0) return done(encoded);
-    this.#find(caller, (identity) =>
-      done('user' in identity ? encodeAccess({ do: 'open-session', user: identity.user }) : encoded),
-    );
+    const wasOn = this.isOn;
+    this.#find(caller, (identity) => {
+      if (this.isOn && !wasOn)
+        return refuse(refusal('busy', 'access control was turned on a moment ago; try again'));
+      done('user' in identity ? encodeAccess({ do: 'open-session', user: identity.user }) : encoded);
+    });
   }
 
   #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => ErrorReply | null): void {

@@ -80,6 +80,8 @@ export class Accounts {
   ): Promise<void> {
     const isHashed = typeof given === 'object' && given !== null;
     const password = isHashed ? given.bcrypt : given;
+    // A member that lags may not know the caller's password yet, and would ask for the role root.
+    await this.#privileges.catchUp();
     // An early check that saves the hashing. The change is authorised again when it is made.
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
       await this.#privileges.requireRoot(caller, 'set-user');

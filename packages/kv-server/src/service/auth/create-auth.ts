@@ -5,7 +5,8 @@ import { Passwords } from './passwords.ts';
 import { Privileges, type PrivilegesOptions } from './privileges.ts';
 
 interface AuthHost extends Pick<PrivilegesOptions, 'whenUpToDate' | 'follows' | 'write'> {
-  readonly hasLeader: () => boolean;
+  /** Whether this server follows a leader, or is a new one that may not have applied its predecessor's entries. */
+  readonly canCatchUp: () => boolean;
 }
 
 /** The parts with which a service authenticates, authorises and audits. */
@@ -17,7 +18,7 @@ export function createAuth(
   const isCurrent = (): boolean => options.isReplaying?.() !== true;
   const passwords = new Passwords();
   const guard = new AccessGuard(stateMachine, passwords, (done) => {
-    if (!host.hasLeader()) return done(null);
+    if (!host.canCatchUp()) return done(null);
     host.whenUpToDate(
       (reply) => done(reply.ok ? null : reply.refusal),
       () => done(null),

@@ -103,7 +103,7 @@ export class Privileges {
    */
   async requireRoot(caller: Caller, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
-    await this.requireCurrent();
+    if (this.#options.isCurrent?.() === false) await this.requireCurrent();
     // A follower may not know yet that access control is on. Without a leader it uses its local state, so
     // that a cluster can be repaired.
     if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);

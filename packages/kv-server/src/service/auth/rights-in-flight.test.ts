@@ -16,7 +16,7 @@ import type { AccessChange } from '../../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { get, put, query, txn, watch } from '../../testing/access-needs.ts';
-import { FakeNode } from '../../testing/fake-node.ts';
+import { FakeNode, notLeader } from '../../testing/fake-node.ts';
 import { Backups } from '../backups.ts';
 import { KvService } from '../kv-service.ts';
 import { Accounts } from './accounts.ts';
@@ -248,5 +248,68 @@ describe('the audit log', () => {
       ['backup', 'root', 'ok'],
       ['disable', 'root', 'ok'],
     ]);
+  });
+});
+
+describe('a leader that does not know yet that it was deposed', () => {
+  const write = (key: string): Request => ({ op: 'put', key: text(key), value: text('v') });
+
+  it('denies no write, since its successor may have issued the token or granted the right', async () => {
+    const { node, send, replies } = await setUp();
+    node.error = notLeader('n2');
+    const newcomer: Caller = { ...STRANGER, authorization: 'Bearer new.secret' };
+    const answers = await replies(send(write('a'), newcomer), send(write('b'), ANN));
+    expect(answers.map(codeOf)).toEqual(['not_leader', 'not_leader']);
+  });
+
+  it('lists no users, since its successor may have revoked the token', async () => {
+    const { node, accounts, outcomeOf } = await setUp();
+    node.error = notLeader('n2');
+    expect(await outcomeOf(accounts.users(ROOT))).toBe('not_leader');
+  });
+
+  it('asks for a retry of a write whose right arrives with the read barrier', async () => {
+    const { clock, node, service, send, replies } = await setUp();
+    node.held = true;
+    const permission = { key: btoa('b'), end: null, read: true, write: true };
+    const granted = service.privileges.change(STRANGER, { do: 'set-permission', name: 'r', permission });
+    clock.runDeferred();
+    const sent = send(write('b'), ANN);
+    node.release();
+    await granted;
+    expect((await replies(sent)).map(codeOf)).toEqual(['busy']);
+    expect((await replies(send(write('b'), ANN))).map(codeOf)).toEqual(['ok']);
+  });
+});
+
+describe('a member that lags', () => {
+  it('lets a user change a password that it learns only by catching up', async () => {
+    const { clock, node, service, accounts, outcomeOf } = await setUp();
+    const password = await new Passwords().hash('second password', new Uint8Array(16));
+    node.held = true;
+    const earlier = service.privileges.change(STRANGER, { do: 'set-user', name: 'ann', password });
+    clock.runDeferred();
+    const read = vi.spyOn(node, 'read');
+    const own = accounts.setUser(withPassword('ann', 'second password'), {
+      name: 'ann',
+      password: 'third password',
+    });
+    await until('a read barrier', () => read.mock.calls.length > 0, { intervalMs: 0 });
+    node.release();
+    await earlier;
+    expect(await outcomeOf(own)).toBe('ok');
+  });
+});
+
+describe('access control that is turned on while a password is checked', () => {
+  it('opens no session for a wrong password', async () => {
+    const { clock, machine, service, change, send, replies } = await setUp();
+    await change({ do: 'disable' });
+    const opened = send({ op: 'open-session' }, withPassword('ann', 'wrong password'));
+    const enabled = service.privileges.change(STRANGER, { do: 'enable' });
+    clock.runDeferred();
+    await enabled;
+    expect((await replies(opened)).map(codeOf)).toEqual(['busy']);
+    expect(machine.sessions).toBe(0);
   });
 });

@@ -12,6 +12,7 @@ export class LeaderTasks {
   readonly #logTime: LogTime;
   readonly #ticker: LogTimeTicker;
   readonly #featureLevel: FeatureLevelMonitor;
+  #isRunning = false;
 
   /** `write` proposes a command, and calls `done` when it is applied or refused. */
   constructor(options: KvServiceOptions, write: (command: Uint8Array, done: () => void) => void) {
@@ -31,6 +32,11 @@ export class LeaderTasks {
     return this.#featureLevel.isPending;
   }
 
+  /** Whether this node leads, and has applied the entries of its predecessors. */
+  get isSettled(): boolean {
+    return this.#isRunning && !this.isPending;
+  }
+
   /** The log time for an entry proposed now. */
   stamp(): number {
     return this.#logTime.stamp(this.#options.stateMachine.logTime);
@@ -38,12 +44,14 @@ export class LeaderTasks {
 
   /** Call when this node becomes leader. */
   start(node: KvNode): void {
+    this.#isRunning = true;
     this.#logTime.begin(this.#options.stateMachine.logTime);
     this.#ticker.start();
     this.#featureLevel.start(node);
   }
 
   stop(): void {
+    this.#isRunning = false;
     this.#ticker.stop();
     this.#featureLevel.stop();
   }
