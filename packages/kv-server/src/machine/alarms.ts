@@ -43,12 +43,12 @@ export class Alarms {
   }
 
   /** Activates or disarms an alarm, or throws {@link Refused}. */
-  set({ kind, member }: Alarm, isActive: boolean, level: number): void {
+  set({ kind, member }: Alarm, isActive: boolean, level: number, maxAlarms: number = MAX_ALARMS): void {
     if (level < ALARM_LEVEL)
       throw new Refused('upgrade_incomplete', 'alarms wait until all members know them');
     const others = this.#all.filter((alarm) => alarm.kind !== kind || alarm.member !== member);
-    if (isActive && others.length >= MAX_ALARMS)
-      throw new Refused('invalid_request', `${MAX_ALARMS} alarms are active already, which is the maximum`);
+    if (isActive && others.length >= maxAlarms)
+      throw new Refused('invalid_request', `${maxAlarms} alarms are active already, which is the maximum`);
     this.#all = isActive ? [...others, { kind, member }] : others;
   }
 

@@ -14,6 +14,7 @@ import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
 import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/sender.ts';
 import { Alarms } from './alarms.ts';
+import type { Capacities } from './capacities.ts';
 import { changeKey } from './change-key.ts';
 import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
@@ -38,7 +39,7 @@ import { RecordPages } from './keys/record-pages.ts';
 import { renumber } from './keys/renumber.ts';
 import { Leases } from './leases/leases.ts';
 import { readKey } from './read-key.ts';
-import { refusal, refusalOf, resultOf, unreadable } from './replies.ts';
+import { refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
@@ -90,6 +91,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   appliedBytes = 0;
   /** @internal The entries that leave a member idle. */
   readonly housekeeping: typeof HOUSEKEEPING = HOUSEKEEPING;
+  /** @internal Only simulations set them, before the first entry is applied. */
+  capacities: Capacities = {};
 
   /** `secret` keeps clients from choosing keys that make the store slow; each process should draw its own by chance. */
   constructor(secret: HashSecret = [0, 0], layout: StateLayout = {}) {
@@ -322,7 +325,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (isAccessCommand(data)) return this.#applyAccess(index, data, null);
     if (isCheckpoint(data, this.#level)) {
       this.onCheckpoint(index);
-      return this.#answer(true);
+      return success(this.revision);
     }
     const level = levelIn(data);
     if (level !== null) return this.#applyLevel(index, level);
@@ -373,7 +376,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#use(settings);
       this.#sessions.limit(settings.maxSessions);
     }
-    return this.#answer(true);
+    return success(this.revision);
   }
 
   #use(settings: Settings): void {
@@ -394,10 +397,11 @@ export class KvStateMachine implements StateMachine<Replies> {
     const refused = whyChangeRefused(this, wanted, sender);
     if (refused !== null) return refused;
     if (change.do === 'open-session') return this.#openSession(index, change.user);
+    const { alarms, names } = this.capacities;
     try {
-      if (change.do === 'set-alarm') this.#alarms.set(change.alarm, change.isActive, this.#level);
-      else this.#access.apply(change, this.#logTime, this.#level);
-      return this.#answer(true);
+      if (change.do === 'set-alarm') this.#alarms.set(change.alarm, change.isActive, this.#level, alarms);
+      else this.#access.apply(change, this.#logTime, this.#level, names);
+      return success(this.revision);
     } catch (error) {
       return refusalOf(error);
     }
@@ -407,7 +411,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     checkLevel(index, level);
     if (this.#level === 1 && level > 1) this.#store.keepHistory();
     this.#level = Math.max(this.#level, level);
-    return this.#answer(true);
+    return success(this.revision);
   }
 
   #applySuccession(index: number, { floor: wanted, committed }: Succession): Reply {
@@ -422,13 +426,13 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#leases.inherit(floor);
     this.#sessionBase = floor - index;
     this.#floor = floor;
-    return this.#answer(true);
+    return success(this.revision);
   }
 
   #openSession(index: number, owner: string | null): Reply {
     const id = this.#sessionBase + index;
     this.#sessions.open(id, this.#logTime, this.#settings.maxSessions, owner);
-    return this.#answer(true, id);
+    return success(this.revision, id);
   }
 
   #execute(index: number, command: CommandReader): Reply {
@@ -437,7 +441,7 @@ export class KvStateMachine implements StateMachine<Replies> {
         return this.#openSession(index, null);
       case 'close-session':
         this.#sessions.close(command.session);
-        return this.#answer(true);
+        return success(this.revision);
       case 'get':
         return { ok: true, answer: this.get(command.key) };
       case 'put':
@@ -492,9 +496,5 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#keepsOrder = true;
     this.#store.keys.dropOrder();
     this.onOrder();
-  }
-
-  #answer(succeeded: boolean, session = 0): Reply {
-    return { ok: true, answer: { succeeded, revision: this.revision, current: null, session } };
   }
 }

@@ -41,3 +41,8 @@ export function resultOf(succeeded: boolean, revision: number, outcomes: readonl
 export function tooLarge(bytes: number, limit: number): Reply {
   return refusal('value_too_large', `the value would have ${bytes} bytes; the maximum is ${limit}`);
 }
+
+/** The reply to a command that returns nothing, or only the session that it has opened. */
+export function success(revision: number, session = 0): Reply {
+  return { ok: true, answer: { succeeded: true, revision, current: null, session } };
+}

@@ -86,6 +86,7 @@ export class KvServer {
     this.#options = options;
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
+    stateMachine.capacities = options.capacities;
     this.#stateMachine = stateMachine;
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
     const members = { node: () => this.node, transport: () => this.#member.transport };

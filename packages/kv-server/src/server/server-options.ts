@@ -29,6 +29,7 @@ import type { RateLimits } from '../admission/rate-limiter.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import type { NativeApi } from '../api/native/native-api.ts';
+import type { Capacities } from '../machine/capacities.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/state-layout.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
@@ -156,6 +157,8 @@ export interface KvServerOptions extends EngineOptions {
   /** Default: `DEFAULT_SETTINGS`, with 64 MiB of history unless {@link KvServerOptions.memoryBytes} is given. */
   readonly settings?: Settings;
   readonly layout?: StateLayout;
+  /** @internal For simulations only. */
+  readonly capacities?: Capacities;
   readonly authorise?: Authorise;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -258,6 +261,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
     compareEveryMs: DEFAULT_COMPARE_EVERY_MS,
     layout: {},
+    capacities: {},
     settings: {
       ...DEFAULT_SETTINGS,
       valueBytes: limits.valueBytes,

@@ -65,6 +65,8 @@ export class Access {
   readonly #tokens = new Tokens();
   /** A cache of each user's effective rights, cleared when a user or role changes. */
   readonly #rights = new Map<string, Rights>();
+  /** The limit under which the current change is made. */
+  #maxNames = MAX_NAMES;
 
   /** Throws if `captured` is not a result of {@link capture}. */
   static restore(captured: unknown): Access {
@@ -145,7 +147,9 @@ export class Access {
     change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>,
     now: number,
     level: number,
+    maxNames: number = MAX_NAMES,
   ): void {
+    this.#maxNames = maxNames;
     if (level >= 4 && level < FAIR_LOGINS_LEVEL && change.do === 'add-token') this.#evictTokens(now, level);
     if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
     this.#make(change, now, level);
@@ -167,8 +171,8 @@ export class Access {
    * users.
    */
   #evictTokens(now: number, level: number): void {
-    if (this.tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
-    if (this.tokens.size < MAX_NAMES) return;
+    if (this.tokens.size >= this.#maxNames) this.#dropExpired(now, level);
+    if (this.tokens.size < this.#maxNames) return;
     const oldest = this.#tokens.oldestLogin();
     if (oldest === undefined) return;
     this.#tokens.delete(oldest);
@@ -245,7 +249,7 @@ export class Access {
       throw new Refused('user_not_found', `there is no user ${name}`);
     const unknown = roles?.find((role) => role !== ROOT && !this.#roles.has(role));
     if (unknown !== undefined) throw new Refused('role_not_found', `there is no role ${unknown}`);
-    checkCapacity(this.#users, name);
+    this.#checkCapacity(this.#users, name);
     const user: User = {
       password: password === undefined ? (before?.password ?? null) : password,
       roles: [...new Set(roles ?? before?.roles ?? [])].sort(),
@@ -263,11 +267,11 @@ export class Access {
     if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
     if (password !== undefined && password !== this.#users.get(user)?.password)
       throw new Refused('unauthenticated', 'the password was changed a moment ago');
-    if (level < FAIR_LOGINS_LEVEL) checkCapacity(this.tokens, id);
+    if (level < FAIR_LOGINS_LEVEL) this.#checkCapacity(this.tokens, id);
     else if (password === undefined) {
       this.#tokens.deleteExpired(now);
-      checkCapacity(this.tokens, id, this.tokens.size - this.#tokens.loginCount);
-    } else if (this.#tokens.loginCount >= MAX_NAMES)
+      this.#checkCapacity(this.tokens, id, this.tokens.size - this.#tokens.loginCount);
+    } else if (this.#tokens.loginCount >= this.#maxNames)
       this.#tokens.delete(this.#tokens.oldestLoginOfBusiestUser(user) as string);
     const token = { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note };
     this.#tokens.add(id, password === undefined ? token : { ...token, isLogin: true });
@@ -285,7 +289,7 @@ export class Access {
       throw new Refused('already_exists', `the role ${name} exists already`);
     if (when === 'there' && !this.#roles.has(name))
       throw new Refused('role_not_found', `there is no role ${name}`);
-    checkCapacity(this.#roles, name);
+    this.#checkCapacity(this.#roles, name);
     this.#roles.set(name, permissions);
   }
 
@@ -298,6 +302,11 @@ export class Access {
     else this.#users.set(name, user);
   }
 
+  #checkCapacity(names: ReadonlyMap<string, unknown>, name: string, count = names.size): void {
+    if (count >= this.#maxNames && !names.has(name))
+      throw new Refused('quota_exceeded', `there are ${this.#maxNames} already, which is the maximum`);
+  }
+
   #rootsBeside(name: string): number {
     return this.roots.size - (this.roots.has(name) ? 1 : 0);
   }
@@ -307,9 +316,4 @@ export class Access {
 function requireRoot(roots: number): void {
   if (roots === 0)
     throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);
-}
-
-function checkCapacity(names: ReadonlyMap<string, unknown>, name: string, count = names.size): void {
-  if (count >= MAX_NAMES && !names.has(name))
-    throw new Refused('quota_exceeded', `there are ${MAX_NAMES} already, which is the maximum`);
 }

@@ -25,8 +25,11 @@ export function scaleOf({ maxTransactionKeys = 0 }: Pick<Settings, 'maxTransacti
   return Math.max(1, Math.floor(maxTransactionKeys / BASE_KEYS));
 }
 
-export function maxLeasesOf(settings: Pick<Settings, 'maxTransactionKeys'>): number {
-  return Math.min(MAX_SCALED_LEASES, MAX_LEASES * scaleOf(settings));
+export function maxLeasesOf(
+  settings: Pick<Settings, 'maxTransactionKeys'>,
+  base: number = MAX_LEASES,
+): number {
+  return Math.min(MAX_SCALED_LEASES, base * scaleOf(settings));
 }
 
 /** The server's estimate counts the changes of all keys, so it may be this many times too high. */

@@ -1,5 +1,6 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
+import type { Capacities } from '../capacities.ts';
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { Settings } from '../entries/settings.ts';
 import { compactAt } from '../keys/compaction.ts';
@@ -47,6 +48,7 @@ export const LARGE_ANSWER = 'the answer would have more than';
 export interface Rules {
   readonly settings: Pick<Settings, 'valueBytes' | 'maxTransactionKeys'>;
   readonly level: number;
+  readonly capacities?: Capacities;
 }
 
 export interface TransactionResult {
@@ -86,13 +88,17 @@ export class Transactions {
   }
 
   /** Runs a transaction. If an action fails, rolls everything back and throws {@link Refused}. */
-  run(transaction: Transaction, now: number | null, { settings, level }: Rules): TransactionResult {
+  run(
+    transaction: Transaction,
+    now: number | null,
+    { settings, level, capacities }: Rules,
+  ): TransactionResult {
     this.#now = now;
     this.#valueBytes = settings.valueBytes;
     this.#level = level;
     this.#maxKeys = settings.maxTransactionKeys;
     this.#countedKeys = this.#countedWeight = 0;
-    this.#maxLeases = maxLeasesOf(settings);
+    this.#maxLeases = maxLeasesOf(settings, capacities?.leases);
     const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
     this.#copiedBytes = 0;
