@@ -121,6 +121,7 @@ export const clusterPlan = z.strictObject({
   byName: z.boolean().exactOptional(),
   isOld: z.boolean().exactOptional(),
   limits: z.strictObject({ segmentBytes }).exactOptional(),
+  diskReadMs: ms.exactOptional(),
   lulls: z.number().min(1).max(1_000).exactOptional(),
   hasConnections: z.boolean().exactOptional(),
 }) satisfies z.ZodType<ClusterPlan>;

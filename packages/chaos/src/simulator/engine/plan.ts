@@ -192,6 +192,8 @@ export interface ClusterPlan {
    * in-memory messages. Such a run takes several times as long. Default false.
    */
   readonly hasConnections?: boolean;
+  /** The longest time that a read from a disk takes, until the faults are healed. Default: reads take no time. */
+  readonly diskReadMs?: number;
   /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
   readonly lulls?: number;
 }
@@ -255,6 +257,8 @@ export interface Observation {
   readonly term: number;
   readonly votedFor: string | null;
   readonly snapshot: number;
+  /** The index of a received snapshot while the state machine reads it, which takes time on a slow disk. */
+  readonly restoring?: number;
   readonly applied: number;
   readonly commit: number;
   readonly durable: number;

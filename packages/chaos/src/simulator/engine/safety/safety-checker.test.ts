@@ -606,6 +606,14 @@ describe('state-order', () => {
     expect(cluster.see('n1', change)).toBe('state-order');
   });
 
+  it.each([
+    [9, null],
+    [8, 'state-order'],
+  ])('judges a log from entry 10 by the snapshot at %i that is being restored', (restoring, violated) => {
+    const node = { term: 1, commit: 9, firstStored: 10, baseTerm: 1, log: [], durable: 9, applied: 2 };
+    expect(cluster.see('n1', { ...node, restoring })).toBe(violated);
+  });
+
   it('allows equality everywhere, and a received snapshot that is being put in its place', () => {
     expect(cluster.see('n1', { ...baseline, snapshot: 4, applied: 4, commit: 4 })).toBeNull();
     expect(

@@ -122,7 +122,7 @@ function stateOrder(node: Observation): void {
   const { id, snapshot, applied, commit, durable, last, firstStored } = node;
   const inOrder = snapshot <= applied && applied <= commit && commit <= last && durable <= last;
   const base = firstStored - 1;
-  const begins = base <= snapshot || (durable < base && base <= commit);
+  const begins = base <= (node.restoring ?? snapshot) || (durable < base && base <= commit);
   assertProperty(
     inOrder && begins,
     'state-order',

@@ -21,6 +21,7 @@ export function observe(node: SimulatedNode, before: Observation | undefined): O
     term: view.term,
     votedFor: view.votedFor,
     snapshot: snapshotIndexOf(inspection),
+    ...(view.snapshot > applied && { restoring: view.snapshot }),
     applied,
     commit: view.commit,
     durable: view.durable,
@@ -59,6 +60,7 @@ function shows(observation: Observation, inspection: NodeInspection): boolean {
     observation.term === view.term &&
     observation.votedFor === view.votedFor &&
     observation.snapshot === snapshotIndexOf(inspection) &&
+    (observation.restoring ?? observation.snapshot) === view.snapshot &&
     observation.applied === applied &&
     observation.commit === view.commit &&
     observation.durable === view.durable &&

@@ -19,6 +19,8 @@ import type { Scheduler } from './scheduler.ts';
 const SEGMENT_BYTES = 32 * 1024;
 /** The trigger point that each disk operation reaches. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
+/** The time of a disk operation other than a sync, which a slow disk multiplies. */
+const OPERATION_MS = 0.05;
 export const DIRECTORY = '/data';
 /** How long a supervisor waits before it starts a process again that ended by itself. */
 const SUPERVISOR_MS = 1_000;
@@ -469,9 +471,14 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     const moment = MOMENT_OF[operation];
     if (moment !== undefined && !loop.isClosed) this.#options.onMoment(moment);
     if (loop.isClosed) return new Promise(() => undefined);
+    const { plan, scheduler, random } = this.#options;
+    if (operation === 'read' && plan.diskReadMs !== undefined && scheduler.nowMs < plan.durationMs) {
+      const delayMs = plan.diskReadMs * random.fraction() + OPERATION_MS * this.diskFactor;
+      return new Promise((resolve) => loop.schedule('disk', delayMs, resolve));
+    }
     const slow = operation === 'datasync' || operation === 'syncDirectory';
     if (!slow && this.diskFactor === 1) return Promise.resolve();
-    const usual = slow ? 0.2 + this.#options.random.fraction() : 0.05;
+    const usual = slow ? 0.2 + random.fraction() : OPERATION_MS;
     return new Promise((resolve) => loop.schedule('disk', usual * this.diskFactor, resolve));
   }
 }
