@@ -1,3 +1,4 @@
+import { ACCESS_BUGS } from './access.ts';
 import { ELECTION_BUGS } from './elections.ts';
 import { EPISODE_BUGS } from './episodes.ts';
 import { FEATURE_BUGS } from './features.ts';
@@ -30,4 +31,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...MIRROR_BUGS,
   ...SLOW_CLIENT_BUGS,
   ...EPISODE_BUGS,
+  ...ACCESS_BUGS,
 ];

@@ -14,6 +14,8 @@ export interface Hunt {
   readonly needsTransactions: boolean;
   /** The same for episodes. */
   readonly needsEpisodes: boolean;
+  /** The same for an `accessLoad`. */
+  readonly needsAccessLoad: boolean;
   /** Whether every seed gets a plan with `slowClients`. */
   readonly needsSlowClients: boolean;
   /** Whether every seed gets its default plan, of whatever kind, unless one of the kinds above is needed. */
@@ -37,6 +39,7 @@ const {
   needsFeatures,
   needsTransactions,
   needsEpisodes,
+  needsAccessLoad,
   needsSlowClients,
   isGenerated,
   from,
@@ -60,6 +63,7 @@ function planOf(seed: number): Plan | null {
   if (needsSlowClients) return { ...chooseSlowClientsPlan(seed), ...overrides };
   if (needsFeatures) return chooseFeaturePlan(seed);
   if (needsEpisodes) return [choosePlan(seed)].find(({ lostAnswers }) => lostAnswers !== undefined) ?? null;
+  if (needsAccessLoad) return [choosePlan(seed)].find(({ accessLoad }) => accessLoad !== undefined) ?? null;
   if (!needsTransactions) return isGenerated ? choosePlan(seed) : chooseOrdinaryPlan(seed, overrides);
   const transactionLoad = chooseTransactionLoad(seed);
   return transactionLoad === undefined ? null : chooseOrdinaryPlan(seed, { transactionLoad, ...overrides });

@@ -14,6 +14,8 @@ const MAX_SEEDS = 60;
 /** About `MAX_SEEDS` of so many seeds have plans with features. */
 const MAX_FEATURE_SEEDS = 480;
 const MAX_EPISODE_SEEDS = 300;
+/** The default seeds of a simulation. */
+const MAX_ACCESS_SEEDS = 100;
 
 /**
  * The result for one bug: when and by which check it was caught, and any violation of the unmodified code on
@@ -100,9 +102,14 @@ async function tryBug(
     needsSlowClients: bug.needsSlowClients ?? false,
     needsTransactions: bug.needsTransactions ?? false,
     needsEpisodes: bug.needsEpisodes ?? false,
+    needsAccessLoad: bug.needsAccessLoad ?? false,
     isGenerated: options.generated ?? false,
   };
-  const usual = plans.needsEpisodes ? MAX_EPISODE_SEEDS : MAX_SEEDS;
+  const usual = plans.needsEpisodes
+    ? MAX_EPISODE_SEEDS
+    : plans.needsAccessLoad
+      ? MAX_ACCESS_SEEDS
+      : MAX_SEEDS;
   const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : usual);
   try {
     await bundle({ packages, entry: HUNT, outfile: file, bug });

@@ -15,6 +15,8 @@ export interface PlantedBug extends Bug {
   readonly needsSlowClients?: boolean;
   /** Whether it is hunted only with the default plans that have episodes; other seeds are passed over. Default false. */
   readonly needsEpisodes?: boolean;
-  /** How many seeds are tried. Default 60, 300 with `needsEpisodes`, or 480 with `needsFeatures`. */
+  /** The same for the default plans that have an `accessLoad`. Default false. */
+  readonly needsAccessLoad?: boolean;
+  /** How many seeds are tried. Default 60, 100 with `needsAccessLoad`, 300 with `needsEpisodes`, or 480 with `needsFeatures`. */
   readonly seeds?: number;
 }

@@ -3,6 +3,7 @@ import type { Bug } from '../planting/bug.ts';
 import { SCRIPTS, type Regression } from './regression.ts';
 
 const MEMBERSHIP = 'replica/src/membership';
+const SERVICE = 'kv-server/src/service';
 
 function plantedBug(id: string): Bug {
   const bug = PLANTED_BUGS.find((each) => each.id === id);
@@ -245,5 +246,41 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     testFile: 'chaos/src/seaworthy/simulation/restarts.test.ts',
     test: 'crashed right after a write',
     failure: 'never-goes-back',
+  },
+  {
+    ...plantedBug('deposed-leader-denies'),
+    testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
+    test: 'denies no write',
+    failure: "expected [ 'unauthenticated'",
+  },
+  {
+    id: 'deposed-leader-lists-users',
+    what: 'a deposed leader lists the users to a credential that its successor has revoked',
+    edits: [
+      {
+        file: `${SERVICE}/kv-service.ts`,
+        find: 'this.#batcher.barrier((outcome) => {',
+        replace: 'if (this.#leads) return run(); this.#batcher.barrier((outcome) => {',
+      },
+    ],
+    testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
+    test: 'lists no users',
+    failure: "expected 'ok'",
+  },
+  {
+    id: 'lagging-member-denies-password-change',
+    what: 'a member that does not know a new password yet forbids its user to change it',
+    edits: [{ file: `${SERVICE}/auth/accounts.ts`, find: 'await this.#privileges.catchUp();', replace: '' }],
+    testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
+    test: 'learns only by catching up',
+    failure: "expected 'permission_denied'",
+  },
+  {
+    id: 'session-opened-unauthorised',
+    what: 'a session is opened without authorisation if access control is turned on while its owner is looked up',
+    edits: [{ file: `${SERVICE}/auth/access-guard.ts`, find: 'this.isOn && !wasOn', replace: 'false' }],
+    testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
+    test: 'opens no session for a wrong password',
+    failure: "expected [ 'ok' ]",
   },
 ];

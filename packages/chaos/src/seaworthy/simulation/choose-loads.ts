@@ -3,17 +3,21 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { ClusterPlan } from '../../simulator/engine/plan.ts';
 import type { KeysLoad, Limits, Load, Plan } from './plan.ts';
 
-/** The store's part of a plan: tight limits, clients that pipeline and cancel calls, and ordered keys. */
+/** The store's part of a plan: tight limits, slow disk reads, clients that pipeline and cancel calls, and ordered keys. */
 export function chooseLoads(
   random: SeededRandom,
   plan: ClusterPlan,
-): Pick<Plan, 'limits' | 'load' | 'keysLoad'> {
+): Pick<Plan, 'limits' | 'load' | 'keysLoad' | 'diskReadMs'> {
   const keys = new SeededRandom(plan.seed ^ 0x6b65);
   const keysLoad = chooseKeysLoad(keys);
   const history = chooseHistory(keys, keysLoad);
-  const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history } : null;
+  // A source of their own, so that the rest of the plan is unaffected.
+  const extras = new SeededRandom(plan.seed ^ 0xd15c);
+  const reads = extras.pick([{}, {}, { diskReadMs: 3 }, { diskReadMs: 30 }]);
+  const answers = extras.pick([{}, {}, { maxSessionAnswerBytes: 64 }]);
+  const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history, ...answers } : null;
   const load = random.chance(0.5) ? chooseLoad(random, plan.link.reordering > 0) : null;
-  return { ...(limits && { limits }), ...(load && { load }), keysLoad };
+  return { ...(limits && { limits }), ...(load && { load }), keysLoad, ...reads };
 }
 
 function chooseLimits(random: SeededRandom): Limits {

@@ -1,4 +1,5 @@
 import { chooseClusterPlan } from '../../simulator/engine/world/choose-plan.ts';
+import { chooseAccessPlan, hasAccessLoad } from './access/choose-access-plan.ts';
 import { chooseLoads } from './choose-loads.ts';
 import { chooseTransactionLoad } from './choose-transactions.ts';
 import { chooseEpisodePlan, hasEpisodes } from './episodes/choose-episode-plan.ts';
@@ -6,13 +7,14 @@ import { chooseFeaturePlan } from './features/choose-features.ts';
 import type { Plan } from './plan.ts';
 import { chooseSlowClientsPlan, hasSlowClients } from './slow-clients/choose-slow-clients.ts';
 
-/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`, `slowClients` or episodes. */
+/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`, `slowClients`, episodes or an `accessLoad`. */
 export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
   if (Object.keys(overrides).length === 0) {
     const featurePlan = chooseFeaturePlan(seed);
     if (featurePlan !== null) return featurePlan;
     if (hasSlowClients(seed)) return chooseSlowClientsPlan(seed);
     if (hasEpisodes(seed)) return chooseEpisodePlan(seed);
+    if (hasAccessLoad(seed)) return chooseAccessPlan(seed);
   }
   const transactionLoad = overrides.faults === undefined ? chooseTransactionLoad(seed) : undefined;
   return {
@@ -22,7 +24,7 @@ export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
   };
 }
 
-/** Draws a plan without `features`, `slowClients`, episodes and `transactionLoad`. */
+/** Draws a plan without `features`, `slowClients`, episodes, `accessLoad` and `transactionLoad`. */
 export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
   // The general plan has no `limits` of its own: they are drawn by `chooseLoads` or given, and so are the store's.
   return chooseClusterPlan(seed, overrides, chooseLoads) as Plan;

@@ -1,7 +1,7 @@
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 
-const LEAST_COST = { N: 2, r: 1, p: 1 } as const;
+export const LEAST_COST = { N: 2, r: 1, p: 1 } as const;
 
 /**
  * Makes `scrypt` cheap and keeps it on this thread; Node's own runs on another one, outside of virtual time. Returns the function that

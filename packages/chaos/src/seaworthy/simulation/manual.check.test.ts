@@ -2,6 +2,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { SAFETY_PROPERTIES } from '../../simulator/engine/safety/safety-checker.ts';
+import { ACCESS_PROPERTIES } from './access/properties.ts';
 import { AUDIT_PROPERTIES } from './audits/properties.ts';
 import { choosePlan } from './choose-plan.ts';
 import { RETRY_PROPERTIES } from './clients/retry-check.ts';
@@ -19,6 +20,7 @@ describe('the manual on simulations', () => {
       ...AUDIT_PROPERTIES,
       ...FEATURE_PROPERTIES,
       ...SLOW_CLIENT_PROPERTIES,
+      ...ACCESS_PROPERTIES,
     }))
       expect(rows).toContainEqual([`\`${name}\``, meaning]);
   });

@@ -16,6 +16,7 @@ const limits = z.strictObject({
   sessionTtlMs: z.number().int().min(1),
   maxSessions: z.number().int().min(1),
   maxSessionAnswers: z.number().int().min(1),
+  maxSessionAnswerBytes: z.number().int().min(1).exactOptional(),
   maxAnswerMemoryBytes: z.number().int().min(1).exactOptional(),
   spareBytes: z.number().int().min(0),
   chunkBytes: z.number().int().min(1),
@@ -79,6 +80,39 @@ const slowClients = z.strictObject({
   cuts: periods,
 });
 
+const settings = z.strictObject({
+  valueBytes: z.int().min(1),
+  sessionTtlMs: z.int().min(1),
+  maxSessions: z.int().min(1),
+  maxSessionAnswers: z.int().min(1),
+  // The model of `accessLoad` does not know the size of answers, so only `limits` lowers the limits on that.
+  maxSessionAnswerBytes: z.int().min(1_000_000),
+  historyMs: z.int().min(0).exactOptional(),
+  historyBytes: z.int().min(0).exactOptional(),
+  historyPoolBytes: z.int().min(0).exactOptional(),
+  quotaBytes: z.int().min(0).exactOptional(),
+  quotaCountsOverhead: z.boolean().exactOptional(),
+  maxTransactionKeys: z.int().min(1).max(50_000).exactOptional(),
+});
+
+const accessEvent = z.discriminatedUnion(
+  'type',
+  [
+    z.strictObject({ type: z.literal('backup'), atMs: ms }),
+    z.strictObject({ type: z.literal('restore'), atMs: ms, forMs: ms, node }),
+    z.strictObject({ type: z.literal('recover'), atMs: ms, forMs: ms, node, isRepeated: z.literal(false) }),
+  ],
+  { error: 'expected an event with a known "type"' },
+);
+
+const accessLoad = z.strictObject({
+  rules: z.enum(['default', 'strict']).nullable(),
+  settings: z.array(settings).min(1).max(9),
+  keyBytes: z.int().min(8).max(1_000),
+  capacities: z.strictObject({ names: z.int().min(1), alarms: z.int().min(1), leases: z.int().min(1) }),
+  events: z.array(accessEvent).max(100_000),
+});
+
 const plan = clusterPlan
   .extend({
     limits: limits.exactOptional(),
@@ -91,6 +125,11 @@ const plan = clusterPlan
     transactionLoad: transactionLoad.exactOptional(),
     features: features.exactOptional(),
     slowClients: slowClients.exactOptional(),
+    accessLoad: accessLoad.exactOptional(),
+  })
+  .refine((given) => given.accessLoad === undefined || (given.features ?? given.slowClients) === undefined, {
+    path: ['accessLoad'],
+    error: 'cannot be combined with "features" or "slowClients"',
   })
   .refine((given) => given.features === undefined || given.slowClients === undefined, {
     path: ['slowClients'],

@@ -1,3 +1,4 @@
+import type { Settings } from '@seaworthy/kv-server';
 import type { TransactionModel } from '@seaworthy/porcupine';
 
 import type { ClusterExercised, ClusterPlan, ClusterRunResult } from '../../simulator/engine/plan.ts';
@@ -8,6 +9,8 @@ export interface Limits {
   readonly sessionTtlMs: number;
   readonly maxSessions: number;
   readonly maxSessionAnswers: number;
+  /** Default: the server's, which no run reaches. */
+  readonly maxSessionAnswerBytes?: number;
   /** Default: the server's, which no run reaches. */
   readonly maxAnswerMemoryBytes?: number;
   /** See `StateLayout` of the server. */
@@ -109,6 +112,23 @@ export interface SlowClients {
   readonly cuts: readonly { readonly atMs: number; readonly forMs: number }[];
 }
 
+/** Clients that send every command with all kinds of credentials, to a store whose limits are within their reach. */
+export interface AccessLoad {
+  /** The first start turns access control on with these rules. With null, the clients do that. */
+  readonly rules: 'default' | 'strict' | null;
+  /** At each start, a node draws from these the settings that it proposes when it leads. */
+  readonly settings: readonly Settings[];
+  readonly keyBytes: number;
+  /** The limits that real servers cannot change. `names` holds for each of users, roles, tokens and logins. */
+  readonly capacities: { readonly names: number; readonly alarms: number; readonly leases: number };
+  /** In the order of their times. */
+  readonly events: readonly (
+    | { readonly type: 'backup'; readonly atMs: number }
+    | Extract<FeatureEvent, { readonly type: 'restore' }>
+    | (Extract<FeatureEvent, { readonly type: 'recover' }> & { readonly isRepeated: false })
+  )[];
+}
+
 /** A {@link ClusterPlan} with the store's limits and clients. */
 export interface Plan extends ClusterPlan {
   /** Default: the server's defaults, with segments of 32 KiB. */
@@ -140,6 +160,8 @@ export interface Plan extends ClusterPlan {
   readonly features?: Features;
   /** Replaces the other clients and checks, as `features` does; a plan has at most one of the two. Default: none. */
   readonly slowClients?: SlowClients;
+  /** Replaces the other clients and checks too, and excludes `features` and `slowClients`. Default: none. */
+  readonly accessLoad?: AccessLoad;
 }
 
 /** Coverage counters of a run of the store. */

@@ -1,5 +1,5 @@
 import { shrinkPlan, type ShrinkSearch, type ShrunkPlan } from '../../simulator/engine/shrink.ts';
-import type { Features, Plan, RunResult, SlowClients } from './plan.ts';
+import type { AccessLoad, Features, Plan, RunResult, SlowClients } from './plan.ts';
 
 /** Runs a plan; resolves with null if the run gave no result. */
 export type TryPlan = (plan: Plan) => Promise<RunResult | null>;
@@ -22,6 +22,7 @@ export function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions 
     simplify: async (search) => {
       await simplifyFeatures(search);
       await simplifySlowClients(search);
+      await simplifyAccessLoad(search);
       await simplifyLoads(search);
     },
   });
@@ -52,6 +53,17 @@ async function simplifySlowClients(search: ShrinkSearch<Plan>): Promise<void> {
     for (const fewer of [0, 1, 3, 20])
       if (fewer < slowClients[name] && (await keeps({ [name]: fewer }))) break;
   for (const cut of slowClients.cuts) await keeps({ cuts: present().cuts.filter((other) => other !== cut) });
+}
+
+async function simplifyAccessLoad(search: ShrinkSearch<Plan>): Promise<void> {
+  const { accessLoad } = search.plan;
+  if (accessLoad === undefined) return;
+  const present = (): AccessLoad => search.plan.accessLoad ?? accessLoad;
+  const keeps = (changes: Partial<AccessLoad>): Promise<boolean> =>
+    search.stillFails({ accessLoad: { ...present(), ...changes } });
+  for (const event of [...accessLoad.events].reverse())
+    await keeps({ events: present().events.filter((other) => other !== event) });
+  if (accessLoad.settings.length > 1) await keeps({ settings: accessLoad.settings.slice(0, 1) });
 }
 
 async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {

@@ -8,15 +8,16 @@ import { whyInconclusive } from '../../simulator/engine/exercised.ts';
 import type { ClusterRunResult } from '../../simulator/engine/plan.ts';
 import { SafetyChecker } from '../../simulator/engine/safety/safety-checker.ts';
 import { finish, type FinalStep } from '../../simulator/engine/world/finish.ts';
-import { play } from '../../simulator/engine/world/play.ts';
+import { play, type SimulatedLoad } from '../../simulator/engine/world/play.ts';
 import type { GivenChecker } from '../../simulator/engine/world/world.ts';
 import { simulate as simulateMachine } from '../../simulator/machine/simulate.ts';
 import type { SimulationOptions, SimulationSummary } from '../../simulator/machine/types.ts';
+import { AccessRun } from './access/access-run.ts';
 import { Clients } from './clients/clients.ts';
 import { NodeWatchers } from './clients/node-watchers.ts';
 import { FeatureRun } from './features/feature-run.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
-import type { Features, Plan, RunResult } from './plan.ts';
+import type { Plan, RunResult } from './plan.ts';
 import { SlowClientsRun } from './slow-clients/slow-clients-run.ts';
 import { StoreWorld } from './store-world.ts';
 
@@ -56,8 +57,11 @@ async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunRe
 }
 
 function playLoad(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
-  const { features, slowClients } = world.plan;
-  if (features !== undefined) return playFeatures(world, features);
+  const { features, slowClients, accessLoad } = world.plan;
+  const onNewCluster = (): void => world.replaceChecker(new SafetyChecker());
+  if (features !== undefined) return playWithPasswords(world, new FeatureRun(world, features, onNewCluster));
+  if (accessLoad !== undefined)
+    return playWithPasswords(world, new AccessRun(world, accessLoad, onNewCluster));
   return slowClients === undefined ? playClients(world) : play(world, new SlowClientsRun(world, slowClients));
 }
 
@@ -107,8 +111,7 @@ function finalSteps(clients: Clients): readonly FinalStep[] {
   ];
 }
 
-async function playFeatures(world: StoreWorld, features: Features): Promise<ClusterRunResult<Plan>> {
-  const run = new FeatureRun(world, features, () => world.replaceChecker(new SafetyChecker()));
+async function playWithPasswords(world: StoreWorld, run: SimulatedLoad): Promise<ClusterRunResult<Plan>> {
   const restoreScrypt = installInstantScrypt();
   try {
     return await play(world, run);

@@ -1,3 +1,4 @@
+import type { Entry } from '@seaworthy/core';
 import {
   INITIAL_SETTINGS,
   startServer,
@@ -8,9 +9,10 @@ import {
 
 import type { ProcessContext, Program } from '../../simulator/engine/world/program.ts';
 import type { SimulatedNode } from '../../simulator/engine/world/simulated-node.ts';
+import { accessOptions } from './access/server-options.ts';
 import type { Audits } from './audits/audits.ts';
 import type { ContractChecks } from './contracts/contract-checks.ts';
-import type { Limits, Plan } from './plan.ts';
+import type { AccessLoad, Limits, Plan } from './plan.ts';
 
 /** Where the server listens for clients, if it listens. */
 export const CLIENT_PORT = 2;
@@ -20,18 +22,22 @@ export type StoreNode = SimulatedNode<KvServer>;
 /** The store's server, as the program of simulated nodes. */
 export class StoreProgram implements Program<KvServer> {
   readonly #limits: Limits | undefined;
+  readonly #accessLoad: AccessLoad | undefined;
   readonly #compareEveryMs: number;
   readonly #scrubEveryMs: number | undefined;
   /** Called when a server reports that the members' states differ, or that it could not hash its own. */
   onDiverged: (message: string) => void = () => undefined;
   /** Called when a server's scrubbing reports damage on `host`. */
   onDamageFound: (host: string, message: string) => void = () => undefined;
+  /** Called with the entries that a node is about to apply, in plans with an `accessLoad`. */
+  onApply: (entries: readonly Entry[]) => void = () => undefined;
   checks: ContractChecks | null = null;
   audits: Audits | null = null;
   /** The native API of the latest server on each host, if it has no listeners. */
   readonly #natives = new Map<string, NativeApi>();
 
-  constructor({ limits, compareEveryMs = 0, scrubEveryMs }: Plan) {
+  constructor({ limits, accessLoad, compareEveryMs = 0, scrubEveryMs }: Plan) {
+    this.#accessLoad = accessLoad;
     this.#scrubEveryMs = scrubEveryMs;
     this.#compareEveryMs = compareEveryMs;
     this.#limits = limits;
@@ -47,6 +53,7 @@ export class StoreProgram implements Program<KvServer> {
       ...(this.#scrubEveryMs !== undefined && { scrubEveryMs: this.#scrubEveryMs }),
       advertiseClients: `http://${host}:${createTransport === null ? CLIENT_PORT : 1}`,
       ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
+      ...(this.#accessLoad && accessOptions(this.#accessLoad, context, (entries) => this.onApply(entries))),
       ...(createTransport === null
         ? { listenClients: { host, port: CLIENT_PORT } }
         : { createTransport, ...this.#withoutListeners(host) }),

@@ -1,4 +1,5 @@
 import type { SocketHandlers } from '@seaworthy/client';
+import type { Entry } from '@seaworthy/core';
 import type { KvServer } from '@seaworthy/kv-server';
 
 import type { EventLoop } from '../../simulator/engine/world/event-loop.ts';
@@ -26,12 +27,12 @@ export class StoreWorld extends World<KvServer, Plan> {
   readonly #connections = new Set<OpenConnection>();
 
   constructor(options: Omit<WorldOptions<KvServer, Plan>, 'program' | 'hasConnections'>) {
-    const { hasConnections, features, slowClients } = options.plan;
+    const { hasConnections, features, slowClients, accessLoad } = options.plan;
     const program = new StoreProgram(options.plan);
     super({
       ...options,
       program,
-      hasConnections: hasConnections === true || (features ?? slowClients) !== undefined,
+      hasConnections: hasConnections === true || (features ?? slowClients ?? accessLoad) !== undefined,
     });
     this.#program = program;
     // Either the states differ or the alarm is false, and both are bugs.
@@ -41,7 +42,7 @@ export class StoreWorld extends World<KvServer, Plan> {
         this.violate('false-damage', `${host} found damage on a disk without an injected fault: ${message}`);
     };
     // A restore or a recovery begins another log.
-    if (features === undefined) program.checks = new ContractChecks(this);
+    if ((features ?? accessLoad) === undefined) program.checks = new ContractChecks(this);
     if (options.plan.hasAudits === true && program.checks !== null && this.connections === null)
       program.audits = new Audits(this, program.checks.reference);
     for (const { atMs, forMs } of options.plan.lostAnswers ?? []) {
@@ -54,6 +55,11 @@ export class StoreWorld extends World<KvServer, Plan> {
 
   get audits(): Audits | null {
     return this.#program.audits;
+  }
+
+  /** In a plan with an `accessLoad`, calls `listener` with the entries that a node is about to apply. */
+  followLog(listener: (entries: readonly Entry[]) => void): void {
+    this.#program.onApply = listener;
   }
 
   /** Whether one of the plan's `lostAnswers` is in force. */

@@ -27,7 +27,7 @@ describe('plans with features', () => {
     expect(PLANS.length).toBeLessThan(150);
     for (let seed = 0; seed < 50; seed++) {
       const { transactionLoad: _, ...plan } = choosePlan(seed);
-      if (plan.slowClients !== undefined || plan.lostAnswers !== undefined) continue;
+      if ((plan.slowClients ?? plan.lostAnswers ?? plan.accessLoad) !== undefined) continue;
       expect(plan).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
     }
   });

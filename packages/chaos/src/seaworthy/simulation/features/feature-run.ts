@@ -1,22 +1,17 @@
-import { SeededRandom } from '@seaworthy/core/testing';
-
 import type { FaultInjector } from '../../../simulator/engine/world/fault-injector.ts';
 import { converge } from '../../../simulator/engine/world/finish.ts';
-import { ComputerClock, ProcessClock } from '../../../simulator/engine/world/node-clock.ts';
 import type { SimulatedLoad } from '../../../simulator/engine/world/play.ts';
-import { simulatedAgent } from '../clients/simulated-agent.ts';
 import type { Features } from '../plan.ts';
 import { CLIENT_PORT } from '../store-program.ts';
 import type { StoreWorld } from '../store-world.ts';
 import { findDiagnosticsError } from './diagnostics-check.ts';
-import { Host } from './host.ts';
-import { Rebuilder } from './rebuilder.ts';
+import type { Host } from './host.ts';
+import { Rebuilder, whyIncomplete } from './rebuilder.ts';
 import { Scenario } from './scenario.ts';
+import { simulatedHost } from './simulated-host.ts';
 
 const BALANCER = `balancer:${CLIENT_PORT}`;
 const EXAMINATION_MS = 120_000;
-/** What the operator's wall clock shows at the beginning. */
-const WALL_MS = 1_800_000_000_000;
 
 /** A {@link Scenario} in a simulated world. */
 export class FeatureRun implements SimulatedLoad {
@@ -28,14 +23,7 @@ export class FeatureRun implements SimulatedLoad {
   constructor(world: StoreWorld, features: Features, onNewCluster: () => void) {
     this.#world = world;
     this.#hasBalancer = features.endpoints === 'balancer';
-    const loop = world.clientLoop();
-    const host = new Host(world, {
-      clock: new ProcessClock(new ComputerClock(world.scheduler, WALL_MS), loop),
-      nowMs: () => world.scheduler.nowMs,
-      random: new SeededRandom(world.random.uint32()),
-      agent: simulatedAgent(),
-    });
-    host.onClose(() => loop.close());
+    const host = simulatedHost(world);
     this.#host = host;
     this.#scenario = new Scenario({
       run: world,
@@ -46,7 +34,7 @@ export class FeatureRun implements SimulatedLoad {
         new Rebuilder({
           world,
           host,
-          token,
+          authorization: () => (token === null ? null : `Bearer ${token}`),
           onNewCluster: (isEmpty) => {
             notifyChecks(isEmpty);
             onNewCluster();
@@ -69,7 +57,7 @@ export class FeatureRun implements SimulatedLoad {
     await this.#scenario.finish((limitMs, condition) =>
       world.run(world.scheduler.nowMs + limitMs, condition),
     );
-    await converge(world, () => this.#whyIncomplete());
+    await converge(world, () => whyIncomplete(world));
     if (this.#hasBalancer) await this.#examineFromOutside();
   }
 
@@ -92,11 +80,5 @@ export class FeatureRun implements SimulatedLoad {
 
   #nodeAddresses(): readonly string[] {
     return this.#world.nodes.map(({ host }) => `${host}:${CLIENT_PORT}`);
-  }
-
-  #whyIncomplete(): string | null {
-    const { leader, nodes } = this.#world;
-    const voters = leader?.configuration?.configuration.voters.length ?? 0;
-    return voters === nodes.length ? null : `${voters} of ${nodes.length} nodes are voters`;
   }
 }

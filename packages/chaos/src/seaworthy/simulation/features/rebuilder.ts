@@ -17,8 +17,8 @@ const MIN_OUTAGE_MS = 50;
 export interface RebuilderOptions {
   readonly world: StoreWorld;
   readonly host: Host;
-  /** The token of root; null without access control. */
-  readonly token: string | null;
+  /** The current `Authorization` header of root; null without access control. */
+  readonly authorization: () => string | null;
   /** Called right before a new cluster starts. */
   readonly onNewCluster: (isEmpty: boolean) => void;
 }
@@ -55,6 +55,10 @@ export class Rebuilder {
     this.#backup = pieces ?? this.#backup;
   }
 
+  forgetBackup(): void {
+    this.#backup = null;
+  }
+
   /** Begins a backup of each consistency on every node, and ends it again. Nodes that refuse or are silent are left out. */
   async sampleBackups(): Promise<readonly BackupSample[]> {
     const { world, host } = this.#options;
@@ -77,9 +81,9 @@ export class Rebuilder {
 
   /** Nothing happens with access control. */
   async wipe({ forMs }: FeatureEvent & { readonly type: 'wipe' }): Promise<void> {
-    const { world, token } = this.#options;
+    const { world, authorization } = this.#options;
     const [first] = world.nodes;
-    if (first === undefined || token !== null) return;
+    if (first === undefined || authorization() !== null) return;
     await this.#destroyCluster(forMs);
     this.#startCluster(first, null);
   }
@@ -127,8 +131,8 @@ export class Rebuilder {
   }
 
   get #headers(): Headers {
-    const { token } = this.#options;
-    return token === null ? {} : { authorization: `Bearer ${token}` };
+    const authorization = this.#options.authorization();
+    return authorization === null ? {} : { authorization };
   }
 
   async #download(url: string, signal: AbortSignal): Promise<readonly Uint8Array[] | null> {
@@ -168,6 +172,12 @@ export class Rebuilder {
       node.start();
     }
   }
+}
+
+/** Says how many nodes have joined a new cluster as voters, unless all have. */
+export function whyIncomplete({ leader, nodes }: StoreWorld): string | null {
+  const voters = leader?.configuration?.configuration.voters.length ?? 0;
+  return voters === nodes.length ? null : `${voters} of ${nodes.length} nodes are voters`;
 }
 
 async function* chunksOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {

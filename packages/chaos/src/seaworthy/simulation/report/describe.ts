@@ -5,6 +5,8 @@ import type { FeatureEvent, Features, Plan, SlowClients } from '../plan.ts';
 /** Summarizes a plan in one line. */
 export function describeWorld(plan: Plan): string {
   if (plan.slowClients !== undefined) return describeCluster(plan, describeSlowClients(plan.slowClients));
+  if (plan.accessLoad !== undefined)
+    return describeCluster(plan, `${count(plan.clients, 'client')} with access control and low limits`);
   return describeCluster(plan, plan.features && describeFeatures(plan.features));
 }
 
@@ -28,6 +30,7 @@ function describeFeatures({ nativeClients, etcdClients, endpoints, hasAccessCont
 }
 
 /** The faults and events of a plan; with events, in the order of their times. */
-export function scheduleOf({ faults, features }: Plan): readonly (Fault | FeatureEvent)[] {
-  return features === undefined ? faults : [...faults, ...features.events].sort((a, b) => a.atMs - b.atMs);
+export function scheduleOf({ faults, features, accessLoad }: Plan): readonly (Fault | FeatureEvent)[] {
+  const events = (features ?? accessLoad)?.events;
+  return events === undefined ? faults : [...faults, ...events].sort((a, b) => a.atMs - b.atMs);
 }

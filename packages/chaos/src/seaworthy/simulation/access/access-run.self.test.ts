@@ -1,0 +1,36 @@
+import { describe, expect, it } from 'vitest';
+
+import { choosePlan } from '../choose-plan.ts';
+import { readPlan } from '../plan-schema.ts';
+import type { Plan } from '../plan.ts';
+import { simulate } from '../simulate.ts';
+
+const PLANS: readonly Plan[] = Array.from({ length: 100 }, (_, seed) => choosePlan(seed + 1)).filter(
+  ({ accessLoad }) => accessLoad !== undefined,
+);
+
+describe('plans with an access load', { timeout: 300_000 }, () => {
+  it('begin with every kind of rules, and exclude the other special loads', () => {
+    expect(new Set(PLANS.map(({ accessLoad }) => accessLoad?.rules))).toEqual(
+      new Set([null, 'default', 'strict']),
+    );
+    const features = {
+      nativeClients: 1,
+      etcdClients: 0,
+      endpoints: 'all',
+      hasAccessControl: false,
+      events: [],
+    };
+    expect(() => readPlan({ ...PLANS[0], features }, 'plan')).toThrow('accessLoad: cannot be combined');
+  });
+
+  it('agree with the model across snapshots, a restore and a recovery, with the same trace each time', async () => {
+    const plan =
+      PLANS.find(({ size, diskReadMs }) => size === 3 && diskReadMs !== undefined) ?? expect.unreachable();
+    const result = await simulate(plan);
+    expect(result.violation).toBeNull();
+    expect(result.exercised.snapshotsInstalled).toBeGreaterThan(0);
+    expect(result.exercised.rebuilds).toBeGreaterThan(0);
+    expect(await simulate(plan, { trace: () => undefined })).toEqual(result);
+  });
+});

@@ -1,0 +1,26 @@
+import { encodeCommand } from '@seaworthy/client/wire';
+import { logIndex, term, type Entry } from '@seaworthy/core';
+import { KvStateMachine } from '@seaworthy/kv-server';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { findSnapshotLoss } from './snapshot-check.ts';
+
+const CAPACITIES = { names: 1, alarms: 1, leases: 1 };
+const LOG: readonly Entry[] = [1, 2, 3, 4, 5].map((index) => ({
+  index: logIndex(index),
+  term: term(1),
+  kind: 'command',
+  data: encodeCommand({ op: 'put', key: Buffer.from('a'), value: Buffer.from('1') }),
+}));
+
+it('finds nothing where snapshots hold the whole state', async () => {
+  expect(await findSnapshotLoss(LOG, CAPACITIES)).toBeNull();
+});
+
+it('names the first entry that a restored machine answers otherwise', async () => {
+  const restore = vi.spyOn(KvStateMachine.prototype, 'restore').mockResolvedValue();
+  onTestFinished(() => restore.mockRestore());
+  expect(await findSnapshotLoss(LOG, CAPACITIES)).toBe(
+    'after a restore, entry 4 is answered with success at revision 1, instead of success at revision 4',
+  );
+});
