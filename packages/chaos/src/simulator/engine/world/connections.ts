@@ -41,8 +41,10 @@ class SimulatedSocket extends Duplex {
     // Data is pushed as it arrives.
   }
 
+  /** It must not call `_writev`: the server wraps both methods, and would see one write twice. */
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
-    this._writev([{ chunk }], done);
+    this.#send(Buffer.from(chunk));
+    done();
   }
 
   /** What was written together arrives together, as over a socket. */
