@@ -41,7 +41,9 @@ const REQUESTS = [
 
 for (let count = 0; ; count++) {
   const began = performance.now();
-  const error = await REQUESTS[count % REQUESTS.length]().catch(String);
+  const error = await REQUESTS[count % REQUESTS.length]().catch(
+    (cause) => `request ${count % REQUESTS.length}: ${cause}`,
+  );
   parentPort.postMessage({ ms: performance.now() - began, error });
   await delay(25);
 }
