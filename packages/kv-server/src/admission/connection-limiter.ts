@@ -31,7 +31,6 @@ const MAX_CANDIDATES = 32;
 export class ConnectionLimiter {
   readonly #clock: Clock;
   readonly #count: number;
-  readonly #hasMemory: (open: number) => boolean;
   /** Connections that had sent no request when last examined, with their arrival times; oldest first. */
   readonly #silent = new Map<TrackedConnection, number>();
   /**
@@ -42,9 +41,7 @@ export class ConnectionLimiter {
   /** Connections that have had their final response, with its time. */
   readonly #leaving = new Map<TrackedConnection, number>();
 
-  /** `hasMemory` says whether one more fits beside the connections that are open. */
-  constructor(clock: Clock, count: number, hasMemory: (open: number) => boolean = () => true) {
-    this.#hasMemory = hasMemory;
+  constructor(clock: Clock, count: number) {
     this.#clock = clock;
     this.#count = count;
   }
@@ -54,8 +51,8 @@ export class ConnectionLimiter {
   }
 
   /** Gives a new connection a slot; false if none is free and no connection can be evicted. */
-  take(tracked: TrackedConnection): boolean {
-    if ((this.taken >= this.#count || !this.#hasMemory(this.taken)) && !this.#evictOne()) return false;
+  take(tracked: TrackedConnection, hasMemory = true): boolean {
+    if ((this.taken >= this.#count || !hasMemory) && !this.#evictOne()) return false;
     this.#silent.set(tracked, this.#clock.monotonicNow());
     return true;
   }

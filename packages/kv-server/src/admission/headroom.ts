@@ -7,18 +7,24 @@ import { PROCESS_GAUGES, type MemoryGauges } from '../util/memory-gauges.ts';
  *
  * - `from`: the part of the limit at which the level begins.
  * - `unsentShare`: for the bytes that wait for clients.
- * - `objectsShare`: for connections, and as much for streams and watches.
  * - `answersShare`: long answers are refused while more than this is in use beside the store. A store that fills the
  *   memory by itself can thus still be read.
  * - `isCritical`: writes enter the log one batch at a time, and answers and backups that keep old values end.
  */
 export const LEVELS = {
-  normal: { from: 0, unsentShare: 1 / 8, objectsShare: Infinity, answersShare: Infinity, isCritical: false },
-  short: { from: 0.75, unsentShare: 1 / 32, objectsShare: 1 / 3, answersShare: 1 / 2, isCritical: false },
-  exhausted: { from: 0.9, unsentShare: 1 / 32, objectsShare: 1 / 48, answersShare: 1 / 4, isCritical: true },
+  normal: { from: 0, unsentShare: 1 / 8, answersShare: Infinity, isCritical: false },
+  short: { from: 0.75, unsentShare: 1 / 32, answersShare: 1 / 2, isCritical: false },
+  exhausted: { from: 0.9, unsentShare: 1 / 32, answersShare: 1 / 4, isCritical: true },
 } as const;
 
-export type MemoryLevel = (typeof LEVELS)[keyof typeof LEVELS];
+interface MemorySample {
+  readonly level: (typeof LEVELS)[keyof typeof LEVELS];
+  /** What counts against the limit, and the kernel's socket buffers among it. */
+  readonly chargedBytes: number;
+  readonly socketBytes: number;
+  /** What is left until memory is exhausted. */
+  readonly leftBytes: number;
+}
 
 /** What a process takes besides its objects and buffers: code, stacks and the young generation. */
 const UNCOUNTED_BYTES = 64 * 1_048_576;
@@ -34,7 +40,7 @@ export class Headroom {
   readonly #clock: Pick<Clock, 'monotonicNow'>;
   readonly #limitBytes: number;
   readonly #gauges: MemoryGauges;
-  #latest = { level: LEVELS.normal as MemoryLevel, chargedBytes: 0, socketBytes: 0 };
+  #latest: MemorySample = { level: LEVELS.normal, chargedBytes: 0, socketBytes: 0, leftBytes: Infinity };
   #expiresAt = -Infinity;
 
   /** Without a limit, the level is always normal. */
@@ -45,8 +51,7 @@ export class Headroom {
     this.usableBytes = Math.max(limitBytes / 4, (limitBytes - UNCOUNTED_BYTES) * LEVELS.exhausted.from);
   }
 
-  /** `chargedBytes` count against the limit, and `socketBytes` are the kernel's socket buffers among them. */
-  get sample(): { readonly level: MemoryLevel; readonly chargedBytes: number; readonly socketBytes: number } {
+  get sample(): MemorySample {
     const limit = this.#limitBytes;
     if (limit === Infinity || this.#clock.monotonicNow() < this.#expiresAt) return this.#latest;
     const { residentBytes, freeBytes, socketBytes, heapShare } = this.#gauges.read();
@@ -56,7 +61,8 @@ export class Headroom {
     const untilShortMs = ((LEVELS.short.from - share) * limit) / MAX_GROWTH_BYTES_PER_MS;
     this.#expiresAt =
       this.#clock.monotonicNow() + Math.min(MAX_SAMPLE_MS, Math.max(MIN_SAMPLE_MS, untilShortMs));
-    return (this.#latest = { level, chargedBytes, socketBytes });
+    const leftBytes = (LEVELS.exhausted.from - share) * limit;
+    return (this.#latest = { level, chargedBytes, socketBytes, leftBytes });
   }
 
   /** The memory of objects and buffers. Pages that the kernel has got back would count until the next collection. */

@@ -67,12 +67,12 @@ it('serves long answers of a store that fills the memory by itself, and refuses 
 });
 
 it.each([
-  [300, [true, true, true]],
-  [400, [true, true, false]],
+  [50, [true, true, true]],
+  [380, [true, true, false]],
   [480, [true, false, false]],
-])('with %i MiB resident, takes 1,000, 17,000 and 100,000 watches or not', (resident, expected) => {
+])('with %i MiB resident, takes 8,000, 17,000 and 100,000 watches or not', (resident, expected) => {
   const { guard } = setUp({ resident });
-  expect([1_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
+  expect([8_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
 });
 
 it('releases what work has reserved when it fails', async () => {

@@ -19,9 +19,10 @@ const OVERDRAFT_BYTES = 16 * 1_048_576;
 /** Reservations leave this share of the usable memory for other work. */
 const UNRESERVED_SHARE = 1 / 4;
 const FEW_WAITING = 16;
-/** The estimated memory of one object. That of a connection is for TLS. */
-const OBJECT_BYTES = { connection: 32_768, watch: 8_192 } as const;
-const ASSURED_OBJECT_BYTES = 8 * 1_048_576;
+/** What an idle object may come to need at once, such as a buffer of TLS, or the promises of an event over HTTP. */
+const GROWTH_BYTES = { watch: 4_096, connection: 8_192, tlsConnection: 32_768, feed: 32_768 } as const;
+/** Each kind of object may always count on this much. */
+const ASSURED_GROWTH_BYTES = 32 * 1_048_576;
 
 export interface MemoryGuardOptions {
   readonly clock: Clock;
@@ -76,11 +77,17 @@ export class MemoryGuard {
     return this.#counted(this.#overdrawn <= OVERDRAFT_BYTES);
   }
 
-  /** Whether there is memory for another object of a kind of which `count` exist. */
-  admitsAnother(kind: keyof typeof OBJECT_BYTES, count: number): boolean {
-    const { usableBytes, sample } = this.#headroom;
-    const maxBytes = Math.max(ASSURED_OBJECT_BYTES, usableBytes * sample.level.objectsShare);
-    return this.#counted(count * OBJECT_BYTES[kind] < maxBytes);
+  /** Whether another object of a kind fits, if the `count` that exist all grow, as they do at an event for all. */
+  admitsAnother(kind: keyof typeof GROWTH_BYTES, count: number): boolean {
+    const bytes = count * GROWTH_BYTES[kind];
+    return this.#counted(bytes < ASSURED_GROWTH_BYTES || bytes < this.#headroom.sample.leftBytes);
+  }
+
+  admitsConnection(socket: object): boolean {
+    return this.admitsAnother(
+      'encrypted' in socket ? 'tlsConnection' : 'connection',
+      this.output.accounts.size,
+    );
   }
 
   #counted(isAdmitted: boolean): boolean {

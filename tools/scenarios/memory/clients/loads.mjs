@@ -14,6 +14,8 @@ export const LONGEST_SUFFIX = 'k'.repeat(MAX_WATCHERS);
 /** The server drops readers after 5 s, and then serves the next ones. */
 const UNREAD_MS = 8_000;
 const QUIET_MS = 1_500;
+/** Idle watches get notices of progress. */
+const QUIET_BYTES = 65_536;
 const TIMEOUT_MS = 240_000;
 
 export const LOADS = {
@@ -104,13 +106,13 @@ async function untilServed(connections, bytes = VALUE.length) {
   return `all ${connections.length} clients got ${inMib(bytes)}`;
 }
 
-/** Waits until no more bytes arrive, and resolves with their number. */
+/** Waits until hardly any bytes arrive, and resolves with their number. */
 async function untilQuiet(connections) {
   const sum = () => connections.reduce((total, { bytes }) => total + bytes, 0);
   const isQuiet = async () => {
     const before = sum();
     await delay(QUIET_MS);
-    return sum() === before || undefined;
+    return sum() - before < QUIET_BYTES || undefined;
   };
   await until('the answers to end', isQuiet, { timeoutMs: TIMEOUT_MS });
   return sum();

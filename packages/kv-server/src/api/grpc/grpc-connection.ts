@@ -116,7 +116,7 @@ export class GrpcConnection implements TrackedConnection {
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
     }
     const isLongRunning = method.kind === 'stream' || method.isLongRunning;
-    if (isLongRunning && !service.memoryGuard.admitsAnother('watch', this.#streams.count)) {
+    if (isLongRunning && !service.memoryGuard.admitsAnother('connection', this.#streams.count)) {
       meter.end('unavailable', 0);
       return refuse(stream, new GrpcError('unavailable', NO_MEMORY_FOR_STREAM));
     }

@@ -107,7 +107,8 @@ export class LineApi {
       this.#open.delete(socket);
       limiter.release(connection);
     });
-    if (limiter.take(connection)) return void connection.serve();
+    if (limiter.take(connection, others.service.memoryGuard.admitsConnection(socket)))
+      return void connection.serve();
     this.turnedAway++;
     connection.refuse(new ApiError('busy', 'the maximum number of connections is reached'));
   }

@@ -41,11 +41,7 @@ export class Acceptor {
   readonly #silent = new Set<Socket>();
 
   constructor(clock: Clock, count: number, guard?: MemoryGuard) {
-    this.limiter = new ConnectionLimiter(
-      clock,
-      count,
-      (open) => guard?.admitsAnother('connection', open) ?? true,
-    );
+    this.limiter = new ConnectionLimiter(clock, count);
     this.#guard = guard;
     this.#clock = clock;
   }
@@ -58,7 +54,8 @@ export class Acceptor {
     // A load balancer's health check may reset the connection before any API has attached an error handler.
     socket.on('error', () => socket.destroy());
     const tracked = new HttpConnection(socket, this.#clock);
-    if (!this.limiter.take(tracked)) return this.#serveHealthCheckOnly(socket, serve);
+    const hasMemory = this.#guard?.admitsConnection(socket) ?? true;
+    if (!this.limiter.take(tracked, hasMemory)) return this.#serveHealthCheckOnly(socket, serve);
     if (this.#guard !== undefined) openAccount(socket, this.#guard.output);
     this.#connections.set(socket, tracked);
     this.#open.add(tracked);

@@ -17,8 +17,8 @@ const WAIT_MS = 15_000;
 /**
  * Takes a slot for a watch and returns the function that releases it. Throws {@link ApiError} at the limit.
  */
-export function admitWatch(limiter: WatchLimiter, { memoryGuard, watching }: KvService): () => void {
-  const leave = memoryGuard.admitsAnother('watch', watching) ? limiter.enter() : null;
+export function admitWatch(limiter: WatchLimiter, { memoryGuard }: KvService): () => void {
+  const leave = memoryGuard.admitsAnother('feed', limiter.count) ? limiter.enter() : null;
   if (leave === null)
     throw new ApiError('busy', `too many watches are open on this server: ${limiter.count}`);
   return leave;
