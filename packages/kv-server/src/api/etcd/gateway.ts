@@ -1,6 +1,8 @@
+import type { HttpBindings } from '@hono/node-server';
 import type { Context, Hono } from 'hono';
 
 import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { alwaysWritable } from '../../admission/when-writable.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -8,7 +10,7 @@ import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
 import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
-import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
+import { asGrpcError, GRPC, GrpcError, noMemoryForStream, type GrpcCode } from '../grpc/status.ts';
 import { callerIn, isClosed, throttleOf } from '../http/dispatch.ts';
 import { holdForResponse } from '../http/hold-for-response.ts';
 import { HttpError } from '../http/http-error.ts';
@@ -107,11 +109,12 @@ export interface GatewayOptions {
 /** The routes of etcd's JSON gateway, which serves the gRPC methods as JSON over HTTP. */
 export function addEtcdRoutes(app: Pick<Hono, 'post' | 'all'>, options: GatewayOptions): void {
   const { methods } = options;
+  const streams = new WatchLimiter(Infinity);
   for (const [path, name] of Object.entries(GATEWAY_PATHS)) {
     const method = methods.get(`/${name}`);
     if (method === undefined) throw new RangeError(`there is no method ${name}`);
     for (const route of [`/v3/${path}`, `/v3beta/${path}`]) {
-      app.post(route, (context) => answer(context, method, options));
+      app.post(route, (context) => answer(context, method, options, streams));
       app.all(route, ({ req }) =>
         new HttpError('method_not_allowed', `${req.path} allows POST, not ${req.method}`, {
           headers: { allow: 'POST' },
@@ -121,14 +124,23 @@ export function addEtcdRoutes(app: Pick<Hono, 'post' | 'all'>, options: GatewayO
   }
 }
 
-async function answer(context: Context, method: Method, options: GatewayOptions): Promise<Response> {
-  const { memory } = options.service;
+async function answer(
+  context: Context,
+  method: Method,
+  options: GatewayOptions,
+  streams: WatchLimiter,
+): Promise<Response> {
+  const { memory, memoryGuard } = options.service;
   // Base64 takes a third more.
   const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
   body.free();
   const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
   if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
   try {
+    if (method.kind === 'stream' || method.isLongRunning) {
+      if (!memoryGuard.admitsAnother('feed', streams.count)) throw noMemoryForStream();
+      onClose(context, streams.enter());
+    }
     const values = await jsonIn(body, method, options.service);
     const requests = values.map((value) => fromJson(method.request, value));
     const { signal } = context.req.raw;
@@ -154,6 +166,12 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   } finally {
     memory.release(heldBytes);
   }
+}
+
+function onClose({ env }: Context, listener: (() => void) | null): void {
+  const { outgoing } = (env ?? {}) as Partial<HttpBindings>;
+  if (outgoing === undefined || outgoing.closed) listener?.();
+  else outgoing.once('close', () => listener?.());
 }
 
 function answerInSteps(

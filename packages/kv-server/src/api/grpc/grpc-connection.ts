@@ -14,14 +14,12 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
-import { GrpcError } from './status.ts';
+import { GrpcError, noMemoryForStream } from './status.ts';
 
 /** High-water mark: queries wait while this many bytes are unsent. */
 const FULL_BYTES = 1_048_576;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
-const NO_MEMORY_FOR_STREAM =
-  'etcdserver: too many requests: too little memory for another stream (--memory-bytes)';
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
 const NO_POST = encodeHeaders([
   { name: ':status', value: '405' },
@@ -118,7 +116,7 @@ export class GrpcConnection implements TrackedConnection {
     const isLongRunning = method.kind === 'stream' || method.isLongRunning;
     if (isLongRunning && !service.memoryGuard.admitsAnother('connection', this.#streams.count)) {
       meter.end('unavailable', 0);
-      return refuse(stream, new GrpcError('unavailable', NO_MEMORY_FOR_STREAM));
+      return refuse(stream, noMemoryForStream());
     }
     const { caller, needsLeader } = read;
     const onProgress = (): void => begun.extendDeadline();

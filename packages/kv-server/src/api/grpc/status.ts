@@ -68,3 +68,11 @@ export function encodeMessage(message: string): string {
   // A field value neither begins nor ends with a space (RFC 9113, section 8.2.1).
   return text.replaceAll(/^ | $/g, '%20');
 }
+
+/** Clients try again after `unavailable`, on another server if they know one. */
+export function noMemoryForStream(): GrpcError {
+  return new GrpcError(
+    'unavailable',
+    'etcdserver: too many requests: too little memory for another stream (--memory-bytes)',
+  );
+}
