@@ -191,8 +191,8 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'a follower that cannot apply keeps its watches, which stay silent',
     edits: [
       {
-        file: 'kv-server/src/service/kv-service.ts',
-        find: '(isStalled) => this.#watches.stall(isStalled)',
+        file: 'kv-server/src/service/watch/watch-service.ts',
+        find: '(isStalled) => this.watches.stall(isStalled)',
         replace: '() => undefined',
       },
     ],

@@ -8,6 +8,8 @@ export interface TrackedConnection {
   readonly isWaiting: boolean;
   /** Whether reading is paused, so that it may have sent a request that the server has not seen. */
   readonly isPaused: boolean;
+  /** Whether it has left HTTP/1 for a protocol with many requests in flight. */
+  readonly isUpgraded?: boolean;
   /** Closes the connection, which has no request in flight. */
   evict(): void;
 }
@@ -52,7 +54,8 @@ export class ConnectionLimiter {
 
   /** Gives a new connection a slot; false if none is free and no connection can be evicted. */
   take(tracked: TrackedConnection, hasMemory = true): boolean {
-    if ((this.taken >= this.#count || !hasMemory) && !this.#evictOne()) return false;
+    const isFull = this.taken >= this.#count;
+    if ((isFull || !hasMemory) && !this.#evictOne(!isFull)) return false;
     this.#silent.set(tracked, this.#clock.monotonicNow());
     return true;
   }
@@ -80,8 +83,9 @@ export class ConnectionLimiter {
     this.release(tracked);
   }
 
-  #evictOne(): boolean {
-    const idle = this.#longLeaving() ?? this.#longSilent() ?? this.#longIdle();
+  /** `sparesUpgraded`: a client of the native protocol or gRPC has one connection, and would not get another. */
+  #evictOne(sparesUpgraded: boolean): boolean {
+    const idle = this.#longLeaving() ?? this.#longSilent() ?? this.#longIdle(sparesUpgraded);
     if (idle === null) return false;
     this.release(idle);
     idle.evict();
@@ -109,11 +113,12 @@ export class ConnectionLimiter {
     return null;
   }
 
-  #longIdle(): TrackedConnection | null {
+  #longIdle(sparesUpgraded: boolean): TrackedConnection | null {
     const now = this.#clock.monotonicNow();
     let examined = 0;
     for (const tracked of this.#active) {
-      if (!tracked.isWaiting && now - (tracked.lastRequestAt ?? 0) >= IDLE_MS) return tracked;
+      const isNeeded = tracked.isWaiting || (sparesUpgraded && tracked.isUpgraded === true);
+      if (!isNeeded && now - (tracked.lastRequestAt ?? 0) >= IDLE_MS) return tracked;
       if (++examined === MAX_CANDIDATES) return null;
       this.#active.delete(tracked);
       this.#active.add(tracked);
