@@ -7,14 +7,37 @@ import { PROCESS_GAUGES, type MemoryGauges } from '../util/memory-gauges.ts';
  *
  * - `from`: the part of the limit at which the level begins.
  * - `unsentShare`: for the bytes that wait for clients.
+ * - `ampleShare`: that limit does not apply while less than this is in use beside the store.
+ * - `activeShare`: up to this use, clients that read may exceed that limit a little.
  * - `answersShare`: long answers are refused while more than this is in use beside the store. A store that fills the
  *   memory by itself can thus still be read.
  * - `isCritical`: writes enter the log one batch at a time, and answers and backups that keep old values end.
  */
 export const LEVELS = {
-  normal: { from: 0, unsentShare: 1 / 8, answersShare: Infinity, isCritical: false },
-  short: { from: 0.75, unsentShare: 1 / 32, answersShare: 1 / 2, isCritical: false },
-  exhausted: { from: 0.9, unsentShare: 1 / 32, answersShare: 1 / 4, isCritical: true },
+  normal: {
+    from: 0,
+    unsentShare: 1 / 8,
+    ampleShare: 2 / 5,
+    activeShare: 3 / 5,
+    answersShare: Infinity,
+    isCritical: false,
+  },
+  short: {
+    from: 0.75,
+    unsentShare: 1 / 32,
+    ampleShare: 1 / 4,
+    activeShare: 2 / 5,
+    answersShare: 1 / 2,
+    isCritical: false,
+  },
+  exhausted: {
+    from: 0.9,
+    unsentShare: 1 / 32,
+    ampleShare: 0,
+    activeShare: 1 / 4,
+    answersShare: 1 / 4,
+    isCritical: true,
+  },
 } as const;
 
 interface MemorySample {

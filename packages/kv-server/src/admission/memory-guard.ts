@@ -49,7 +49,7 @@ export class MemoryGuard {
     this.#clock = clock;
     this.#headroom = headroom;
     this.#machine = stateMachine;
-    this.output = new OutputBudget(clock, headroom);
+    this.output = new OutputBudget(clock, headroom, () => headroom.usedBytes - stateMachine.heldBytes);
     const reservable = (): number => 1 - UNRESERVED_SHARE - headroom.usedBytes / headroom.usableBytes;
     this.#reservations = new ByteSemaphore(headroom.usableBytes, reservable);
   }

@@ -28,12 +28,15 @@ export function outputOf(socket: object): OutputAccount | undefined {
 export class OutputAccount {
   /** Set by a protocol whose own flow control stops the whole connection. */
   isBlocked = false;
+  /** When a check last found that the client had sent something. */
+  heardAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
   /** Answers that wait for the budget, the oldest first. */
   readonly #waiting: { readonly bytes: number; readonly run: RunQuery }[] = [];
   #bytes = 0;
   #held = 0;
+  #heard = 0;
   /** The bytes that the kernel has taken, and those of them that count as unsent. */
   #written = 0;
   #inKernel = 0;
@@ -57,6 +60,10 @@ export class OutputAccount {
 
   get isWaiting(): boolean {
     return this.#waiting.length > 0;
+  }
+
+  get isEmpty(): boolean {
+    return this.#bytes <= this.budget.fairShare;
   }
 
   /** Counts `bytes` that an API keeps for the client. A negative number releases them. */
@@ -101,6 +108,7 @@ export class OutputAccount {
 
   /** Whether the client has taken neither a slice nor all that waited for `UNREAD_MS`. `queues` are given while they count. */
   isUnread(now: number, queues: SendQueues | null): boolean {
+    if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
     this.#inKernel = queues?.(this.#socket) ?? 0;
     this.hold(0);
     const sent = this.#written - this.#inKernel;

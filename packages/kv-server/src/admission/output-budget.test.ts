@@ -13,7 +13,8 @@ const MIB = 1_048_576;
 
 async function setUp(count: number, sockets = 0) {
   const clock = new VirtualClock();
-  const budget = new OutputBudget(clock, fakeMemory(clock, { sockets }).headroom);
+  const used = { bytes: 200 * MIB };
+  const budget = new OutputBudget(clock, fakeMemory(clock, { sockets }).headroom, () => used.bytes);
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const connections: { client: Socket; socket: Socket; account: OutputAccount }[] = [];
@@ -28,7 +29,12 @@ async function setUp(count: number, sockets = 0) {
     server.close();
   });
   type Connection = (typeof connections)[number];
-  return { clock, budget, connections: connections as [Connection, Connection, Connection, ...Connection[]] };
+  return {
+    clock,
+    budget,
+    used,
+    connections: connections as [Connection, Connection, Connection, ...Connection[]],
+  };
 }
 
 it('lets short answers pass at the limit, and serves the long ones round robin when there is room', async () => {
@@ -52,6 +58,33 @@ it('lets short answers pass at the limit, and serves the long ones round robin w
     ['other', true],
     ['one', true],
   ]);
+});
+
+it('has no limit while little memory is in use, as when all watches wait for the same bytes', async () => {
+  const { clock, used, connections } = await setUp(3);
+  const [{ account: slow }, { account: other }] = connections;
+  slow.hold(600 * MIB);
+  const admitsAt = (mebibytes: number): boolean => {
+    used.bytes = mebibytes * MIB;
+    clock.advance(1_000);
+    return other.admits(2 * MIB);
+  };
+  expect([admitsAt(60), admitsAt(200)]).toEqual([true, false]);
+});
+
+it('serves a client that has just asked and read all, while slow readers keep the budget full', async () => {
+  const { clock, connections } = await setUp(3);
+  const [slow, silent, asking] = connections;
+  slow.account.hold(60 * MIB);
+  for (const { client, socket } of [slow, asking]) {
+    client.write('request');
+    await once(socket, 'data');
+  }
+  const served: unknown[] = [];
+  for (const connection of [slow, silent, asking])
+    connection.account.wait(MIB, () => served.push(connection));
+  clock.advance(1_000);
+  expect(served.map((one) => one === asking)).toEqual([true]);
 });
 
 it('frees what a closed connection held, and gives it no more long answers', async () => {

@@ -20,6 +20,7 @@ const FEW_BYTES = 4 * MIB;
 /** Reading the send queues takes milliseconds, so they count only when socket buffers take this share of the memory. */
 const KERNEL_SHARE = 1 / 16;
 const CHECK_MS = 250;
+const ACTIVE_MS = 5_000;
 
 /**
  * The memory for the bytes that wait for clients, on all connections of all APIs. A connection may always send within its
@@ -34,22 +35,27 @@ export class OutputBudget {
   readonly accounts = new Set<OutputAccount>();
   readonly #clock: Clock;
   readonly #headroom: Headroom;
+  readonly #usedBytes: () => number;
   readonly #waiting = new Set<OutputAccount>();
   #maxBytes = 0;
+  /** Whether little memory is in use, whatever the accounts say: a thousand watches may wait for the same bytes. */
+  #isAmple = false;
   /** What this tick has admitted. It counts here because the APIs may add it to their accounts only later in the tick. */
   #admitted = 0;
   #isTickDue = false;
   #sentSinceSample = 0;
   #cancelChecks: Cancel | null = null;
 
-  constructor(clock: Clock, headroom: Headroom) {
+  /** `usedBytes` returns the memory that is in use beside the store. */
+  constructor(clock: Clock, headroom: Headroom, usedBytes: () => number) {
+    this.#usedBytes = usedBytes;
     this.#clock = clock;
     this.#headroom = headroom;
     this.#sample();
   }
 
   get isOverLimit(): boolean {
-    return this.bytes >= this.#maxBytes;
+    return this.bytes >= this.#maxBytes && !this.#isAmple;
   }
 
   get isContended(): boolean {
@@ -63,9 +69,14 @@ export class OutputBudget {
     );
   }
 
+  get #tickBytes(): number {
+    return Math.min(MAX_TICK_BYTES, this.#maxBytes * TICK_SHARE);
+  }
+
   get #hasRoom(): boolean {
-    const tickBytes = Math.min(MAX_TICK_BYTES, this.#maxBytes * TICK_SHARE);
-    return this.#admitted < tickBytes && this.bytes + this.#admitted < this.#maxBytes;
+    return (
+      this.#admitted < this.#tickBytes && (this.#isAmple || this.bytes + this.#admitted < this.#maxBytes)
+    );
   }
 
   /** Whether a connection may exceed its fair share by `bytes` now. */
@@ -98,15 +109,33 @@ export class OutputBudget {
     this.#isTickDue = true;
     this.#clock.defer(() => {
       this.#isTickDue = false;
+      if (this.#admitted > 0) this.#sample();
       this.#admitted = 0;
       for (const account of this.#waiting) {
         if (!this.#hasRoom) break;
-        this.#waiting.delete(account);
-        this.#admitted += account.admitNext();
-        if (account.isWaiting) this.#waiting.add(account);
+        this.#admitted += this.#admitNext(account);
       }
       if (this.#admitted > 0) this.#onNextTick();
     });
+  }
+
+  #admitNext(account: OutputAccount): number {
+    this.#waiting.delete(account);
+    const bytes = account.admitNext();
+    if (account.isWaiting) this.#waiting.add(account);
+    return bytes;
+  }
+
+  /** Slow readers may keep the budget full. A little more goes to the clients that have read all, the last to have spoken first. */
+  #admitActive(now: number): void {
+    const { usableBytes, sample } = this.#headroom;
+    if (this.#usedBytes() > usableBytes * sample.level.activeShare) return;
+    const active = [...this.#waiting].filter(
+      (account) => account.isEmpty && now - account.heardAt < ACTIVE_MS,
+    );
+    let left = this.#tickBytes;
+    for (const account of active.sort((one, other) => other.heardAt - one.heardAt))
+      if (left > 0) left -= this.#admitNext(account);
   }
 
   #sample(): void {
@@ -115,6 +144,10 @@ export class OutputBudget {
     this.#maxBytes = this.#headroom.usableBytes * level.unsentShare;
     this.countsKernel =
       socketBytes > this.#headroom.usableBytes * KERNEL_SHARE * (this.countsKernel ? 0.5 : 1);
+    this.#isAmple =
+      this.bytes > this.#maxBytes / 2 &&
+      !this.countsKernel &&
+      this.#usedBytes() < this.#headroom.usableBytes * level.ampleShare;
     if (this.countsKernel) this.#startChecks();
   }
 
@@ -127,7 +160,10 @@ export class OutputBudget {
     const queues = this.countsKernel ? sendQueues() : null;
     const now = this.#clock.monotonicNow();
     const unread = [...this.accounts].filter((account) => account.isUnread(now, queues));
-    if (this.isOverLimit) for (const account of unread) account.drop();
+    if (this.isOverLimit) {
+      for (const account of unread) account.drop();
+      this.#admitActive(now);
+    }
     if (this.#waiting.size > 0) this.#onNextTick();
     else if (this.bytes <= FEW_BYTES && (!this.countsKernel || this.accounts.size === 0)) {
       this.#cancelChecks?.();

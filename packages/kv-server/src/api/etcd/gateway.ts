@@ -192,7 +192,10 @@ function answerInSteps(
     start: (controller) => {
       const end = (): void => {
         release();
-        controller.error(new GrpcError('resourceExhausted', 'the answer was not read in time'));
+        // Hono's server would print the error of a stream between the lines of the log.
+        const { outgoing } = (context.env ?? {}) as Partial<HttpBindings>;
+        if (outgoing !== undefined) outgoing.destroy();
+        else controller.error(new GrpcError('resourceExhausted', 'the answer was not read in time'));
       };
       if (!isClosed(context)) unwatch = service.memoryGuard.watchAnswer(end);
     },

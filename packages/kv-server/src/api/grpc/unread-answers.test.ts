@@ -60,7 +60,7 @@ beforeEach(async () => {
     close: () => api.close(),
     closeNow: () => api.closeNow(),
   } as unknown as GrpcApi;
-  apis = await openApis({ grpc, headroom: fakeMemory(testClock()).headroom });
+  apis = await openApis({ grpc, headroom: fakeMemory(testClock(), { resident: 380, used: 300 }).headroom });
   const api: GrpcApi = new GrpcApi({
     meter: new GrpcMeter(),
     service: apis.service,

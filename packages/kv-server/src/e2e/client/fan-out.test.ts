@@ -6,7 +6,9 @@ import { createClient } from '@seaworthy/client';
 import { freePort, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
+import { fakeMemory } from '../../testing/fake-memory.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
+import { testClock } from '../../testing/test-clock.ts';
 import { watchRequest } from '../../api/etcd/messages.ts';
 
 const VALUE = 'v'.repeat(1_048_576);
@@ -64,7 +66,7 @@ it.each(Object.entries(WATCHES))(
   async (_, watch) => {
     const lines = await freePort();
     const server = await startAlone({
-      memoryBytes: 8 * 2 ** 30,
+      headroom: fakeMemory(testClock(), { resident: 380, used: 300 }).headroom,
       listenLines: { host: '127.0.0.1', port: lines },
     });
     onTestFinished(() => server.end());
