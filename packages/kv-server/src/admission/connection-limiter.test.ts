@@ -31,6 +31,21 @@ class FakeConnection implements TrackedConnection {
   }
 }
 
+it('evicts no upgraded connection for lack of memory', () => {
+  const limiter = new ConnectionLimiter(clock, 100);
+  const [native, http] = [
+    Object.assign(new FakeConnection('native'), { isUpgraded: true }),
+    new FakeConnection('http'),
+  ];
+  for (const connection of [native, http]) {
+    limiter.take(connection);
+    connection.asks();
+  }
+  clock.advance(60_000);
+  const taken = ['a', 'b'].map((name) => limiter.take(new FakeConnection(name), false));
+  expect([taken, evicted]).toEqual([[true, false], ['http']]);
+});
+
 describe('connection slots', () => {
   it('are given until there are none', () => {
     const limiter = new ConnectionLimiter(clock, 2);

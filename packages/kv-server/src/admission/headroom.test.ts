@@ -8,6 +8,7 @@ it.each([
   ['resident memory', { resident: 400 }, 0.75],
   ['resident memory that no object accounts for', { resident: 480 }, 0.9],
   ['sockets and other processes of a cgroup', { free: 40 }, 0.9],
+  ['a cgroup that is smaller than the named memory', { resident: 60, cgroup: 128, free: 68 }, 0],
   ['a larger cgroup above', { free: 4_000 }, 0],
   ["V8's heap", { heapShare: 0.8 }, 0.75],
 ])('takes its level from %s', (_, use, from) => {

@@ -77,8 +77,9 @@ export class Headroom {
   get sample(): MemorySample {
     const limit = this.#limitBytes;
     if (limit === Infinity || this.#clock.monotonicNow() < this.#expiresAt) return this.#latest;
-    const { residentBytes, freeBytes, socketBytes, heapShare } = this.#gauges.read();
-    const chargedBytes = Math.max(residentBytes, limit - freeBytes);
+    const { residentBytes, limitBytes, freeBytes, socketBytes, heapShare } = this.#gauges.read();
+    // An operator may have named more memory than the cgroups allow.
+    const chargedBytes = Math.max(residentBytes, limit - freeBytes * Math.max(1, limit / limitBytes));
     const share = Math.max(chargedBytes / limit, heapShare);
     const level = Object.values(LEVELS).findLast(({ from }) => share >= from) ?? LEVELS.normal;
     const untilShortMs = ((LEVELS.short.from - share) * limit) / MAX_GROWTH_BYTES_PER_MS;

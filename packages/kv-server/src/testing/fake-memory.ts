@@ -7,7 +7,7 @@ const MIB = 1_048_576;
 export interface FakeMemory {
   readonly headroom: Headroom;
   /** In MiB, apart from `heapShare`. The sampler sees a change within a second. */
-  readonly use: Record<'resident' | 'used' | 'free' | 'sockets' | 'heapShare', number>;
+  readonly use: Record<'resident' | 'used' | 'cgroup' | 'free' | 'sockets' | 'heapShare', number>;
 }
 
 /** A sampler of a node with 512 MiB, whose use the test sets. */
@@ -15,10 +15,11 @@ export function fakeMemory(
   clock: Pick<Clock, 'monotonicNow'>,
   given: Partial<FakeMemory['use']> = {},
 ): FakeMemory {
-  const use = { resident: 200, used: 100, free: Infinity, sockets: 0, heapShare: 0, ...given };
+  const use = { resident: 200, used: 100, cgroup: 512, free: Infinity, sockets: 0, heapShare: 0, ...given };
   const headroom = new Headroom(clock, 512 * MIB, {
     read: () => ({
       residentBytes: use.resident * MIB,
+      limitBytes: use.cgroup * MIB,
       freeBytes: use.free * MIB,
       socketBytes: use.sockets * MIB,
       heapShare: use.heapShare,

@@ -58,8 +58,8 @@ it('counts sockets and the other services of a slice, but no page cache, in vers
     'db.slice/memory.stat': 'anon 300\nfile 150\nsock 60\nshmem 2\nanon_thp 100\n',
     'db.slice/kv.service/memory.stat': 'anon 100\nsock 50\n',
   });
-  expect(cgroupUse(read, 4_096)()).toEqual({ freeBytes: 150, socketBytes: 50 });
-  expect(cgroupUse(read, 512)()).toEqual({ freeBytes: Infinity, socketBytes: 0 });
+  expect(cgroupUse(read, 4_096)()).toEqual({ limitBytes: 512, freeBytes: 150, socketBytes: 50 });
+  expect(cgroupUse(read, 512)()).toEqual({ limitBytes: 512, freeBytes: Infinity, socketBytes: 0 });
 });
 
 it('counts the cgroups below a limit, in version 1', () => {
@@ -68,5 +68,5 @@ it('counts the cgroups below a limit, in version 1', () => {
     'memory/task/memory.stat':
       'rss 0\nshmem 1\ntotal_cache 90\ntotal_rss 400\ntotal_rss_huge 9\ntotal_shmem 2\n',
   });
-  expect(cgroupUse(read, 4_096)()).toEqual({ freeBytes: 110, socketBytes: 0 });
+  expect(cgroupUse(read, 4_096)()).toEqual({ limitBytes: 512, freeBytes: 110, socketBytes: 0 });
 });

@@ -23,6 +23,8 @@ export function cgroupLimit(read: ReadFile): number | undefined {
 }
 
 export interface CgroupUse {
+  /** The lowest limit. */
+  readonly limitBytes: number;
   /** The least memory that a cgroup has left below its limit. Other processes in it count, and its page cache does not. */
   readonly freeBytes: number;
   /** The buffers of the sockets in this process's own cgroup. Only version 2 counts them against the limit. */
@@ -32,7 +34,8 @@ export interface CgroupUse {
 /** Returns a function that reads the present use of the cgroups of this process. */
 export function cgroupUse(read: ReadFile = readOrNothing, machineBytes = totalmem()): () => CgroupUse {
   const all = cgroupsOf(read) ?? [];
-  const isLimited = all.some(({ limit }) => limit < machineBytes);
+  const limitBytes = Math.min(...all.map(({ limit }) => limit));
+  const isLimited = limitBytes < machineBytes;
   const relevant = all.filter(
     ({ limit }, at) => limit < machineBytes || (isLimited && at === all.length - 1),
   );
@@ -47,7 +50,7 @@ export function cgroupUse(read: ReadFile = readOrNothing, machineBytes = totalme
       const lines = stat.includes('total_rss') ? /^total_(?:rss|shmem) (\d+)/gm : /^(?:anon|shmem) (\d+)/gm;
       freeBytes = Math.min(freeBytes, limit - sumOf(lines) - socketBytes);
     }
-    return { freeBytes, socketBytes };
+    return { limitBytes, freeBytes, socketBytes };
   };
 }
 

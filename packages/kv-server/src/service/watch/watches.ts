@@ -58,6 +58,8 @@ interface Group {
 
 /** Caps a watch's wait, so that the watches of vanished clients are released. */
 const MAX_WAIT_MS = 30_000;
+/** A watch that does not wait for changes may still wait long for its delivery, and its timer must not spin. */
+const MIN_QUEUED_MS = 20;
 /** Comparisons of keys with ranges per tick of the event loop. */
 const COMPARED_AT_ONCE = 50_000;
 /** A watch that lags by more revisions is catching up, and goes through the scan scheduler. */
@@ -193,9 +195,9 @@ export class Watches {
   /**
    * Sends a progress notification, with the revision checked so far, if no change arrives within `waitMs`.
    */
-  #expect(group: Group, waiter: Waiter): void {
-    waiter.cancel = this.#clock.schedule(waiter.waitMs, () => {
-      if (waiter.isQueued) return this.#expect(group, waiter);
+  #expect(group: Group, waiter: Waiter, waitMs = waiter.waitMs): void {
+    waiter.cancel = this.#clock.schedule(waitMs, () => {
+      if (waiter.isQueued) return this.#expect(group, waiter, Math.max(waiter.waitMs, MIN_QUEUED_MS));
       waiter.since = Math.max(this.#seen + 1, waiter.since);
       const mark = answerOf(waiter.since - 1, waiter.stays);
       if (!waiter.stays) return this.#end(group, waiter, mark);
