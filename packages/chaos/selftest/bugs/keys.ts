@@ -148,7 +148,11 @@ const TRANSACTION_BUGS: readonly PlantedBug[] = [
     'ranges-unconfirmed',
     'a range is read from one server without asking the others',
     'etcd before 3.0, stale quorum reads',
-    edit('service', '(isSerializable ? this.#reads.answer(', '(isSerializable || this.#leads ? this.#reads.answer('),
+    edit(
+      'service',
+      '(isSerializable ? this.#reads.answer(',
+      '(isSerializable || this.#leads ? this.#reads.answer(',
+    ),
   ),
 ];
 
