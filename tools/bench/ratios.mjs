@@ -6,9 +6,6 @@ const LOAD_FIGURES = [
   { figure: 'perSecond', name: 'operations/s', more: true },
   { figure: 'serverMicros', name: 'server CPU per operation', more: false },
 ];
-export const INSTRUCTION_FIGURES = [
-  { figure: 'instructions', name: 'instructions per operation', more: false },
-];
 export const QUIET_FIGURES = [
   { figure: 'percent', name: 'CPU, % of a core', more: false },
   { figure: 'MiB', name: 'resident MiB', more: false },

@@ -21,13 +21,12 @@ export function startOther(checkout, start = startSeaworthy) {
 export function spawnSeaworthy(
   directory,
   { id, client, peer },
-  { launcher = [], nodeFlags = [], flags = [], checkout = REPOSITORY } = {},
+  { nodeFlags = [], flags = [], checkout = REPOSITORY } = {},
 ) {
-  const [program, ...args] = [...launcher, process.execPath, ...nodeFlags];
   return spawnProgram(
-    program,
+    process.execPath,
     [
-      ...[...args, resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js')],
+      ...[...nodeFlags, resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js')],
       ...['--node-id', id, '--log-level', 'warn', '--data-dir', join(directory, id)],
       ...['--listen-clients', client, '--listen-peers', peer, ...flags],
     ],
@@ -38,15 +37,7 @@ export function spawnSeaworthy(
 /** Real server processes with their default settings, which sync every write. `flags` go to each of them. */
 export async function startSeaworthy(
   directory,
-  {
-    nodes = 3,
-    launcher,
-    startSeconds = START_SECONDS,
-    nodeFlags = [],
-    flags = [],
-    checkout = REPOSITORY,
-    name = 'seaworthy',
-  } = {},
+  { nodes = 3, nodeFlags = [], flags = [], checkout = REPOSITORY, name = 'seaworthy' } = {},
 ) {
   const ports = await freePorts(2 * nodes);
   const members = Array.from({ length: nodes }, (_, position) => ({
@@ -56,10 +47,10 @@ export async function startSeaworthy(
   }));
   const cluster = members.map(({ id, peer }) => `${id}=${peer}`).join(',');
   const start = (member, way = ['--cluster', cluster], tree = checkout) =>
-    spawnSeaworthy(directory, member, { launcher, nodeFlags, flags: [...way, ...flags], checkout: tree });
+    spawnSeaworthy(directory, member, { nodeFlags, flags: [...way, ...flags], checkout: tree });
   const processes = members.map((member) => start(member));
   const endpoints = members.map(({ client }) => client);
-  const leader = () => findLeader(endpoints, startSeconds);
+  const leader = () => findLeader(endpoints);
   const self = {
     name,
     processes,
@@ -91,13 +82,13 @@ export async function startSeaworthy(
   }
 }
 
-function findLeader(endpoints, seconds) {
+function findLeader(endpoints) {
   const find = async () => {
     const asked = endpoints.map((endpoint) => status(endpoint).catch(() => null));
     const position = (await Promise.all(asked)).findIndex((found) => found?.role === 'leader');
     return position === -1 ? undefined : position;
   };
-  return until('seaworthy to elect a leader', find, { retryOnError: true, timeoutMs: seconds * 1000 });
+  return until('seaworthy to elect a leader', find, { retryOnError: true, timeoutMs: START_SECONDS * 1000 });
 }
 
 /** What a node says of itself; see `GET /v1/status`. */

@@ -2,7 +2,6 @@
 // figure is worse by more than the tolerance, and again so on new clusters.
 // npx nx run tools:bench-check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
 //   [--only native,etcd-api,quiet: the last is idle CPU, idle memory and latency] [--dir DIRECTORY]
-//   [--only instructions: counts them with valgrind, also on a busy machine]
 //   [--short: too briefly to measure, and so without a verdict]
 import { parseArgs } from 'node:util';
 
@@ -10,9 +9,8 @@ import { chosen, SHORT } from '../flags.mjs';
 import { buildLastRelease } from '../last-release.mjs';
 import { measureLoads, wantedGroups } from '../loads.mjs';
 import { measureEtcdApi } from '../parts/etcd-api.mjs';
-import { measureInstructions } from '../parts/instructions.mjs';
 import { measureQuiet } from '../parts/quiet.mjs';
-import { compareWithOther, confirmedRegressions, INSTRUCTION_FIGURES, QUIET_FIGURES } from '../ratios.mjs';
+import { compareWithOther, confirmedRegressions, QUIET_FIGURES } from '../ratios.mjs';
 import { withWorkplace } from '../workplace.mjs';
 
 const LENGTHS = { rounds: 7, seconds: 1, heatSeconds: 8, warmupSeconds: 1 };
@@ -25,7 +23,6 @@ const PARTS = {
   native: { measure: measureBasicLoads },
   'etcd-api': { measure: (options) => measureEtcdApi(options, THROUGH_ETCD_API) },
   quiet: { measure: measureQuiet, figures: QUIET_FIGURES },
-  instructions: { measure: measureInstructions, figures: INSTRUCTION_FIGURES },
 };
 
 const { values: flags } = parseArgs({
@@ -40,7 +37,7 @@ const { values: flags } = parseArgs({
     etcd: { type: 'string' },
   },
 });
-const parts = chosen('--only', flags.only ?? ['native,etcd-api,quiet'], PARTS);
+const parts = chosen('--only', flags.only, PARTS);
 const tolerance = Number(flags.tolerance);
 if (!(tolerance > 0 && tolerance < 1))
   throw new RangeError(`--tolerance: expected a number above 0 and below 1, got ${flags.tolerance}`);
