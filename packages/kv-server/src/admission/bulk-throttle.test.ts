@@ -109,3 +109,14 @@ it.each([
   }
   expect(credit.isLight).toBe(isLight);
 });
+
+it('a light connection stays light after a slow answer, but not if it goes on without a pause', () => {
+  const credit = new ClientCredit();
+  credit.setOccupied(false, 0);
+  const isLight = Array.from({ length: 20 }, (_, request) => {
+    credit.setOccupied(true, (request + 1) * 3_000);
+    credit.setOccupied(false, (request + 2) * 3_000);
+    return credit.isLight;
+  });
+  expect([isLight[0], isLight.at(-1)]).toEqual([true, false]);
+});

@@ -5,6 +5,8 @@ const MAX_CREDIT_MS = 2_000;
 /** The cost of a request, and of each KiB in it: light clients stay below 500 requests or KiB a second. */
 const MS_PER_REQUEST = 2;
 const BYTES_PER_REQUEST = 1_024;
+/** A light client pays no more for the time of one request, since a longer wait is due to the load of others. */
+const MAX_LIGHT_COST_MS = 100;
 /** With more requests in flight, a client mostly waits behind its own. */
 const FEW_REQUESTS = 32;
 
@@ -60,7 +62,8 @@ export class ClientCredit {
 
   #count(now: number): void {
     const passedMs = now - (this.#countedAt ?? now);
-    this.#save(this.#isOccupied ? -passedMs : passedMs);
+    const spentMs = this.isLight ? Math.min(passedMs, MAX_LIGHT_COST_MS) : passedMs;
+    this.#save(this.#isOccupied ? -spentMs : passedMs);
     this.#countedAt = now;
   }
 

@@ -119,3 +119,13 @@ it('ends an open backup when memory runs out, and says so once', async () => {
   clock.advance(1_000);
   expect([await backups.read(id, 0), ends]).toEqual([undefined, 1]);
 });
+
+it.each([
+  ['tlsConnection', 1_024],
+  ['connection', 4_096],
+  ['feed', 1_024],
+  ['watch', 8_192],
+] as const)('without free memory, takes a %s until there are %i', (kind, count) => {
+  const { guard } = setUp({ resident: 500, used: 450 });
+  expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
+});

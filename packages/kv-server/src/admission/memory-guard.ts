@@ -1,9 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
-import { ByteSemaphore } from './byte-semaphore.ts';
 import { Headroom } from './headroom.ts';
 import { OutputBudget } from './output-budget.ts';
+import { Semaphore } from './semaphore.ts';
 
 /** Between two checks of the memory while long answers or backups are being read. */
 const CHECK_MS = 100;
@@ -16,8 +16,8 @@ const MIN_SNAPSHOT_LEAD_BYTES = 32 * 1_048_576;
 const LONG_ANSWER_BYTES = 65_536;
 /** Long answers of this total size still pass when memory has become short, so that reads in flight can finish. */
 const OVERDRAFT_BYTES = 16 * 1_048_576;
-/** Reservations leave this share of the usable memory for other work. */
-const UNRESERVED_SHARE = 1 / 4;
+/** Reservations leave the rest of the usable memory for other work. */
+const RESERVABLE_SHARE = 3 / 4;
 const FEW_WAITING = 16;
 /** What an idle object may come to need at once, such as a buffer of TLS, or the promises of an event over HTTP. */
 const GROWTH_BYTES = { watch: 4_096, connection: 8_192, tlsConnection: 32_768, feed: 32_768 } as const;
@@ -40,7 +40,7 @@ export class MemoryGuard {
   readonly #machine: MemoryGuardOptions['stateMachine'];
   /** How to end each long answer, the oldest first. */
   readonly #answers = new Map<() => void, { readonly at: number; readonly appliedBytes: number }>();
-  readonly #reservations: ByteSemaphore;
+  readonly #reservations: Semaphore;
   #cancelCheck: Cancel = () => undefined;
   #overdrawn = 0;
   #maxAppliedBytes = Infinity;
@@ -50,8 +50,7 @@ export class MemoryGuard {
     this.#headroom = headroom;
     this.#machine = stateMachine;
     this.output = new OutputBudget(clock, headroom, () => headroom.usedBytes - stateMachine.heldBytes);
-    const reservable = (): number => 1 - UNRESERVED_SHARE - headroom.usedBytes / headroom.usableBytes;
-    this.#reservations = new ByteSemaphore(headroom.usableBytes, reservable);
+    this.#reservations = Semaphore.of(() => headroom.usableBytes * RESERVABLE_SHARE - headroom.usedBytes);
   }
 
   /** The usable memory that is not in use. */
@@ -99,13 +98,12 @@ export class MemoryGuard {
   async withReservation<T>(bytes: number, work: () => Promise<T>): Promise<T | null> {
     const isOverrun = (): boolean => this.#reservations.waiting >= FEW_WAITING && this.isExhausted;
     if (isOverrun()) return null;
-    let begin = (): void => undefined;
-    if (!this.#reservations.take(bytes, () => begin()))
-      await new Promise<void>((resolve) => (begin = resolve));
+    const waiting = this.#reservations.acquire(bytes);
+    if (waiting !== null) await waiting;
     try {
       return isOverrun() ? null : await work();
     } finally {
-      this.#reservations.ended(bytes);
+      this.#reservations.release(bytes);
     }
   }
 

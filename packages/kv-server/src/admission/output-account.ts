@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { resetConnection, type SendQueues } from '../util/send-queues.ts';
 import { writeInSlices } from '../util/write-in-slices.ts';
 import type { OutputBudget } from './output-budget.ts';
-import type { RunQuery } from './reply-backpressure.ts';
+import type { Waiter } from './semaphore.ts';
 
 /** A shorter answer is written at once, so it need not be held before it counts in its socket. */
 export const SHORT_ANSWER_BYTES = 4_096;
@@ -33,9 +33,10 @@ export class OutputAccount {
   readonly budget: OutputBudget;
   readonly #socket: Socket;
   /** Answers that wait for the budget, the oldest first. */
-  readonly #waiting: { readonly bytes: number; readonly run: RunQuery }[] = [];
+  readonly #waiting: { readonly bytes: number; readonly run: Waiter }[] = [];
   #bytes = 0;
   #held = 0;
+  #inSocket = 0;
   #heard = 0;
   /** The bytes that the kernel has taken, and those of them that count as unsent. */
   #written = 0;
@@ -69,7 +70,9 @@ export class OutputAccount {
   /** Counts `bytes` that an API keeps for the client. A negative number releases them. */
   hold(bytes: number): void {
     this.#held += bytes;
-    const total = this.#isClosed ? 0 : this.#held + this.#socket.writableLength + this.#inKernel;
+    // An API releases what it has written, so the socket need not be asked for each answer that is added.
+    if (bytes <= 0) this.#inSocket = this.#socket.writableLength;
+    const total = this.#isClosed ? 0 : this.#held + this.#inSocket + this.#inKernel;
     if (total !== this.#bytes) this.budget.add(total - this.#bytes);
     this.#bytes = total;
   }
@@ -86,7 +89,7 @@ export class OutputAccount {
   }
 
   /** Calls `run(true)` when the producer should ask {@link admits} again, and `run(false)` if the client is gone. */
-  wait(bytes: number, run: RunQuery): void {
+  wait(bytes: number, run: Waiter): void {
     if (this.#isClosed) return run(false);
     this.#waiting.push({ bytes, run });
     this.budget.enqueue(this);
@@ -106,17 +109,17 @@ export class OutputAccount {
     return next?.bytes ?? 0;
   }
 
-  /** Whether the client has taken neither a slice nor all that waited for `UNREAD_MS`. `queues` are given while they count. */
-  isUnread(now: number, queues: SendQueues | null): boolean {
+  /** Notes what the client has sent and read. It is `unread` if it took neither a slice nor all that waited for `UNREAD_MS`. */
+  check(now: number, queues: SendQueues | null): 'reading' | 'unread' {
     if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
     this.#inKernel = queues?.(this.#socket) ?? 0;
     this.hold(0);
     const sent = this.#written - this.#inKernel;
-    const isBlocked = this.isBlocked || this.#socket.writableLength + this.#inKernel > 0;
+    const isBlocked = this.isBlocked || this.#inSocket + this.#inKernel > 0;
     if (!isBlocked) this.#expected = null;
     else if (this.#expected === null || sent >= this.#expected.sent)
       this.#expected = { by: now + UNREAD_MS, sent: sent + Math.min(this.#bytes, SLICE_BYTES) };
-    return this.#expected !== null && now >= this.#expected.by;
+    return this.#expected !== null && now >= this.#expected.by ? 'unread' : 'reading';
   }
 
   /** Every client takes a lost connection as the signal to reconnect and resume. */

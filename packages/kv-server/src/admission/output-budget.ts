@@ -159,7 +159,7 @@ export class OutputBudget {
     this.#sample();
     const queues = this.countsKernel ? sendQueues() : null;
     const now = this.#clock.monotonicNow();
-    const unread = [...this.accounts].filter((account) => account.isUnread(now, queues));
+    const unread = [...this.accounts].filter((account) => account.check(now, queues) === 'unread');
     if (this.isOverLimit) {
       for (const account of unread) account.drop();
       this.#admitActive(now);

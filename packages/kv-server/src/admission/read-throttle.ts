@@ -3,6 +3,8 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
+import { TickBudget } from './tick-budget.ts';
+
 /**
  * Node reads up to 128 KiB of a body with the headers, before it can be refused. Bodies up to this size are
  * cheap.
@@ -22,12 +24,12 @@ export class ReadThrottle {
   readonly #clock: Clock;
   /** Connections without a request in flight. */
   readonly #idle = new Set<Socket>();
-  #paused: Socket[] = [];
+  readonly #resumptions: TickBudget;
   #begun = 0;
-  #isDue = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#resumptions = new TickBudget(clock, RESUMED_PER_TICK);
   }
 
   /** Starts tracking a connection. */
@@ -50,34 +52,18 @@ export class ReadThrottle {
     const isShort =
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= SHORT_BYTES;
     if (isShort) return;
-    this.#scheduleNextTick();
-    if (++this.#begun === PER_TICK) this.#pauseIdle();
-  }
-
-  #pauseIdle(): void {
-    for (const socket of this.#idle) {
-      socket.pause();
-      this.#paused.push(socket);
-    }
+    if (this.#begun === 0) this.#clock.defer(() => (this.#begun = 0));
+    if (++this.#begun !== PER_TICK) return;
+    for (const idle of this.#idle) this.#pause(idle);
     this.#idle.clear();
   }
 
-  #scheduleNextTick(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#clock.defer(() => {
-      this.#isDue = false;
-      this.#begun = 0;
-      this.#resume();
-    });
-  }
-
-  #resume(): void {
-    for (const socket of this.#paused.splice(0, RESUMED_PER_TICK)) {
-      if (socket.destroyed) continue;
+  #pause(socket: Socket): void {
+    socket.pause();
+    this.#resumptions.later(1, () => {
+      if (socket.destroyed) return;
       this.#idle.add(socket);
       socket.resume();
-    }
-    if (this.#paused.length > 0) this.#scheduleNextTick();
+    });
   }
 }

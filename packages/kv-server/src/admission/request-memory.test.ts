@@ -1,7 +1,6 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { ByteSemaphore } from './byte-semaphore.ts';
 import { RequestMemory } from './request-memory.ts';
 import { TickBudget } from './tick-budget.ts';
 
@@ -78,18 +77,6 @@ it('a tick budget admits its amount per tick, and the rest later in order', () =
   expect(passed).toEqual(['a', 'b', 'c', 'd', 'e']);
   pass('larger than the budget', 100);
   expect(passed).toHaveLength(6);
-});
-
-it('a byte semaphore queues writes in order, and admits an oversized one alone', () => {
-  const writes = new ByteSemaphore(10);
-  const begun: string[] = [];
-  const take = (name: string, bytes: number): boolean => writes.take(bytes, () => begun.push(name));
-  expect([take('a', 20), take('b', 6), take('c', 6)]).toEqual([true, false, false]);
-  writes.ended(20);
-  expect(begun).toEqual(['a', 'b']);
-  writes.ended(6);
-  expect(begun).toEqual(['a', 'b', 'c']);
-  expect(take('d', 4)).toBe(true);
 });
 
 it('leaves small requests their memory where a large one grows in small steps', () => {

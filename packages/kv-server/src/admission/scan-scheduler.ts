@@ -1,7 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
 import type { Scheduler } from './bulk-throttle.ts';
-import type { WhenWritable } from './when-writable.ts';
+import type { Waiter, WhenWritable } from './semaphore.ts';
 
 /** No further scan begins in a tick of the event loop after this many milliseconds. */
 const TICK_MS = 2;
@@ -26,7 +26,7 @@ export class ScanScheduler {
   }
 
   /** Calls `run` when the tick has time left and, checked at that moment, the client can take the answer. */
-  take(whenWritable: WhenWritable, run: (isWanted: boolean) => void): void {
+  take(whenWritable: WhenWritable, run: Waiter): void {
     whenWritable((isWanted) => {
       if (isWanted && this.#isUsedUp) return this.#wait(whenWritable, run);
       const endsAt = this.#endsAt ?? this.#begin();
@@ -37,7 +37,7 @@ export class ScanScheduler {
     });
   }
 
-  #wait(whenWritable: WhenWritable, run: (isWanted: boolean) => void): void {
+  #wait(whenWritable: WhenWritable, run: Waiter): void {
     const own = this.#waiting.get(whenWritable) ?? [];
     own.push(() => this.take(whenWritable, run));
     this.#waiting.set(whenWritable, own);

@@ -1,9 +1,5 @@
 import type { Scheduler } from './bulk-throttle.ts';
-
-interface Waiting {
-  readonly amount: number;
-  readonly run: () => void;
-}
+import { Semaphore } from './semaphore.ts';
 
 /**
  * A budget of bytes or requests per tick of the event loop. The excess runs in later ticks, in FIFO order, so
@@ -11,50 +7,38 @@ interface Waiting {
  */
 export class TickBudget {
   readonly #scheduler: Scheduler;
-  readonly #fullLimit: number;
-  #passed = 0;
-  #isTickOver = true;
-  #waiting: Waiting[] = [];
+  readonly #limit: () => number;
+  readonly #spent: Semaphore;
+  #isResetDue = false;
 
   constructor(scheduler: Scheduler, most: number) {
     this.#scheduler = scheduler;
-    this.#fullLimit = most;
-  }
-
-  get #limit(): number {
-    return this.#fullLimit * (this.#scheduler.share ?? 1);
+    this.#limit = () => most * (scheduler.share ?? 1);
+    this.#spent = Semaphore.of(this.#limit);
   }
 
   /** Spends `amount` if it fits into this tick. If not, returns false: pass the work to {@link later}. */
   passes(amount: number): boolean {
-    if (this.#waiting.length > 0 || (this.#passed > 0 && this.#passed + amount > this.#limit)) return false;
-    this.#passed += amount;
+    if (!this.#spent.tryTake(amount)) return false;
     // Small amounts accumulate across ticks, which saves scheduling a reset for each.
-    if (this.#isTickOver && this.#passed > this.#limit / 4) this.#scheduleNextTick();
+    if (!this.#isResetDue && this.#spent.taken > this.#limit() / 4) this.#resetSoon();
     return true;
   }
 
+  /** Calls `run` in a later tick. */
   later(amount: number, run: () => void): void {
-    this.#waiting.push({ amount, run });
-    if (this.#isTickOver) this.#scheduleNextTick();
+    this.#spent.enqueue(run, amount);
+    this.#resetSoon();
   }
 
-  #scheduleNextTick(): void {
-    this.#isTickOver = false;
+  #resetSoon(): void {
+    if (this.#isResetDue) return;
+    this.#isResetDue = true;
     this.#scheduler.defer(() => {
-      this.#isTickOver = true;
-      this.#passed = 0;
-      const ready: Waiting[] = [];
-      while (
-        this.#waiting[0] !== undefined &&
-        (this.#passed === 0 || this.#passed + this.#waiting[0].amount <= this.#limit)
-      ) {
-        const next = this.#waiting.shift() as Waiting;
-        this.#passed += next.amount;
-        ready.push(next);
-      }
-      if (this.#waiting.length > 0 || this.#passed > this.#limit / 4) this.#scheduleNextTick();
-      for (const { run } of ready) run();
+      this.#isResetDue = false;
+      // Before the work, whose duration a throttling scheduler measures.
+      if (this.#spent.waiting > 0) this.#resetSoon();
+      this.#spent.release(this.#spent.taken);
     });
   }
 }

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@seaworthy/core';
 
 import type { Scheduler } from './bulk-throttle.ts';
+import { TickBudget } from './tick-budget.ts';
 
 /** Node's server drains an unread body to reuse the connection; for a longer body that is not worth it. */
 const SHORT_BYTES = 65_536;
@@ -20,12 +21,10 @@ const PER_TICK = 4;
  */
 export class UnreadBodies {
   readonly #clock: Clock;
-  readonly #scheduler: Scheduler;
-  #waiting: Socket[] = [];
-  #isDue = false;
+  readonly #budget: TickBudget;
 
   constructor(clock: Clock, scheduler: Scheduler) {
-    this.#scheduler = scheduler;
+    this.#budget = new TickBudget(scheduler, PER_TICK);
     this.#clock = clock;
   }
 
@@ -52,8 +51,9 @@ export class UnreadBodies {
     socket.removeAllListeners('data');
     socket.on('data', (piece: Buffer) => {
       bytes += piece.length;
-      if (bytes > MAX_BYTES) socket.destroy();
-      else this.#pause(socket);
+      if (bytes > MAX_BYTES) return void socket.destroy();
+      socket.pause();
+      this.#budget.later(1, () => socket.resume());
     });
     const cancel = this.#clock.schedule(MAX_MS, () => socket.destroy());
     socket.once('close', cancel);
@@ -62,21 +62,6 @@ export class UnreadBodies {
     // Node's server may have stopped reading because the body was not consumed, and `resume` does not undo
     // that.
     socket._read(0);
-  }
-
-  #pause(socket: Socket): void {
-    socket.pause();
-    this.#waiting.push(socket);
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#scheduler.defer(() => this.#continue());
-  }
-
-  #continue(): void {
-    const count = Math.ceil(PER_TICK * (this.#scheduler.share ?? 1));
-    for (const socket of this.#waiting.splice(0, count)) socket.resume();
-    this.#isDue = this.#waiting.length > 0;
-    if (this.#isDue) this.#scheduler.defer(() => this.#continue());
   }
 }
 

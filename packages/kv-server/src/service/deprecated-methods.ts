@@ -1,5 +1,5 @@
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
-import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
+import { alwaysWritable, type WhenWritable } from '../admission/semaphore.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { Caller } from './auth/caller.ts';
 import type { RequestContext } from './request-context.ts';

@@ -7,7 +7,7 @@ import { MemoryGuard } from '../admission/memory-guard.ts';
 import { RateLimiter } from '../admission/rate-limiter.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/request-memory.ts';
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
-import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
+import { alwaysWritable, type WhenWritable } from '../admission/semaphore.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { detached } from '../machine/bytes.ts';
 import { copyCostOf } from '../machine/transactions/copy-cost.ts';

@@ -2,7 +2,7 @@ import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import type { MemoryGuard } from '../admission/memory-guard.ts';
 import type { OutputAccount } from '../admission/output-account.ts';
-import type { WhenWritable } from '../admission/when-writable.ts';
+import type { WhenWritable } from '../admission/semaphore.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';

@@ -1,4 +1,4 @@
-import type { WhenWritable } from '../admission/when-writable.ts';
+import type { WhenWritable } from '../admission/semaphore.ts';
 import type { Caller } from './auth/caller.ts';
 
 /**
@@ -18,6 +18,8 @@ export interface RequestContext {
    * true.
    */
   readonly isLightClient?: boolean;
+  /** @internal Whether pipelined writes keep their order, so that one cannot wait while the next goes ahead. Default false. */
+  readonly isOrdered?: boolean;
   /** @internal Whether a transaction may be as wide and deep as the etcd API allows. Default false. */
   readonly isWide?: boolean;
   /** @internal The bytes that one revision may have in a watch now, if that is more than native clients take. */

@@ -15,12 +15,10 @@ export function reserveAnswer(
   respond: ReplyCallback,
   go: (why: ErrorReply | null, respond: ReplyCallback) => void,
 ): void {
-  const { caller, isCancelled } = context;
+  const { caller, isCancelled, isOrdered = false } = context;
   if (bytes < SHORT_ANSWER_BYTES || caller === 'trusted' || caller.output === undefined)
     return go(null, respond);
-  const { output, door } = caller;
-  // The pipelined writes of these APIs keep their order, so one cannot wait while the next goes ahead.
-  const isOrdered = door === 'websocket' || door === 'lines';
+  const { output } = caller;
   if (isOrdered && output.budget.isOverLimit) return go(NO_MEMORY_FOR_ANSWER, respond);
   if (!isOrdered && !output.admits(bytes))
     return output.wait(bytes, (isWanted) =>

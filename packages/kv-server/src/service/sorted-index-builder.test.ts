@@ -10,7 +10,7 @@ import {
 import { describe, expect, it } from 'vitest';
 
 import { ClientCredit } from '../admission/client-credit.ts';
-import type { WhenWritable } from '../admission/when-writable.ts';
+import type { WhenWritable } from '../admission/semaphore.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';

@@ -2,7 +2,7 @@ import type { Reply, TraceContext } from '@seaworthy/client/wire';
 import { RaftError, type Clock, type ProposalOutcome, type ReadOutcome } from '@seaworthy/core';
 
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
-import { ByteSemaphore } from '../admission/byte-semaphore.ts';
+import { Semaphore } from '../admission/semaphore.ts';
 import { LoadShedder, type LoadShedderOptions, type Ticket } from '../admission/load-shedder.ts';
 import type { MemoryGuard } from '../admission/memory-guard.ts';
 import type { Sender } from '../machine/access/sender.ts';
@@ -36,7 +36,7 @@ const NO_MEMORY_FOR_COPIES = 'the server has too little memory for the answer; t
 interface Lane {
   readonly shedder: LoadShedder;
   /** Null: the bytes in flight are not limited. */
-  readonly semaphore: ByteSemaphore | null;
+  readonly semaphore: Semaphore | null;
 }
 
 /**
@@ -179,9 +179,9 @@ export class WriteBatcher<Read> {
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
   }
 
-  #newSemaphore(): ByteSemaphore {
-    return new ByteSemaphore(MAX_COST_IN_FLIGHT, () =>
-      this.#options.memoryGuard.slowsWrites ? 0 : this.#options.bulkThrottle.share,
+  #newSemaphore(): Semaphore {
+    return Semaphore.of(() =>
+      this.#options.memoryGuard.slowsWrites ? 0 : MAX_COST_IN_FLIGHT * this.#options.bulkThrottle.share,
     );
   }
 
@@ -199,11 +199,7 @@ export class WriteBatcher<Read> {
     this.#blockedLane = null;
     if (reads.length === 0) return;
     if (semaphore === null) this.#confirm(reads);
-    else
-      semaphore.take(0, () => {
-        this.#confirm(reads);
-        semaphore.ended(0);
-      });
+    else semaphore.take(() => this.#confirm(reads));
   }
 
   /** Calls `settle` once the local state may answer a linearizable read. */
@@ -246,12 +242,12 @@ export class WriteBatcher<Read> {
     const { cost } = batch;
     const begin = (): void => {
       const since = clock.monotonicNow();
-      const release = (): void => semaphore.ended(cost);
+      const release = (): void => semaphore.release(cost);
       this.#propose(batch, shedder, ticket, (isBusy) =>
         isBusy ? clock.schedule(BUSY_BACKOFF_MS, release) : bulkThrottle.afterWrite(since, release),
       );
     };
-    if (!semaphore.take(cost, begin) && this.#gathering !== 'unordered') this.#blockedLane = lane;
+    if (!semaphore.take(begin, cost) && this.#gathering !== 'unordered') this.#blockedLane = lane;
   }
 
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: (isBusy: boolean) => void): void {

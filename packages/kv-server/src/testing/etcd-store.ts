@@ -1,7 +1,7 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { VirtualClock } from '@seaworthy/core/testing';
 
-import { alwaysWritable } from '../admission/when-writable.ts';
+import { alwaysWritable } from '../admission/semaphore.ts';
 import { EtcdStore } from '../api/etcd/store.ts';
 import type { CallContext } from '../api/grpc/method.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';

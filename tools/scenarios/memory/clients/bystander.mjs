@@ -44,6 +44,10 @@ for (let count = 0; ; count++) {
   const error = await REQUESTS[count % REQUESTS.length]().catch(
     (cause) => `request ${count % REQUESTS.length}: ${cause}`,
   );
-  parentPort.postMessage({ ms: performance.now() - began, error });
+  parentPort.postMessage({
+    ms: performance.now() - began,
+    error,
+    api: count % REQUESTS.length < 2 ? 'gRPC' : 'HTTP',
+  });
   await delay(25);
 }

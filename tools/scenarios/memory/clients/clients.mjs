@@ -38,9 +38,9 @@ export async function clients({ seed, steps, say, ...options }) {
         throw new Error(`${api} ${load}: ${end}`, { cause });
       });
       const [peak, small] = [await server.peakBytes(), requests.splice(0)];
-      const slowest = Math.round(Math.max(...small.map(({ ms }) => ms)));
+      const slowest = ['gRPC', 'HTTP'].map((by) => `${slowestOf(small, by)} ms by ${by}`).join(' and ');
       say(
-        `peak ${inMib(peak)}  ${api} ${load}: ${remark}; ${small.length} small requests, at most ${slowest} ms`,
+        `peak ${inMib(peak)}  ${api} ${load}: ${remark}; ${small.length} small requests, at most ${slowest}`,
       );
       assert.deepEqual(
         small.flatMap(({ error }) => error ?? []),
@@ -53,6 +53,10 @@ export async function clients({ seed, steps, say, ...options }) {
     server.remove();
     await kv.close();
   }
+}
+
+function slowestOf(requests, by) {
+  return Math.round(Math.max(0, ...requests.filter(({ api }) => api === by).map(({ ms }) => ms)));
 }
 
 async function fill(kv) {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 
-import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { Semaphore } from '../../admission/semaphore.ts';
 import { LARGE_BYTES } from '../../service/write-batch.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import type { CallContext, UnaryMethod } from '../grpc/method.ts';
@@ -71,7 +71,7 @@ it('answers a read of one key exactly as the general range does', async () => {
 it('reads one key only when the client can take the answer', async () => {
   const { call, respond, done } = await setUp();
   let hasCapacity = false;
-  const backpressure = new ReplyBackpressure(() => hasCapacity);
+  const backpressure = new Semaphore(() => hasCapacity);
   const onAnswer = vi.fn();
   const read = call(
     'Range',
@@ -81,7 +81,7 @@ it('reads one key only when the client can take the answer', async () => {
   await respond();
   expect(onAnswer).not.toHaveBeenCalled();
   hasCapacity = true;
-  backpressure.resume();
+  backpressure.release();
   await done(read);
   expect(onAnswer).toHaveBeenCalledWith(expect.objectContaining({ count: 1 }));
 });

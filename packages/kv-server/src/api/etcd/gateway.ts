@@ -1,9 +1,8 @@
 import type { HttpBindings } from '@hono/node-server';
 import type { Context, Hono } from 'hono';
 
-import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { alwaysWritable, Semaphore } from '../../admission/semaphore.ts';
 import { WatchLimiter } from '../../admission/watch-limiter.ts';
-import { alwaysWritable } from '../../admission/when-writable.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
@@ -264,7 +263,7 @@ function answerInLines(
   let isOver = false;
   let queuedBytes = 0;
   let hasCapacity = (): boolean => true;
-  const backpressure = new ReplyBackpressure(() => hasCapacity());
+  const backpressure = new Semaphore(() => hasCapacity());
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
       hasCapacity = () => (controller.desiredSize ?? 0) > 0;
@@ -303,7 +302,7 @@ function answerInLines(
     },
     pull: () => {
       holdForResponse(context, (queuedBytes = 0));
-      backpressure.resume();
+      backpressure.release();
     },
     cancel: () => {
       // A response may still be in flight, and writing to a cancelled stream throws.

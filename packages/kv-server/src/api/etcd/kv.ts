@@ -261,7 +261,7 @@ export async function txn(
   const plan = new TxnPlan(store, request);
   const { transaction: planned } = plan;
   const expectedBytes = mayChange ? store.expectedBytes(planned) : 0;
-  const waiting = call.expected?.reserve(expectedBytes) ?? null;
+  const waiting = call.expected?.acquire(expectedBytes) ?? null;
   if (waiting !== null) await waiting;
   // Pin the history first: the transaction may delete more than the history retains, and must still return
   // what it read before.

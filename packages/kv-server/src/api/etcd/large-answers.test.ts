@@ -43,15 +43,15 @@ it.each(WRITES)(
 it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', async (_, name, draft) => {
   const { store, call, respond, done } = await setUp();
   let begin = (): void => undefined;
-  const reserve = vi.fn((_bytes: number) => new Promise<void>((resolve) => (begin = resolve)));
+  const acquire = vi.fn((_bytes: number) => new Promise<void>((resolve) => (begin = resolve)));
   const release = vi.fn();
-  const answered = call(name, draft, { ...ANONYMOUS, expected: { reserve, release } });
+  const answered = call(name, draft, { ...ANONYMOUS, expected: { acquire, release } });
   await respond();
-  expect(reserve.mock.calls[0]?.[0]).toBeGreaterThanOrEqual(VALUE_BYTES);
+  expect(acquire.mock.calls[0]?.[0]).toBeGreaterThanOrEqual(VALUE_BYTES);
   expect([store.machine.revision, store.machine.store.heldFrom]).toEqual([1, Infinity]);
   begin();
   await done(answered);
-  expect([store.machine.revision, release.mock.calls]).toEqual([2, reserve.mock.calls]);
+  expect([store.machine.revision, release.mock.calls]).toEqual([2, acquire.mock.calls]);
 });
 
 it('refuses a write that copies a value while memory is short, without carrying it out', async () => {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 
-import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { Semaphore } from '../../admission/semaphore.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { pastDeadline } from '../grpc/method.ts';
 import { range } from './kv.ts';
@@ -12,13 +12,13 @@ it('runs only those waiting ranges of a connection whose deadline has not passed
   const { store, respond, done } = virtualEtcd();
   const query = vi.spyOn(store.machine, 'query');
   let hasWaited = false;
-  const backpressure = new ReplyBackpressure(() => hasWaited);
+  const backpressure = new Semaphore(() => hasWaited);
   const call = { ...ANONYMOUS, whenWritable: backpressure.take };
   const late = range(store, REQUEST, { ...call, isCancelled: () => hasWaited });
   const answers = Promise.allSettled([late, range(store, REQUEST, call)]);
   await respond();
   hasWaited = true;
-  backpressure.resume();
+  backpressure.release();
   await respond();
   expect(query).toHaveBeenCalledOnce();
   expect(await done(answers)).toMatchObject([
@@ -29,7 +29,7 @@ it('runs only those waiting ranges of a connection whose deadline has not passed
 
 it('runs the reads of work that must finish, such as a deletion in parts, after the connection has closed', async () => {
   const { store, done } = virtualEtcd();
-  const backpressure = new ReplyBackpressure(() => true);
+  const backpressure = new Semaphore(() => true);
   backpressure.close();
   const call = pastDeadline({ ...ANONYMOUS, whenWritable: backpressure.take, isCancelled: () => true });
   expect(await done(range(store, REQUEST, call))).toMatchObject({ count: 0 });

@@ -1,6 +1,6 @@
 import type { Action, KeyRange } from '@seaworthy/client/wire';
 
-import type { WhenWritable } from '../../admission/when-writable.ts';
+import type { WhenWritable } from '../../admission/semaphore.ts';
 import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
 import type { RecordList } from '../../machine/keys/record-list.ts';
 import { countRange, scanRange, type Budget, type Scanned } from '../../machine/transactions/ranges.ts';

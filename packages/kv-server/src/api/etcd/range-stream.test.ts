@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 
-import type { RunQuery } from '../../admission/reply-backpressure.ts';
+import type { Waiter } from '../../admission/semaphore.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { only } from '../shared/store-calls.ts';
 import { rangeRequest, type RangeRequest, type RangeResponse } from './messages.ts';
@@ -21,7 +21,7 @@ describe('RangeStream', () => {
       end: vi.fn(),
       fail: vi.fn(),
     };
-    const waiting: RunQuery[] = [];
+    const waiting: Waiter[] = [];
     const request = rangeRequest.complete({ key: Buffer.from('a'), range_end: Buffer.alloc(1), ...more });
     method.open(heard, { ...ANONYMOUS, whenWritable: (run) => void waiting.push(run) }).onMessage(request);
     await respond();

@@ -2,7 +2,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { peekOperation, type Reply } from '@seaworthy/client/wire';
 import { expect, it, vi } from 'vitest';
 
-import { alwaysWritable } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/semaphore.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, TOO_MANY_WRITES } from '../../service/refusals.ts';

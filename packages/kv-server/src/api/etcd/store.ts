@@ -177,7 +177,7 @@ export class EtcdStore {
   /** Executes a transaction that may write. */
   async transact(transaction: Transaction, call: CallContext): Promise<Done> {
     const bytes = this.expectedBytes(transaction);
-    const waiting = call.expected?.reserve(bytes) ?? null;
+    const waiting = call.expected?.acquire(bytes) ?? null;
     if (waiting !== null) await waiting;
     try {
       return await transact((operation) => this.execute(operation, call), transaction);

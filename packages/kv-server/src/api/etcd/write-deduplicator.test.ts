@@ -3,7 +3,7 @@ import { type ProposalOutcome, RaftError } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { alwaysWritable } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/semaphore.ts';
 import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';

@@ -3,8 +3,7 @@ import type { Socket } from 'node:net';
 import type { Cancel } from '@seaworthy/core';
 
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
-import { ExpectedAnswers } from '../../admission/expected-answers.ts';
-import { ReplyBackpressure, type RunQuery } from '../../admission/reply-backpressure.ts';
+import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import { rememberLast } from '../../util/remember-last.ts';
 import type { Header } from './http2/hpack.ts';
@@ -18,6 +17,8 @@ import { GrpcError, noMemoryForStream } from './status.ts';
 
 /** High-water mark: queries wait while this many bytes are unsent. */
 const FULL_BYTES = 1_048_576;
+/** The same for writes, with their expected answers. They need several in flight to share a sync. */
+const FULL_FOR_WRITES_BYTES = 4 * FULL_BYTES;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
@@ -46,9 +47,9 @@ export class GrpcConnection implements TrackedConnection {
   readonly #caller: Caller;
   readonly #streams: { count: number };
   readonly #calls = new Set<GrpcCall>();
-  readonly #backpressure: ReplyBackpressure;
+  readonly #backpressure: Semaphore;
   /** Writes have their own queue, so that they do not wait for long reads. */
-  readonly #writes: ExpectedAnswers;
+  readonly #writes: Semaphore;
   #writesResumedAtCheck = 0;
   /** Work that is postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, (() => void)[]>();
@@ -67,8 +68,8 @@ export class GrpcConnection implements TrackedConnection {
     this.#socket = socket;
     this.#caller = callerAt(socket, 'grpc');
     this.#lastCaller = this.#caller;
-    this.#backpressure = new ReplyBackpressure(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
-    this.#writes = new ExpectedAnswers(() => this.#unsentBytes);
+    this.#backpressure = new Semaphore(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
+    this.#writes = new Semaphore((expected) => expected + this.#unsentBytes < FULL_FOR_WRITES_BYTES);
   }
 
   get #unsentBytes(): number {
@@ -122,7 +123,7 @@ export class GrpcConnection implements TrackedConnection {
     const onProgress = (): void => begun.extendDeadline();
     const whenWritable =
       method.kind === 'stream'
-        ? (run: RunQuery) => this.#whenStreamWritable(stream, run)
+        ? (run: Waiter) => this.#whenStreamWritable(stream, run)
         : this.#backpressure.take;
     const isCancelled = (): boolean => begun.isCancelled;
     const hold = this.#hold;
@@ -147,7 +148,7 @@ export class GrpcConnection implements TrackedConnection {
   }
 
   /** Applies backpressure per stream, so that a stream that the client does not read blocks no other call. */
-  #whenStreamWritable(stream: Http2Stream, run: RunQuery): void {
+  #whenStreamWritable(stream: Http2Stream, run: Waiter): void {
     this.#backpressure.take((isWanted) => {
       if (isWanted && isFull(stream)) this.#postpone(stream, () => this.#whenStreamWritable(stream, run));
       else run(isWanted);
@@ -165,10 +166,10 @@ export class GrpcConnection implements TrackedConnection {
 
   /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
-    if (this.#backpressure.isWaiting || this.#writes.isWaiting || this.#session?.withholdsWindow === true)
+    if (this.#backpressure.waiting + this.#writes.waiting > 0 || this.#session?.withholdsWindow === true)
       this.#session?.outbox.resetStalled();
-    this.#backpressure.resume();
-    this.#writes.resume();
+    this.#backpressure.release();
+    this.#writes.release();
     for (const [stream, postponed] of this.#postponed) {
       if (isFull(stream)) continue;
       this.#postponed.delete(stream);
@@ -208,7 +209,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#holds++;
     return () => {
       this.#holds--;
-      this.#backpressure.resume();
+      this.#backpressure.release();
     };
   };
 
@@ -217,14 +218,14 @@ export class GrpcConnection implements TrackedConnection {
 
   readonly #onOver = (call: GrpcCall): void => {
     if (this.#calls.delete(call) && call.isLongRunning) this.#streams.count--;
-    this.#backpressure.resume();
-    this.#writes.resume();
+    this.#backpressure.release();
+    this.#writes.release();
   };
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
     // The client decides how fast the queue of writes moves, so the server's timeout must not end them.
-    if (this.#writes.isWaiting && this.#writes.resumed > this.#writesResumedAtCheck)
+    if (this.#writes.waiting > 0 && this.#writes.resumed > this.#writesResumedAtCheck)
       for (const call of this.#calls) call.extendDeadline();
     this.#writesResumedAtCheck = this.#writes.resumed;
     for (const call of [...this.#calls]) call.check(now);

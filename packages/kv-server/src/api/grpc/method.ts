@@ -1,5 +1,4 @@
-import type { ExpectedAnswers } from '../../admission/expected-answers.ts';
-import type { WhenWritable } from '../../admission/when-writable.ts';
+import type { Semaphore, WhenWritable } from '../../admission/semaphore.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 
@@ -13,8 +12,8 @@ export interface CallContext {
   readonly needsLeader: boolean;
   /** Backpressure: delays a response until the client has read earlier ones. */
   readonly whenWritable: WhenWritable;
-  /** Backpressure for writes that return stored values. */
-  readonly expected?: Pick<ExpectedAnswers, 'reserve' | 'release'>;
+  /** Backpressure for writes that return stored values: each takes the size of its expected answer. */
+  readonly expected?: Pick<Semaphore, 'acquire' | 'release'>;
   /**
    * Blocks the connection's other queries until the returned function is called, for a response that takes
    * several ticks.

@@ -45,7 +45,7 @@ const methods = new Map<string, Method>([
   [
     '/test/Write',
     unary(text, text, async (_, { expected }) => {
-      await expected?.reserve(MIB);
+      await expected?.acquire(MIB);
       await new Promise<void>((finish) => writes.push(finish));
       expected?.release(MIB);
       return {};

@@ -93,6 +93,7 @@ export class LineConnection {
       caller: callerAt(socket, 'lines'),
       forwardWrites: true,
       isLightClient: true,
+      isOrdered: true,
       isCancelled,
     };
     this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>

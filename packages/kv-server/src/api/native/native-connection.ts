@@ -20,7 +20,7 @@ import {
 } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { Semaphore } from '../../admission/semaphore.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -111,7 +111,7 @@ export interface NativeConnectionOptions {
 export class NativeConnection extends DeprecatedMembers {
   readonly #options: NativeConnectionOptions;
   readonly #refusals = new EncodedRefusals();
-  readonly #backpressure = new ReplyBackpressure(() => this.#unsentBytes() < PAUSE_BYTES);
+  readonly #backpressure = new Semaphore(() => this.#unsentBytes() < PAUSE_BYTES);
   readonly #watches = new OpenWatches();
   /** The client's address without the port. */
   readonly #address: string;
@@ -156,6 +156,7 @@ export class NativeConnection extends DeprecatedMembers {
       caller: options.caller,
       forwardWrites: false,
       isLightClient: true,
+      isOrdered: true,
       whenWritable: this.#backpressure.take,
     };
     socket.listen({
@@ -423,7 +424,7 @@ export class NativeConnection extends DeprecatedMembers {
     this.#setOutgoingBytes(this.#outgoing.length === 0 ? 0 : this.#outgoingBytes - bytes);
     if (this.#closing) return;
     this.#bufferedBytes = socket.bufferedAmount;
-    this.#backpressure.resume();
+    this.#backpressure.release();
     if (this.#bufferedBytes <= PAUSE_BYTES) {
       if (this.#outgoing.length > 0) this.#flushSoon();
     } else if (this.#pausedSince === null) {
@@ -449,7 +450,7 @@ export class NativeConnection extends DeprecatedMembers {
   #resumeIfDrained(): void {
     const { socket } = this.#options;
     this.#bufferedBytes = socket.bufferedAmount;
-    this.#backpressure.resume();
+    this.#backpressure.release();
     if (this.#pausedSince === null || socket.bufferedAmount > RESUME_BYTES) return;
     this.#pausedSince = null;
     this.#markAlive();

@@ -35,8 +35,12 @@ function returnedBy(action: Action, store: KeyValueStore): number {
 }
 
 function bytesIn(range: KeyRange, store: KeyValueStore, maxKeys: number, maxBytes: number): number {
+  if (range.end === null) {
+    const location = store.currentLocationOf(range.key);
+    return location === null ? 0 : store.contentBytesAt(location);
+  }
   // Walking a range would sort all keys in one step.
-  if (range.end !== null && !store.keys.isInOrder) return maxBytes;
+  if (!store.keys.isInOrder) return maxBytes;
   let [keys, bytes] = [0, 0];
   for (const location of locationsIn(store, range)) {
     bytes += store.contentBytesAt(location);

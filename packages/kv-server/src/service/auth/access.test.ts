@@ -9,7 +9,7 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { alwaysWritable } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/semaphore.ts';
 import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';

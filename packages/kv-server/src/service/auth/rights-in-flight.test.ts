@@ -11,7 +11,7 @@ import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it, vi } from 'vitest';
 
-import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
+import { alwaysWritable, type WhenWritable } from '../../admission/semaphore.ts';
 import type { AccessChange } from '../../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';

@@ -3,7 +3,7 @@ import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import type { OutputAccount } from '../../admission/output-account.ts';
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
-import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
+import { alwaysWritable, type WhenWritable } from '../../admission/semaphore.ts';
 import { mapKeyOf } from '../../machine/bytes.ts';
 import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import { followsGap } from '../../machine/keys/revision-gap.ts';

@@ -2,12 +2,12 @@ import { CommandReader, peekOperation, type Reply } from '@seaworthy/client/wire
 import type { Entry } from '@seaworthy/core';
 import type { KvStateMachine, Settings } from '@seaworthy/kv-server';
 
+import { recordsIn } from '../access/read-entry.ts';
 import { assertContract } from './properties.ts';
 import { describeReply } from './replies.ts';
 
 /** The first byte of an entry with several commands, each behind its length. */
 const BATCH = 0xf1;
-const LENGTH_BYTES = 4;
 /** What all replicas count for an answer besides its values. */
 const ANSWER_OVERHEAD_BYTES = 128;
 
@@ -33,7 +33,9 @@ export class SessionCheck {
   /** `machine` has just applied `entry`, and answered it with `replies`. */
   applied({ index, data }: Entry, replies: readonly Reply[], machine: Machine): void {
     const { logTime, settings } = machine;
-    for (const [position, command] of commandsIn(data).entries()) {
+    for (const [position, command] of recordsIn(
+      Buffer.from(data.buffer, data.byteOffset, data.length),
+    ).entries()) {
       const operation = peekOperation(command);
       const isRequest = operation !== undefined;
       if (isRequest || logTime > this.#logTime)
@@ -104,18 +106,6 @@ export class SessionCheck {
         if (total() > maxBytes && memoryOf(session) >= average) this.#close(session.id);
     }
   }
-}
-
-function commandsIn(data: Uint8Array): readonly Uint8Array[] {
-  if (data[0] !== BATCH) return [data];
-  const batch = Buffer.from(data.buffer, data.byteOffset, data.length);
-  const commands: Uint8Array[] = [];
-  for (let at = 1; at < batch.length;) {
-    const start = at + LENGTH_BYTES;
-    at = start + batch.readUInt32LE(at);
-    commands.push(batch.subarray(start, at));
-  }
-  return commands;
 }
 
 function valueBytesIn(reply: Reply): number {

@@ -99,6 +99,7 @@ export class Outbox {
     if (pieces.length > 1) socket.cork();
     for (const piece of pieces) socket.write(piece);
     if (pieces.length > 1) socket.uncork();
+    this.#output.hold(0);
   }
 
   /** Applies a WINDOW_UPDATE for the connection. */
@@ -154,7 +155,7 @@ export class Outbox {
 
   #addHeld(bytes: number): void {
     this.#heldBytes += bytes;
-    this.#output.hold(bytes);
+    if (bytes !== 0) this.#output.hold(bytes);
     this.#output.isBlocked = this.window <= 0;
   }
 

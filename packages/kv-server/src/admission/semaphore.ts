@@ -1,0 +1,88 @@
+/** Does the work that has waited, or cancels it if `isWanted` is false because the client is gone. */
+export type Waiter = (isWanted: boolean) => void;
+
+/** Backpressure: calls `run` when the client can take an answer. */
+export type WhenWritable = (run: Waiter) => void;
+
+export const alwaysWritable: WhenWritable = (run) => run(true);
+
+const DONE = { amount: 0, run: (): void => undefined };
+
+/**
+ * A weighted FIFO semaphore whose capacity may change. It limits the writes on their way into the log, and the queries of a
+ * client that has not read its earlier answers.
+ */
+export class Semaphore {
+  /** The amount that is taken and not released. */
+  taken = 0;
+  /** How many waiters have left the queue. */
+  resumed = 0;
+  readonly #hasCapacity: (taken: number, amount: number) => boolean;
+  #queue: { readonly amount: number; readonly run: Waiter }[] = [];
+  /** How many waiters at the head of the queue have already run. */
+  #done = 0;
+  #isResuming = false;
+  #isClosed = false;
+
+  constructor(hasCapacity: (taken: number, amount: number) => boolean) {
+    this.#hasCapacity = hasCapacity;
+  }
+
+  /** A semaphore of `capacity()` that admits a larger amount alone. */
+  static of(capacity: () => number): Semaphore {
+    return new Semaphore((taken, amount) => taken === 0 || taken + amount <= capacity());
+  }
+
+  get waiting(): number {
+    return this.#queue.length - this.#done;
+  }
+
+  tryTake(amount: number): boolean {
+    if (!this.#isClosed && (this.#queue.length > 0 || !this.#hasCapacity(this.taken, amount))) return false;
+    this.taken += amount;
+    return true;
+  }
+
+  /** Calls `run` once `amount` is taken, and returns whether that was at once. */
+  readonly take = (run: Waiter, amount = 0): boolean => {
+    const isTaken = this.tryTake(amount);
+    if (isTaken) run(!this.#isClosed);
+    else this.enqueue(run, amount);
+    return isTaken;
+  };
+
+  /** Makes `run` wait for a {@link release}, even if there is capacity. */
+  enqueue(run: Waiter, amount: number): void {
+    this.#queue.push({ amount, run });
+  }
+
+  /** {@link take} with a promise. Null if there is no need to wait, as for an amount of 0. */
+  acquire(amount: number): Promise<unknown> | null {
+    return amount === 0 || this.tryTake(amount) ? null : new Promise((run) => this.enqueue(run, amount));
+  }
+
+  /** Also call it, without an amount, when the capacity may have grown. */
+  release(amount = 0): void {
+    this.taken -= amount;
+    // A waiter may call this method.
+    if (this.#isResuming || this.#queue.length === 0) return;
+    this.#isResuming = true;
+    for (let next; (next = this.#queue[this.#done]) !== undefined;) {
+      if (!this.#isClosed && !this.#hasCapacity(this.taken, next.amount)) break;
+      // The closure may refer to its answer, and would keep it in memory.
+      this.#queue[this.#done++] = DONE;
+      this.taken += next.amount;
+      this.resumed++;
+      next.run(!this.#isClosed);
+    }
+    // A slow client releases one waiter at a time; copying the queue for each would take quadratic time.
+    if (2 * this.#done >= this.#queue.length) [this.#queue, this.#done] = [this.#queue.slice(this.#done), 0];
+    this.#isResuming = false;
+  }
+
+  /** Cancels all waiters, and all later ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.release();
+  }
+}
