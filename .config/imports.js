@@ -96,6 +96,7 @@ export const LAYERS = {
     'runner/verdict',
     'runner/compat',
     ['runner/nemesis', 'runner/workloads'],
+    'runner/view',
     ['runner/checkers', 'runner/generators', 'runner/clients'],
     'runner/compat/stored',
     ['runner/environment', 'runner/history'],

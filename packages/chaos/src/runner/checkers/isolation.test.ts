@@ -47,7 +47,7 @@ async function resultsOf(checker: Checker, events: readonly OperationEvent[]): P
   const check = new HistoryCheck([checker]);
   for (const event of events) check.observe(event);
   return concludeRun({
-    tally: check.tally,
+    view: check.view,
     checks: await check.finish(),
     history: [],
     runCheckers: [],

@@ -1,3 +1,4 @@
+import { toPlay, type Plan } from '../nemesis/fault-plan.ts';
 import { FAULTS, faultsNamed } from '../nemesis/faults/index.ts';
 import { fitPlan } from '../nemesis/fit-plan.ts';
 import { followPlan, requiredKinds } from '../nemesis/follow-plan.ts';
@@ -18,8 +19,11 @@ export interface PlannedNemesisOptions {
 export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNemesisOptions = {}): Nemesis {
   const { repeats = 2 } = options;
   const { unplanned, defaults } = requestOf(plan);
-  const asGiven = { faults: plan, missing: unplanned, implied: defaults === undefined ? [] : FAULT_KINDS };
-  const names = requiredKinds(asGiven);
+  const asGiven = (): Plan => {
+    const kinds = [...plan.map(({ action }) => action.kind), ...unplanned.map(({ kind }) => kind)];
+    return { faults: plan.map(toPlay), leftOut: unplanned, named: defaults === undefined ? kinds : [] };
+  };
+  const names = requiredKinds(asGiven());
   // A plan may be written by hand, and edited until the run begins.
   const facilities = faultsNamed(names).flatMap((fault) => fault.facilities ?? []);
   return followPlan({
@@ -31,14 +35,14 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
     facilities: [...new Set(facilities)].filter((facility) => facility !== 'clock'),
     plan: async (environment, run) => {
       const planner = defaults?.();
-      if (planner === undefined) return asGiven;
+      if (planner === undefined) return asGiven();
       const drifts = environment.capability('clock-monotonic').available;
       const kinds = FAULT_KINDS.filter((kind) => drifts || kind !== 'clock-drift');
       const fitted = await fitPlan(planByRank, faultsNamed(kinds), environment, {
         ...planner,
         callTimeoutMs: run?.callTimeoutMs,
       });
-      return { ...fitted, implied: FAULT_KINDS };
+      return { faults: fitted.faults.map(toPlay), leftOut: fitted.leftOut, named: [] };
     },
   });
 }

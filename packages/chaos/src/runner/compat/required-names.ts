@@ -1,17 +1,33 @@
 // A test's own nemesis lists the faults that must take effect by names, which may stand for several kinds.
+import type { FaultRecord } from '../history/event.ts';
 import { FAULT_GROUPS, FAULT_KINDS } from './schedule.ts';
 
 /** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
 const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 
-export function expandNames(names: readonly string[]): Set<string> {
-  return new Set(
-    names.flatMap((name): readonly string[] => (name === 'membership' ? FAULT_GROUPS.membership : [name])),
+/** By each required name, the faults that were attempts at it. A name that is the kind of a planned fault means that kind alone. */
+export function attemptsByName<Fault extends FaultRecord>(
+  names: readonly string[],
+  faults: readonly Fault[],
+): Map<string, Fault[]> {
+  const isExact = (name: string): boolean =>
+    faults.some(
+      ({ kind, effects, status }) => kind === name && (effects !== undefined || status === 'skipped'),
+    );
+  const required = new Set(
+    names.flatMap((name): readonly string[] =>
+      name === 'membership' && !isExact(name) ? FAULT_GROUPS.membership : [name],
+    ),
   );
+  const attemptsAt = (name: string): Fault[] => {
+    const isFamily = !isExact(name);
+    return faults.filter(({ kind }) => kind === name || (isFamily && isCaseOf(kind, name, required)));
+  };
+  return new Map([...required].map((name) => [name, attemptsAt(name)]));
 }
 
-export function isOfName(kind: string, name: string, required: ReadonlySet<string>): boolean {
-  if (kind === name || (name === 'operators' && OPERATOR_TASKS.includes(kind))) return true;
+function isCaseOf(kind: string, name: string, required: ReadonlySet<string>): boolean {
+  if (name === 'operators' && OPERATOR_TASKS.includes(kind)) return true;
   // `partition-one-way` is a kind of its own, not a case of `partition-one`; so is any kind that is required itself.
   const areBuiltIn = [kind, name].every((each) => FAULT_KINDS.some((known) => known === each));
   return !areBuiltIn && !required.has(kind) && kind.startsWith(`${name}-`);

@@ -1,7 +1,7 @@
 import type { Environment, NodeAddress } from './environment.ts';
 import type { NodeStatus, SystemUnderTest } from './system.ts';
 
-/** On a busy machine a healthy node may need this long to answer. The usual deadlines are shorter, since a paused node never does. */
+/** On a busy machine a healthy node may need this long to answer. */
 export const SLOW_STATUS_MS = 2500;
 
 /** The status of a node. Rejects if the node does not answer or, in a system without `status`, does not listen. */

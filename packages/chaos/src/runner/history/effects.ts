@@ -35,11 +35,3 @@ export function removesNodes(effects: readonly Effect[]): boolean {
 export function reachesMajority({ reach }: { readonly reach?: Reach | undefined }): boolean {
   return reach === 'majority' || reach === 'all';
 }
-
-/** Whether a system that tolerates the failure of so many nodes must take writes during the fault. */
-export function isTolerated(
-  { nodes, effects }: { readonly nodes: readonly string[]; readonly effects: readonly Effect[] },
-  failures: number,
-): boolean {
-  return removesNodes(effects) && nodes.length > 0 && nodes.length <= failures;
-}

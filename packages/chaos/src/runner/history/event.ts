@@ -109,15 +109,43 @@ export interface FaultRecord {
   readonly colour?: string;
   /** What was measured: offsets in milliseconds, blocked links, … */
   readonly measured?: Readonly<Record<string, number | string | boolean>>;
+  /** @internal */
+  readonly findings?: FaultFindings;
+}
+
+/** What the runner's own faults have found out, and the verdict depends on. */
+export interface FaultFindings {
+  /** The nodes' traffic did not stop at the cut, or they sent none. */
+  readonly goesPast?: boolean;
+  readonly noTraffic?: boolean;
+  /** The intact links fell silent too. */
+  readonly allSilent?: boolean;
+  /** A path round the cut was seen, or cannot be ruled out. */
+  readonly bypassed?: boolean;
+  readonly mayBeBypassed?: boolean;
+  /** Of a leader that was cut off: the node that replaced it, or whether it rightly or wrongly went on leading. */
+  readonly successor?: string;
+  readonly keepsRole?: boolean;
+  readonly leadsAsBefore?: boolean;
+  /** The nodes that outlasted the grace period of a graceful stop, with commas between them. */
+  readonly killedNodes?: string;
+}
+
+/** The nodes of the cluster, and what the runner keeps from working. */
+export interface Topology {
+  readonly nodes: readonly string[];
+  readonly stopped: readonly string[];
+  readonly paused: readonly string[];
+  readonly cut: readonly (readonly [from: string, to: string])[];
 }
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
 export interface NoteRecord {
   /**
    * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
-   * printed what is no valid message.
+   * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
    */
-  readonly kind: 'leader' | 'recovered' | 'phase' | 'crash' | 'exit' | 'protocol';
+  readonly kind: 'leader' | 'recovered' | 'phase' | 'crash' | 'exit' | 'protocol' | 'topology';
   readonly node?: string;
   readonly term?: number;
   readonly description: string;
@@ -125,6 +153,7 @@ export interface NoteRecord {
   readonly log?: readonly string[];
   /** Of a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
   readonly at?: number;
+  readonly topology?: Topology;
   /** The phase of the run that begins. */
   readonly phase?: Phase;
   /** Of the phase `set-up`. */

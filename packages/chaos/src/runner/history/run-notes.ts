@@ -25,7 +25,11 @@ export interface RunStart {
   readonly options?: Readonly<Record<string, Json>>;
   /** The functions that change nothing. */
   readonly reads: readonly string[];
+  /** By function: the result which says that a write changed nothing. Missing in the histories of older releases. */
+  readonly refusals?: Readonly<Record<string, Json>>;
   readonly nodes: readonly string[];
+  /** Set if the system has no way to change its members. */
+  readonly hasFixedMembers?: boolean;
   /** The nodes that faults do not aim at. */
   readonly spared?: readonly string[];
   /** How many nodes may fail while the system still takes writes, if the test says so. */

@@ -41,6 +41,7 @@ const faultRecord = z.looseObject({
   status: z.enum(['installed', 'skipped', 'indeterminate']),
   reason: z.string().optional(),
   evidence: z.string().optional(),
+  findings: z.looseObject({}).optional(),
   measured: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])).optional(),
 });
 
@@ -55,9 +56,11 @@ const runStart = z.looseObject({
   workload: z.string(),
   options: z.record(z.string(), z.json()).optional(),
   reads: texts,
+  refusals: z.record(z.string(), z.json()).optional(),
   nodes: texts,
   leadership: z.enum(['elected', 'fixed', 'none']),
   spared: texts.optional(),
+  hasFixedMembers: z.boolean().optional(),
   tolerates: index.optional(),
   availability: z.number().optional(),
   stricterThan: z.object({ tool: z.string(), rules: z.array(z.enum(RULES)) }).optional(),
@@ -77,7 +80,10 @@ const runEnd = z.looseObject({
 });
 
 const noteRecord = z.looseObject({
-  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit', 'protocol']),
+  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit', 'protocol', 'topology']),
+  topology: z
+    .object({ nodes: texts, stopped: texts, paused: texts, cut: z.array(z.tuple([z.string(), z.string()])) })
+    .optional(),
   node: z.string().optional(),
   term: z.number().int().nonnegative().optional(),
   description: z.string(),

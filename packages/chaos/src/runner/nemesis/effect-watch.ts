@@ -1,5 +1,6 @@
 import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
-import type { Environment, Link } from '../environment/environment.ts';
+import type { Environment } from '../environment/environment.ts';
+import { TopologyWatch } from '../environment/topology-watch.ts';
 import type { Effect } from '../history/effects.ts';
 import { isolate } from './grudge.ts';
 import { idsOf } from './nodes.ts';
@@ -10,9 +11,7 @@ export class EffectWatch {
   readonly close: () => void;
   readonly #environment: Environment;
   readonly #seen = new Set<Effect>();
-  readonly #stopped = new Set<string>();
-  readonly #paused = new Set<string>();
-  #cut: readonly Link[] = [];
+  readonly #topology: TopologyWatch;
 
   /** `environment` must belong to a wrapper. */
   constructor(environment: Environment) {
@@ -23,28 +22,9 @@ export class EffectWatch {
         return call();
       };
     this.#environment = environment;
-    this.close = EnvironmentWrapper.of(environment).intercept({
-      'environment.kill': (call, node) => {
-        this.#stopped.add(node);
-        this.#paused.delete(node);
-        return call();
-      },
-      'environment.restart': (call, node) => {
-        this.#stopped.delete(node);
-        return noting('restarts')(call);
-      },
-      'environment.pause': (call, node) => {
-        this.#paused.add(node);
-        return call();
-      },
-      'environment.resume': (call, node) => {
-        this.#paused.delete(node);
-        return call();
-      },
-      'environment.cut': (call, links) => {
-        this.#cut = links;
-        return call();
-      },
+    this.#topology = new TopologyWatch(environment);
+    const close = EnvironmentWrapper.of(environment).intercept({
+      'environment.restart': noting('restarts'),
       'environment.shutDown': noting('shuts-down'),
       'environment.replace': noting('restarts'),
       'environment.setClock': noting('moves-clocks'),
@@ -60,17 +40,19 @@ export class EffectWatch {
       'system.members.remove': noting('changes-members'),
       'system.members.replace': noting('changes-members'),
     });
+    this.close = () => [close, this.#topology.close].forEach((each) => each());
   }
 
   /** The effects so far, for a fault on these nodes. */
   on(nodes: readonly string[]): Effect[] {
     const effects = new Set(this.#seen);
-    if (this.#stopped.size > 0)
-      effects.add(nodes.every((node) => this.#stopped.has(node)) ? 'stops' : 'restarts');
-    if (this.#paused.size > 0) effects.add('pauses');
-    if (this.#cut.length > 0) effects.add('cuts-links');
+    const { stopped, paused, cut } = this.#topology;
+    if (stopped.size > 0 && !effects.has('shuts-down') && !effects.has('changes-members'))
+      effects.add(nodes.every((node) => stopped.has(node)) ? 'stops' : 'restarts');
+    if (paused.size > 0) effects.add('pauses');
+    if (cut.length > 0) effects.add('cuts-links');
     const isolation = isolate(idsOf(this.#environment), nodes);
-    if (isolation.length > 0 && isolation.every((link) => includes(this.#cut, link))) effects.add('isolates');
+    if (isolation.length > 0 && isolation.every((link) => includes(cut, link))) effects.add('isolates');
     return [...effects];
   }
 }

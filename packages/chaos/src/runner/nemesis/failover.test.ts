@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Leadership } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
+import { RunView } from '../view/run-view.ts';
 import { FailoverWatch } from './failover.ts';
 import type { FaultContext } from './fault.ts';
 import { faultsNamed } from './faults/index.ts';
@@ -38,9 +39,16 @@ function cluster(
     environment,
     recorder,
     leader,
-    writers: () => (clock.nowMs < firstWriteMs ? [] : [current()]),
+    writers: () => [current()],
   });
+  const view = new RunView();
+  const until = async (isMet: () => boolean, timeoutMs: number): Promise<boolean> => {
+    clock.nowMs = Math.min(Math.max(clock.nowMs, firstWriteMs), clock.nowMs + timeoutMs);
+    if (clock.nowMs >= firstWriteMs) view.service.writes.takenAt = recorder.now();
+    return isMet();
+  };
   const context = {
+    run: { view, until, idleMs: Infinity, now: () => recorder.now() },
     signal: new AbortController().signal,
     wait: async (ms: number) => void (clock.nowMs += ms),
   };

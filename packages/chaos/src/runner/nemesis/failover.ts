@@ -1,9 +1,11 @@
+import { pollRoles } from '../environment/role-poller.ts';
 import { removesNodes, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
+import { awaitWrite } from './await-write.ts';
 import type { FaultContext } from './fault.ts';
 import type { Measured } from './injection.ts';
 import type { NemesisContext } from './nemesis.ts';
-import { findRoles, peersOf } from './nodes.ts';
+import { peersOf } from './nodes.ts';
 
 /** A fault is held for at most so many election timeouts of the system; fewer if it is not known to have elections. */
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
@@ -11,7 +13,10 @@ const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 const AFTER_FAILOVER_MS = 2000;
 /** The clients of a deposed leader mostly wait for their writes, so their stale reads are few. */
 const TWO_LEADERS_MS = 12_000;
-/** How long a new leader, and the drivers that must find it, get for their first write. */
+/**
+ * How long a new leader, and the drivers that must find it, get for their first write. Until then it may still fetch what only the
+ * old one has, as MongoDB's does, and a heal would let it.
+ */
 const FIRST_WRITE_MS = 8000;
 const POLL_MS = 250;
 
@@ -58,23 +63,19 @@ export class FailoverWatch {
       if (!removesNodes(effects)) return {};
       // A write that began as the fault did may still have got through.
       const isReplaced = (): Promise<boolean> => this.#isReplaced(nodes, begin + 1e9);
-      if (await isReplaced()) {
-        if (leadership === 'elected' && hitsLeader) this.#seen.add(kind);
-        if (leadership === 'elected' && effects.includes('isolates')) await this.#awaitOneLeader(context);
-        if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
-        return {};
-      }
-      while (!this.#hasTimedOut && !context.signal.aborted && elapsedMs() < patienceMs) {
+      const wasQuick = await isReplaced();
+      for (let isDone = wasQuick; !isDone; isDone = await isReplaced()) {
+        this.#hasTimedOut ||= context.signal.aborted || elapsedMs() >= patienceMs;
+        if (this.#hasTimedOut) return {};
         await context.wait(POLL_MS);
-        if (!(await isReplaced())) continue;
-        const failoverMs = Math.round(elapsedMs());
-        if (leadership === 'none' || hitsLeader) this.#seen.add(kind);
-        await context.wait(AFTER_FAILOVER_MS);
-        if (leadership === 'elected' && hitsLeader) await this.#awaitWrite(context);
-        return leadership === 'elected' && hitsLeader ? { failoverMs } : {};
       }
-      this.#hasTimedOut = true;
-      return {};
+      const failoverMs = Math.round(elapsedMs());
+      const hasLostLeader = leadership === 'elected' && hitsLeader;
+      if (hasLostLeader || (leadership === 'none' && !wasQuick)) this.#seen.add(kind);
+      if (!wasQuick) await context.wait(AFTER_FAILOVER_MS);
+      else if (leadership === 'elected' && effects.includes('isolates')) await this.#awaitOneLeader(context);
+      if (hasLostLeader && context.run !== undefined) await awaitWrite(context.run, FIRST_WRITE_MS);
+      return hasLostLeader && !wasQuick ? { failoverMs } : {};
     };
   }
 
@@ -84,30 +85,17 @@ export class FailoverWatch {
     while (
       !this.#hasSeenTwoLeaders &&
       !context.signal.aborted &&
-      (await findRoles(environment)).leaders.length > 1
+      (await pollRoles(environment)).leaders.length > 1
     ) {
       await context.wait(POLL_MS);
       this.#hasSeenTwoLeaders = recorder.now() >= end;
     }
   }
 
-  /** Until its first write, a new leader may still fetch what only the old one has, as MongoDB's does. A heal would let it. */
-  async #awaitWrite(context: FaultContext): Promise<void> {
-    const { recorder, writers } = this.#run;
-    if (writers?.(0) === undefined) return;
-    const since = recorder.now();
-    while (
-      !context.signal.aborted &&
-      recorder.now() < since + FIRST_WRITE_MS * 1e6 &&
-      !writers(since)?.length
-    )
-      await context.wait(POLL_MS);
-  }
-
   async #isReplaced(victims: readonly string[], since: number): Promise<boolean> {
     const { environment, writers } = this.#run;
     const nodes =
-      environment.system.leadership === 'none' ? writers?.(since) : (await findRoles(environment)).leaders;
+      environment.system.leadership === 'none' ? writers?.(since) : (await pollRoles(environment)).leaders;
     return nodes === undefined || nodes.some((node) => !victims.includes(node));
   }
 }

@@ -21,6 +21,8 @@ export interface LeftOutFault {
   readonly reason: string;
   /** Set if a longer run would have it. */
   readonly lacksTime?: boolean;
+  /** @internal Set if a system of this shape cannot have it in any environment. */
+  readonly neverApplies?: boolean;
 }
 
 /** The contents of `plan.json`: the faults of a run, and what is needed to inject them again. */
@@ -31,6 +33,28 @@ export interface FaultPlan {
   readonly faults: readonly ScheduledFault[];
   /** The default faults that did not fit the system, the environment or the time. */
   readonly leftOut: readonly LeftOutFault[];
+}
+
+/** The planner sets `need`, and everything else only reads it. A run is inconclusive unless each required kind takes effect. */
+export interface FaultToPlay extends Omit<ScheduledFault, 'isOptional'> {
+  readonly need: 'required' | 'optional';
+}
+
+/** What the player gets. */
+export interface Plan {
+  readonly faults: readonly FaultToPlay[];
+  readonly leftOut: readonly LeftOutFault[];
+  /** The kinds that the test asks for itself. They are required even if they were left out. */
+  readonly named: readonly string[];
+  readonly durationMs?: number;
+}
+
+export function toPlay({ isOptional, ...fault }: ScheduledFault): FaultToPlay {
+  return { ...fault, need: isOptional === true ? 'optional' : 'required' };
+}
+
+export function toScheduled({ need, ...fault }: FaultToPlay): ScheduledFault {
+  return need === 'optional' ? { ...fault, isOptional: true } : fault;
 }
 
 const faultSchema = z

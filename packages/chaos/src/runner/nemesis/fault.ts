@@ -4,6 +4,7 @@ import type { Environment, Facility } from '../environment/environment.ts';
 import type { Random } from '../../util/random.ts';
 import type { Effect, Reach } from '../history/effects.ts';
 import type { Evidence } from './injection.ts';
+import type { LiveRun } from './nemesis.ts';
 
 /** The target of a fault, resolved at injection time. `draw`, in [0, 1), picks among the eligible nodes. */
 export interface Target {
@@ -25,8 +26,6 @@ export interface PlanContext {
 
 /** How a fault steers the clients of its run. */
 export interface ClientControl {
-  /** This node has just been seen to lead. The run's own polls would take longer to notice. */
-  noteLeader(node: string): void;
   /** No operation begins while `step` runs. */
   holdDuring(step: () => Promise<void>): Promise<void>;
 }
@@ -39,12 +38,8 @@ export interface FaultContext {
   readonly signal: AbortSignal;
   /** The node that a target means now. `note` is ` (the leader)`, ` (the primary)` or empty. */
   choose(target: Target): Promise<{ readonly node: string; readonly note: string }>;
-  /** @internal The node that the run last saw become the leader, which decides between claims without terms. */
-  latestLeader?(): string | undefined;
-  /** @internal Resolves as soon as the system answers a write, or with false after `timeoutMs`. Missing outside a run. */
-  readonly awaitWrite?: ((timeoutMs: number) => Promise<boolean>) | undefined;
   /** @internal Missing outside a run. */
-  readonly clients?: ClientControl | undefined;
+  readonly run?: LiveRun | undefined;
   /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
   begins(): void;
   /** Whether another fault has been in force together with this one so far. */
@@ -93,6 +88,8 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   prepare(plan: Plan, context: FaultContext): State | Promise<State>;
   /** Resolves when the fault is in force. Fails with `fault_refused` if the system rejected it and nothing changed. */
   start(state: State, context: FaultContext): Promise<void>;
+  /** @internal Resolves when a fault of several steps has made its last. What that has done stays in force. */
+  finishSteps?(state: State): Promise<void>;
   /** Whether the system felt the fault. Called at its end, before `stop`. */
   evidence(state: State, context: FaultContext): Evidence | Promise<Evidence>;
   /** Undoes the fault. Also called after a `start` that failed, and a second time if it fails itself. */

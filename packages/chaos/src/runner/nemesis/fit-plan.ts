@@ -2,6 +2,7 @@ import type { Environment } from '../environment/environment.ts';
 import { findUnsupported } from './call-fault.ts';
 import type { LeftOutFault, ScheduledFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
+import { neverApplies } from './lacking.ts';
 import { hasNodesFor, type TimetableOptions } from './timetable.ts';
 
 /** Which of these faults to inject when; the same options give the same schedule. */
@@ -10,7 +11,7 @@ export type Planner = (faults: readonly Fault[], options: TimetableOptions) => S
 export interface FittedPlan {
   readonly faults: readonly ScheduledFault[];
   /** The kinds that the plan does not have. */
-  readonly missing: readonly LeftOutFault[];
+  readonly leftOut: readonly LeftOutFault[];
 }
 
 /**
@@ -36,7 +37,11 @@ export async function fitPlan(
   const unsupported = [...unfit].map(([kind, reason]) => ({ kind, reason }));
   return {
     faults,
-    missing: [...unsupported, ...findUnplanned(planner, fitting, options)],
+    leftOut: [...unsupported, ...findUnplanned(planner, fitting, options)].map((one) =>
+      among.some((fault) => fault.name === one.kind && neverApplies(fault, environment))
+        ? { ...one, neverApplies: true }
+        : one,
+    ),
     durationMs: options.durationMs,
   };
 }

@@ -1,19 +1,13 @@
-import type { Environment } from '../environment/environment.ts';
+// Makes a `Nemesis` of whatever gives a plan: the planner, a stored plan, or `planFaults`.
 import { ChaosError } from '../../errors.ts';
+import type { Environment } from '../environment/environment.ts';
 import { FailoverWatch } from './failover.ts';
+import { toScheduled, type Plan } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
-import type { FittedPlan } from './fit-plan.ts';
+import { recordSkipped } from './injector.ts';
 import { OVERTIME_MS, type Nemesis, type RunParameters } from './nemesis.ts';
+import { playPlan } from './play-plan.ts';
 import { preflight } from './preflight.ts';
-import { runNemesis } from './run-nemesis.ts';
-
-export interface RunPlan extends FittedPlan {
-  /** The kinds that stem from a group or the default, so that the run can be valid without those that do not fit. */
-  readonly implied: readonly string[];
-  /** The kinds that need not take effect, beside the faults that are marked so. */
-  readonly dispensable?: readonly string[];
-  readonly durationMs?: number;
-}
 
 export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDefault'> {
   /** Every fault that a plan may have. */
@@ -21,37 +15,36 @@ export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDe
   readonly repeats: number;
   /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
   readonly reacts: boolean;
+  readonly isStrict?: boolean;
   /** Called once for each environment. `run` is missing if the nemesis is used outside `runExperiment`. */
-  plan(environment: Environment, run: RunParameters | undefined): Promise<RunPlan>;
+  plan(environment: Environment, run: RunParameters | undefined): Promise<Plan>;
 }
 
 /** The kinds that must take effect. */
-export function requiredKinds({ faults, missing, implied, dispensable = [] }: RunPlan): string[] {
-  const required = faults.filter(
-    ({ isOptional, action }) => isOptional !== true && !dispensable.includes(action.kind),
-  );
+export function requiredKinds({ faults, leftOut, named }: Plan): string[] {
+  const required = faults.filter(({ need }) => need === 'required');
   // A run in which no fault took effect is never valid.
   const planned = (required.length > 0 ? required : faults).map(({ action }) => action.kind);
   return [
-    ...new Set([...planned, ...missing.map(({ kind }) => kind).filter((kind) => !implied.includes(kind))]),
+    ...new Set([...planned, ...leftOut.map(({ kind }) => kind).filter((kind) => named.includes(kind))]),
   ];
 }
 
 /** A nemesis that plans once the nodes run, and then follows that plan. */
 export function followPlan(source: PlanSource): Nemesis {
-  const { names, facilities = [], faults, repeats, reacts } = source;
-  const runs = new WeakMap<Environment, { plan: Promise<RunPlan>; run: RunParameters | undefined }>();
-  const planFor = (environment: Environment, run?: RunParameters): Promise<RunPlan> => {
-    const known = run === undefined ? runs.get(environment) : undefined;
-    const plan = known?.plan ?? source.plan(environment, run);
-    if (known === undefined) runs.set(environment, { plan, run });
-    return plan;
+  const { names, facilities = [], faults, repeats, reacts, isDefault = false, isStrict = false } = source;
+  const runs = new WeakMap<Environment, { plan: Promise<Plan>; run: RunParameters | undefined }>();
+  const planFor = (environment: Environment, run?: RunParameters): Promise<Plan> => {
+    if (run !== undefined || !runs.has(environment))
+      runs.set(environment, { plan: source.plan(environment, run), run });
+    return runs.get(environment)?.plan as Promise<Plan>;
   };
   return {
     names,
     facilities,
-    isDefault: source.isDefault ?? false,
+    isDefault,
     overtimeMs: OVERTIME_MS.limited,
+    openEndedOvertimeMs: OVERTIME_MS.openEnded,
     preflight: (environment) =>
       preflight(
         faults.filter(({ name }) => names.includes(name)),
@@ -59,53 +52,45 @@ export function followPlan(source: PlanSource): Nemesis {
       ),
     planIn: async (environment, run) => {
       const plan = await planFor(environment, run);
-      const leftOut = plan.missing.filter(({ kind }) => plan.implied.includes(kind));
-      const { seed, isOpenEnded = false } = run;
-      const timeLimitSeconds = Math.max(
-        run.timeLimitSeconds,
-        isOpenEnded ? (plan.durationMs ?? 0) / 1000 : 0,
-      );
-      // A run that follows the plan names services, and not their replicas.
-      const nodes = [...new Set(environment.nodes.map(({ id, service = id }) => service))];
-      return { seed, nodes, timeLimitSeconds, faults: plan.faults, leftOut };
+      return {
+        seed: run.seed,
+        // A run that follows the plan names services, and not their replicas.
+        nodes: [...new Set(environment.nodes.map(({ id, service = id }) => service))],
+        timeLimitSeconds: Math.max(
+          run.timeLimitSeconds,
+          run.isOpenEnded === true ? (plan.durationMs ?? 0) / 1000 : 0,
+        ),
+        faults: plan.faults.map(toScheduled),
+        leftOut: plan.leftOut.filter(({ kind }) => !plan.named.includes(kind)),
+      };
     },
     namesIn: async (environment) => requiredKinds(await planFor(environment)),
     run: async (context) => {
-      const { environment, recorder: sink, elapsedMs, signal, timeLimitMs = Infinity } = context;
-      const skip = (id: string, kind: string, reason: string): void => {
-        const record = { id, kind, nodes: [], description: kind, status: 'skipped', reason } as const;
-        sink.startFault(record);
-        sink.stopFault(record);
-      };
-      const { faults: planned, missing, implied } = await planFor(environment);
+      const { environment, recorder: sink, timeLimitMs = Infinity } = context;
+      const { faults: planned, leftOut, named } = await planFor(environment);
       const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
-      if (implied.length > 0 && planned.length === 0)
+      if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
         throw new ChaosError(
           'fault_unsupported',
           'no fault fits the time limit and this environment; the shortest needs about 8 s',
         );
-      for (const { kind, reason } of missing)
-        if (!implied.includes(kind)) skip(`unplanned-${kind}`, kind, reason);
+      for (const { kind, reason } of leftOut)
+        if (named.includes(kind)) recordSkipped(sink, `unplanned-${kind}`, kind, reason);
       for (const { id, action } of planned.filter(({ startMs }) => startMs >= timeLimitMs))
-        skip(id, action.kind, 'it was planned for after the time limit');
-      const plan = planned
+        recordSkipped(sink, id, action.kind, 'it was planned for after the time limit');
+      const inTime = planned
         .filter(({ startMs }) => startMs < timeLimitMs)
         .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
-      await runNemesis({
-        environment,
-        plan,
+      await playPlan({
+        ...context,
+        plan: { faults: inTime, named },
         faults,
         sink,
-        elapsedMs,
-        signal,
         repeats,
-        implied,
-        feedback: context.feedback,
-        leader: () => context.leader(),
+        isStrict,
         spreads: reacts,
         awaitsRestart: reacts,
         failover: reacts ? new FailoverWatch(context) : undefined,
-        beforeFault: context.beforeFault,
         untilMs: timeLimitMs + OVERTIME_MS[isOpenEnded ? 'openEnded' : 'limited'],
         callTimeoutMs,
       });

@@ -3,17 +3,16 @@ import { definedOf } from '../../util/defined-of.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment } from '../environment/environment.ts';
-import { isTolerated, type Effect } from '../history/effects.ts';
+import type { Effect } from '../history/effects.ts';
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
 import { callFault, findUnsupported } from './call-fault.ts';
 import { Cuts } from './cuts.ts';
 import { EffectWatch } from './effect-watch.ts';
-import type { FailoverWatch, Hold } from './failover.ts';
-import type { ScheduledFault } from './fault-plan.ts';
+import type { FaultToPlay } from './fault-plan.ts';
 import type { Fault, FaultContext, FaultState } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
-import type { RunFeedback } from './nemesis.ts';
-import { awaitAnswers, chooseNode } from './nodes.ts';
+import type { LiveRun } from './nemesis.ts';
+import { chooseNode } from './nodes.ts';
 import { isOfNetwork, mayRestart } from './occupancy.ts';
 
 /** Receives the records of a nemesis; a `Recorder` implements it. */
@@ -30,15 +29,9 @@ export interface InjectorOptions {
   readonly sink: FaultSink;
   /** Whether a fault prefers a node that no other fault holds. Default false. */
   readonly spreads?: boolean;
-  /** The node that claimed leadership last. */
-  readonly leader?: () => string | undefined;
-  /** Holds faults until a failover was seen. Default: each lasts as planned. */
-  readonly failover?: FailoverWatch | undefined;
-  /** Whether the fault after a kill waits until the nodes answer again. Default false. */
-  readonly awaitsRestart?: boolean;
-  readonly feedback?: RunFeedback | undefined;
-  /** Called just before a fault is injected. */
-  readonly beforeFault?: (() => void) | undefined;
+  readonly run?: LiveRun | undefined;
+  /** Milliseconds since the moment that the plan's times count from. */
+  readonly elapsedMs: () => number;
   /** The deadline of each call of a fault. Default 60,000. */
   readonly callTimeoutMs?: number | undefined;
   /** When aborted, no further fault begins and active ones are undone. */
@@ -47,17 +40,17 @@ export interface InjectorOptions {
   readonly wait?: (milliseconds: number, signal: AbortSignal) => Promise<void>;
 }
 
-type FaultHead = Pick<FaultRecord, 'id' | 'kind' | 'nodes' | 'description' | 'colour' | 'reach'>;
+export type FaultHead = Pick<FaultRecord, 'id' | 'kind' | 'nodes' | 'description' | 'colour' | 'reach'>;
 
-interface ActiveFault {
-  readonly planned: ScheduledFault;
+export interface ActiveFault {
+  readonly planned: FaultToPlay;
   readonly fault: Fault;
   readonly state: FaultState;
   readonly context: FaultContext;
   readonly head: FaultHead;
-  readonly hold: Hold | undefined;
   effects: readonly Effect[];
-  held?: Measured;
+  /** When it came into force, in the time of the plan. */
+  begunMs?: number;
   injectMs?: number;
   /** Set if the start failed: nothing that is seen later makes the fault count. */
   failure?: string;
@@ -74,59 +67,59 @@ export class Injector {
   readonly #active = new Map<string, ActiveFault>();
   /** The ids of the faults that were in force together with another. */
   readonly #overlapped = new Set<string>();
-  /** The kinds that took effect, or that cannot be injected here: another attempt would be of no use. */
-  readonly #settledKinds = new Set<string>();
+  /** The kinds whose `prepare` has found that they cannot be injected here. */
+  readonly #unfit = new Set<string>();
   /** The kinds that are not injected, each with the reason. */
   #unsupported = new Map<string, string>();
   /** The first call of a fault that timed out. It may still act at any time, so the run is inconclusive. */
   #hang: ChaosError | undefined;
-  #awaitsRestart: boolean;
-  /** Whether a node was restarted, perhaps during another fault, and has not been waited for. */
-  #hasRestarted = false;
-  #awaitsService = true;
 
   constructor(options: InjectorOptions) {
     this.#options = options;
-    this.#awaitsRestart = options.awaitsRestart ?? false;
     this.#cuts = Cuts.of(options.environment);
   }
 
-  get active(): ScheduledFault[] {
-    return [...this.#active.values()].map(({ planned }) => planned);
+  get active(): ActiveFault[] {
+    return [...this.#active.values()];
+  }
+
+  faultOf({ action }: FaultToPlay): Fault | undefined {
+    return this.#options.faults.find(({ name }) => name === action.kind);
   }
 
   /** Finds out which of these faults cannot be injected. */
-  async check(faults: readonly Fault[]): Promise<void> {
+  async check(planned: readonly FaultToPlay[]): Promise<void> {
+    const faults = [...new Set(planned.flatMap((one) => this.faultOf(one) ?? []))];
     this.#unsupported = await findUnsupported(faults, this.#options.environment, this.#options.callTimeoutMs);
   }
 
-  isSettled(kind: string): boolean {
-    return this.#settledKinds.has(kind) || this.#unsupported.has(kind);
+  /** Whether another attempt could be of use. */
+  mayWork({ action: { kind } }: FaultToPlay): boolean {
+    return !this.#unfit.has(kind) && !this.#unsupported.has(kind);
   }
 
-  /** Holds a fault for as long as the system needs to react, and then undoes it. */
-  async end(id: string): Promise<void> {
-    const active = this.#active.get(id);
-    if (active === undefined) return;
-    await this.#hold(active);
-    await this.#stop(id);
-    await this.#awaitRestart(active);
+  /** If the steps hang, the fault has no evidence. */
+  async finishSteps(active: ActiveFault): Promise<void> {
+    const { fault, state } = active;
+    await this.#call(fault, 'finishSteps', () => fault.finishSteps?.(state)).catch(
+      (cause: unknown) => (active.failure ??= messageOf(cause)),
+    );
   }
 
   async healAll(): Promise<void> {
     const failures: unknown[] = [];
-    for (const id of [...this.#active.keys()]) await this.#stop(id).catch((cause) => failures.push(cause));
+    for (const active of this.active) await this.stop(active).catch((cause) => failures.push(cause));
     await this.#options.environment.cut([]).catch((cause: unknown) => failures.push(cause));
     if (failures.length > 0)
       throw new AggregateError(failures, `not repaired: ${failures.map(messageOf).join('; ')}`);
     if (this.#hang !== undefined) throw this.#hang;
   }
 
-  /** `onBegin` is called once the fault is in force. */
-  async start(planned: ScheduledFault, onBegin: () => void): Promise<void> {
-    const { faults, sink } = this.#options;
+  /** `onPrepared` is called just before the injection. */
+  async start(planned: FaultToPlay, onPrepared: (head: FaultHead) => void): Promise<void> {
+    const { sink, elapsedMs } = this.#options;
     const { id, action } = planned;
-    const fault = faults.find(({ name }) => name === action.kind);
+    const fault = this.faultOf(planned);
     const unsupported = this.#unsupported.get(action.kind);
     if (fault === undefined || unsupported !== undefined)
       return this.skip(planned, unsupported ?? 'there is no such kind of fault');
@@ -136,7 +129,7 @@ export class Injector {
     try {
       state = checkState(await this.#call(fault, 'prepare', () => fault.prepare(action, context)));
     } catch (cause) {
-      if (hasCode(cause, 'fault_unsupported')) this.#settledKinds.add(action.kind);
+      if (hasCode(cause, 'fault_unsupported')) this.#unfit.add(action.kind);
       return this.skip(planned, messageOf(cause));
     }
     const { name: kind, colour, reach, effects } = fault;
@@ -154,7 +147,6 @@ export class Injector {
       context,
       head,
       effects: effects ?? [],
-      hold: this.#options.failover?.expect(head),
     };
     this.#active.set(id, active);
     if (this.#active.size > 1) for (const each of this.#active.keys()) this.#overlapped.add(each);
@@ -165,35 +157,31 @@ export class Injector {
     const record = (status: FaultRecord['status'], reason: string): void => {
       active.effects = watch?.on(head.nodes) ?? active.effects;
       if (active.injectMs !== undefined) return;
-      onBegin();
+      active.begunMs = elapsedMs();
       sink.startFault({ ...head, effects: active.effects, status, reason });
       active.injectMs = Math.round(performance.now() - begin);
     };
     begins = () => record('indeterminate', 'no effect was observed');
-    this.#options.beforeFault?.();
+    onPrepared(head);
     try {
       await this.#call(fault, 'start', () => fault.start(state, context));
       begins();
     } catch (cause) {
       const reason = (active.failure = messageOf(cause));
-      if (!hasCode(cause, 'fault_refused')) return record('indeterminate', reason);
-      this.#active.delete(id);
-      record('skipped', reason);
-      sink.stopFault({ ...head, status: 'skipped', reason });
+      const isRefused = hasCode(cause, 'fault_refused');
+      record(isRefused ? 'skipped' : 'indeterminate', reason);
+      if (isRefused && this.#active.delete(id)) sink.stopFault({ ...head, status: 'skipped', reason });
     } finally {
       watch?.close();
     }
   }
 
-  skip({ id, action: { kind } }: ScheduledFault, reason: string): void {
-    const record = { id, kind, nodes: [], description: kind, status: 'skipped', reason } as const;
-    this.#options.sink.startFault(record);
-    this.#options.sink.stopFault(record);
+  skip({ id, action }: FaultToPlay, reason: string): void {
+    recordSkipped(this.#options.sink, id, action.kind, reason);
   }
 
   #contextOf(id: string, { effects }: Fault, begins: () => void): FaultContext {
-    const { environment, signal, feedback, wait = pauseFor, spreads = false } = this.#options;
-    const latestLeader = (): string | undefined => this.#options.leader?.();
+    const { environment, signal, run, wait = pauseFor, spreads = false } = this.#options;
     const busy = (): string[] =>
       [...this.#active.values()].flatMap(({ fault, head }) =>
         spreads && head.id !== id && !isOfNetwork(fault) ? head.nodes : [],
@@ -203,41 +191,16 @@ export class Injector {
       environment: effects === undefined ? EnvironmentWrapper.of(environment).environment : environment,
       signal,
       begins,
-      choose: (target) => chooseNode(environment, target, busy(), latestLeader()),
-      latestLeader,
-      awaitWrite: feedback && ((timeoutMs) => feedback.awaitWrite(timeoutMs)),
-      clients: feedback?.clients,
+      choose: (target) => chooseNode(environment, target, busy()),
+      run,
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };
   }
 
-  /** Another fault in force may have left the other nodes without a majority, so that no failover can come. */
-  async #hold(active: ActiveFault): Promise<void> {
-    const { feedback } = this.#options;
-    const { hold, context, effects, head, failure } = active;
-    if (failure !== undefined || this.#active.size > 1) return;
-    active.held = (await hold?.(context, effects)) ?? {};
-    const mustServe = feedback !== undefined && isTolerated({ ...head, effects }, feedback.tolerates);
-    if (mustServe && this.#awaitsService && !context.overlapped())
-      this.#awaitsService = await feedback.awaitService();
-  }
-
-  /**
-   * A server may need much longer to start than the gap between two faults, and the next ones would then hit a cluster
-   * that has no majority and nothing to lose. A node that stays down is waited for only once.
-   */
-  async #awaitRestart({ effects, context }: ActiveFault): Promise<void> {
-    this.#hasRestarted ||= effects.includes('stops') || effects.includes('shuts-down');
-    if (!this.#awaitsRestart || !this.#hasRestarted || this.#active.size > 0) return;
-    this.#hasRestarted = false;
-    this.#awaitsRestart = (await awaitAnswers(context)) === undefined;
-  }
-
-  async #stop(id: string): Promise<void> {
+  /** Takes the evidence of a fault and undoes it. `held`: what the player has measured. */
+  async stop(active: ActiveFault, held: Measured = {}): Promise<void> {
     const { sink } = this.#options;
-    const active = this.#active.get(id);
-    if (active === undefined) return;
     const { fault, state, context, head, failure, injectMs = 0 } = active;
     const seen = (active.seen ??=
       failure === undefined
@@ -249,14 +212,14 @@ export class Injector {
       if (this.#cuts.any && (mayRestart(fault) || active.effects.includes('stops'))) await this.#cuts.apply();
     };
     await undo().catch((cause: Error) => (cause === this.#hang ? Promise.reject(cause) : undo()));
-    this.#active.delete(id);
+    this.#active.delete(head.id);
     const undoMs = Math.round(performance.now() - begin);
-    if (seen.status === 'installed') this.#settledKinds.add(head.kind);
     const record = {
       ...head,
       effects: active.effects,
       ...seen,
-      measured: { ...seen.measured, ...active.held, injectMs, undoMs },
+      findings: seen.findings ?? {},
+      measured: { ...seen.measured, ...seen.findings, ...held, injectMs, undoMs },
     };
     this.ended.push(record);
     sink.stopFault(record);
@@ -278,6 +241,12 @@ export class Injector {
       throw cause;
     }
   }
+}
+
+export function recordSkipped(sink: FaultSink, id: string, kind: string, reason: string): void {
+  const record = { id, kind, nodes: [], description: kind, status: 'skipped', reason } as const;
+  sink.startFault(record);
+  sink.stopFault(record);
 }
 
 /** A fault may come from JavaScript, and the history must stay readable. */

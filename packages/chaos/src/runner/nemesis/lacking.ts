@@ -1,4 +1,5 @@
 import type { Environment, FaultClass } from '../environment/environment.ts';
+import type { Fault } from './fault.ts';
 
 /** Why the environment lacks one of these capabilities; undefined if it has all. */
 export function lacking(environment: Environment, ...needs: readonly FaultClass[]): string | undefined {
@@ -7,4 +8,16 @@ export function lacking(environment: Environment, ...needs: readonly FaultClass[
     if (!capability.available) return capability.reason;
   }
   return undefined;
+}
+
+/** Whether the shape of the system rules a fault out, so that nothing is untested for lack of it. */
+export function neverApplies(
+  { minNodes = 1, effects = [], reach }: Fault,
+  { nodes, system }: Environment,
+): boolean {
+  return (
+    nodes.length < minNodes ||
+    (effects.includes('changes-members') && system.members === undefined) ||
+    (reach === 'leader' && system.leadership === 'none')
+  );
 }

@@ -5,7 +5,7 @@ import { parseDefinition } from '../../util/parse-definition.ts';
 import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
 import type { ListedFault } from './define-fault.ts';
-import { parseFaultPlan, type FaultPlan } from './fault-plan.ts';
+import { parseFaultPlan, toPlay, type FaultPlan } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 import { faultsNamed } from './faults/index.ts';
 import { fitPlan, type FittedPlan } from './fit-plan.ts';
@@ -61,12 +61,13 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
   const selection = selectFaults(options.faults, except);
   const { faults, named, groups } = selection;
-  if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
+  if (options.plan !== undefined)
+    return replay(parseFaultPlan('nemesis.plan', options.plan), faults, isStrict);
   const isDefault = options.faults === undefined;
-  const optional = isStrict ? [] : selection.optional.map(({ name }) => name);
   return followPlan({
     names: faults.map(({ name }) => name),
-    isDefault: options.faults === undefined && !isStrict,
+    isDefault: isDefault && !isStrict,
+    isStrict,
     // The group `single` must not change how the nodes store data or read clocks.
     facilities: facilitiesOf(isDefault ? faults : [...named, ...groups.flat()]),
     faults,
@@ -97,7 +98,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
       };
       const needed = isDefault ? await withoutFallbacks(faults, environment, run?.callTimeoutMs) : faults;
       const allowed = needed.map((fault) => {
-        const obstacle = selection.optional.includes(fault)
+        const obstacle = selection.harsh.includes(fault)
           ? obstacleOfDefault(fault, environment, keepsMajority)
           : undefined;
         return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
@@ -112,18 +113,22 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
               durationOfOpenRun(some, planner, { goals: isDefault, everyKind: isStrict || !isDefault })
           : undefined,
       );
+      const isChosenBySeed = isOpenEnded && given.timeLimitSeconds === undefined;
+      const optional = isDefault
+        ? optionalKinds(selection, fitted, environment, { isStrict, isOpenEnded })
+        : [];
       return {
-        ...fitted,
-        missing: fitted.missing.map((one) =>
-          isOpenEnded && one.lacksTime === true && given.timeLimitSeconds === undefined
+        faults: fitted.faults.map((fault) => ({
+          ...fault,
+          need: optional.includes(fault.action.kind) ? 'optional' : 'required',
+        })),
+        leftOut: fitted.leftOut.map((one) =>
+          isChosenBySeed && one.lacksTime === true
             ? { ...one, reason: 'no goal needs it, and the seed has chosen others' }
             : one,
         ),
-        faults: fitted.faults.map((fault) =>
-          optional.includes(fault.action.kind) ? { ...fault, isOptional: true } : fault,
-        ),
-        implied: impliedKinds(selection, fitted),
-        dispensable: isDefault ? dispensableKinds(selection, fitted, environment, isOpenEnded) : [],
+        named: namedKinds(selection, fitted),
+        durationMs: fitted.durationMs,
       };
     },
   });
@@ -141,29 +146,31 @@ function obstacleOfDefault(
 }
 
 /** The default faults that may fail to take effect through no fault of the system. */
-function dispensableKinds(
-  { optional }: FaultSelection,
+function optionalKinds(
+  { harsh }: FaultSelection,
   { faults }: FittedPlan,
   { nodes }: Environment,
-  isOpenEnded: boolean,
+  { isStrict, isOpenEnded }: { readonly isStrict: boolean; readonly isOpenEnded: boolean },
 ): string[] {
-  // On a slow machine, the time may be up before the harsh faults.
-  const late = isOpenEnded ? [] : optional.filter(({ isSlow }) => isSlow).map(({ name }) => name);
-  if (new Set(nodes.map(({ role }) => role)).size < 2) return late;
+  // On a slow machine, the time may be up before the slow faults.
+  const optional = harsh
+    .filter(({ isSlow = false }) => !isStrict || (isSlow && !isOpenEnded))
+    .map(({ name }) => name);
+  if (new Set(nodes.map(({ role }) => role)).size < 2) return optional;
   // Many services never talk to each other, so a fault that no goal has aimed may hit only unused links.
   const aimed = faults.filter(({ goal }) => goal !== undefined).map(({ action }) => action.kind);
-  return [...late, ...faults.map(({ action }) => action.kind).filter((kind) => !aimed.includes(kind))];
+  return [...optional, ...faults.map(({ action }) => action.kind).filter((kind) => !aimed.includes(kind))];
 }
 
 /** A group of which no kind fits was asked for in vain, like a named fault that does not fit. */
-function impliedKinds({ faults, named, groups }: FaultSelection, { missing }: FittedPlan): string[] {
+function namedKinds({ named, groups }: FaultSelection, { leftOut }: FittedPlan): string[] {
   const inVain = groups.filter((group) =>
-    group.every(({ name }) => missing.some(({ kind }) => kind === name)),
+    group.every(({ name }) => leftOut.some(({ kind }) => kind === name)),
   );
-  return faults.filter((fault) => ![...named, ...inVain.flat()].includes(fault)).map(({ name }) => name);
+  return [...named, ...inVain.flat()].map(({ name }) => name);
 }
 
-function replay({ faults: planned }: FaultPlan, given: readonly Fault[]): Nemesis {
+function replay({ faults: planned }: FaultPlan, given: readonly Fault[], isStrict: boolean): Nemesis {
   const names = [...new Set(planned.map(({ action }) => action.kind))];
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
@@ -173,14 +180,15 @@ function replay({ faults: planned }: FaultPlan, given: readonly Fault[]): Nemesi
     faults,
     repeats: REPEATS,
     reacts: true,
+    isStrict,
     plan: (_, run) => {
-      const harsh = faults
-        .filter((fault) => run?.keepsMajority !== undefined && reachesMajority(fault))
-        .map(({ name }) => name);
-      const allowed = planned.filter(
-        ({ isOptional, action }) => isOptional !== true || !harsh.includes(action.kind),
-      );
-      return Promise.resolve({ faults: allowed, missing: [], implied: [] });
+      const isRuledOut = (kind: string): boolean =>
+        run?.keepsMajority !== undefined &&
+        faults.some((fault) => fault.name === kind && reachesMajority(fault));
+      const allowed = planned
+        .map(toPlay)
+        .filter(({ need, action }) => need === 'required' || !isRuledOut(action.kind));
+      return Promise.resolve({ faults: allowed, leftOut: [], named: names });
     },
   });
 }

@@ -1,5 +1,7 @@
 import type { Environment, Facility } from '../environment/environment.ts';
+import type { ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { RunView } from '../view/run-view.ts';
 import type { ClientControl } from './fault.ts';
 import type { FaultPlan } from './fault-plan.ts';
 
@@ -23,30 +25,29 @@ export interface NemesisContext {
   /** The time limit of the run, which {@link Nemesis.overtimeMs} does not change. */
   readonly timeLimitMs?: number;
   /** @internal */
-  readonly feedback?: RunFeedback;
+  readonly run?: LiveRun | undefined;
 }
 
-/** What the built-in nemesis and the run tell each other while faults are injected. */
-export interface RunFeedback {
-  /** How many nodes may fail while the system still takes writes; 0 unless the test says so. */
-  readonly tolerates: number;
+/** The run as the player sees it. */
+export interface LiveRun {
+  readonly view: RunView;
   readonly clients: ClientControl;
-  /** Waits for the answer to a write. False if the clients tried in vain for as long as a recovery may take. */
-  awaitService(): Promise<boolean>;
-  /** Resolves as soon as a write is answered, or with false after `timeoutMs`. */
-  awaitWrite(timeoutMs: number): Promise<boolean>;
-  /** Waits until all nodes serve again after the fault with this description. False if one does not, which ends the faults. */
-  awaitRecovery(description: string): Promise<boolean>;
-  /** The names of the goals for which the run is to go on. A run with a time limit has none. */
-  unmetGoals(): readonly string[];
+  /** Set if the run has no time limit. */
+  readonly isOpenEnded: boolean;
+  /** How long the system may take to recover. */
+  readonly recoveryMs: number;
+  /** An operation has ended after this time, unless the generator gives none. */
+  readonly idleMs: number;
+  /** The time of the view. */
+  now(): number;
+  /** Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. */
+  until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
   /** Whether the run is to go on because too few operations have succeeded. */
   lacksOperations(): boolean;
   /** These kinds turned out not to fit the system. */
   leaveOut(faults: FaultPlan['leftOut']): void;
-  /** False once the system has shown that it needs no operator after an outage. */
-  mayNeedOperator(): boolean;
-  /** The system has not come back by itself from the fault with this description. */
-  needsOperator(description: string): void;
+  /** Makes the run inconclusive. */
+  report(code: ReasonCode, message: string): void;
 }
 
 /** What a nemesis needs to know about a run in order to plan it. */
@@ -80,6 +81,8 @@ export interface Nemesis {
    * 0.
    */
   readonly overtimeMs?: number;
+  /** @internal The same for a run without a time limit. Default: `overtimeMs`. */
+  readonly openEndedOvertimeMs?: number;
   /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */
   run(context: NemesisContext): Promise<void>;
 }

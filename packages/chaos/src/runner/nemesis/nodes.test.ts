@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import { pollRoles } from '../environment/role-poller.ts';
 import { chooseNode } from './nodes.ts';
 import { LEADER, one, play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
@@ -11,13 +12,20 @@ it.each(['kill', 'partition-leader'] as const)(
   'aims %s at the later of two leaders without terms',
   async (kind) => {
     const environment = new ScriptedEnvironment();
+    const leaders = ['n4'];
     environment.system = {
       ...environment.system,
-      status: async (url) => ({ node: '', role: /n[14]$/.test(url) ? 'leader' : 'member', term: 0 }),
+      status: async (url) => ({
+        node: '',
+        role: leaders.includes(url.slice(-2)) ? 'leader' : 'member',
+        term: 0,
+      }),
     };
+    await pollRoles(environment);
+    leaders.push('n1');
     const plan = one({ kind, target: LEADER });
-    const { lines } = await play(environment, plan, undefined, undefined, undefined, { leader: () => 'n4' });
-    expect(lines[0]?.value).toMatchObject({ kind, nodes: ['n4'] });
+    const { lines } = await play(environment, plan);
+    expect(lines[0]?.value).toMatchObject({ kind, nodes: ['n1'] });
   },
 );
 

@@ -1,59 +1,13 @@
 import { poll } from '../../util/retry.ts';
-import { askStatus, hasStatus, SLOW_STATUS_MS } from '../environment/ask-status.ts';
+import { hasStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
+import { pollRoles } from '../environment/role-poller.ts';
 import { ChaosError } from '../../errors.ts';
 import type { FaultContext, Target } from './fault.ts';
 
-const RESPONSE_TIMEOUT_MS = 400;
 const LEADER_POLLS = 20;
 const RESTART_POLLS = 60;
 const POLL_MS = 250;
-
-/**
- * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
- * responded. Without terms, a deposed leader ties with its successor, so `latestLeader` wins a tie.
- */
-export async function findRoles(
-  environment: Pick<Environment, 'nodes' | 'system' | 'listens'>,
-  latestLeader?: string,
-  timeoutMs = RESPONSE_TIMEOUT_MS,
-): Promise<{
-  leader: string | undefined;
-  /** That of `leader`. */
-  term: number;
-  /** All nodes that claim to be leader. */
-  leaders: readonly string[];
-  /** The leaders that other nodes name, in a system with terms. */
-  followed: readonly string[];
-  answering: readonly string[];
-}> {
-  const statuses = await Promise.all(
-    environment.nodes.map(async (node) => {
-      const status = askStatus(environment, node, AbortSignal.timeout(timeoutMs));
-      return { id: node.id, status: await status.catch(() => undefined) };
-    }),
-  );
-  let leader: { id: string; term: number } | undefined;
-  for (const { id, status } of statuses) {
-    if (status?.role !== 'leader') continue;
-    const { term } = status;
-    if (term > (leader?.term ?? -1) || (term === leader?.term && id === latestLeader)) leader = { id, term };
-  }
-  return {
-    leader: leader?.id,
-    term: leader?.term ?? 0,
-    leaders: statuses.filter(({ status }) => status?.role === 'leader').map(({ id }) => id),
-    followed: statuses.flatMap(({ id, status }) =>
-      status?.leader !== undefined && status.leader !== id && status.term > 0 ? [status.leader] : [],
-    ),
-    answering: statuses.filter(({ status }) => status !== undefined).map(({ id }) => id),
-  };
-}
-
-/** The deadline of an attempt, counted from 1, to find a leader. Every fourth one allows for a leader that is slow. */
-export function timeoutOfAttempt(attempt: number): number {
-  return attempt % 4 === 0 ? SLOW_STATUS_MS : RESPONSE_TIMEOUT_MS;
-}
 
 /** What descriptions call the node that leads. */
 export function leaderTitle({ system }: Environment): string {
@@ -65,10 +19,9 @@ export async function chooseNode(
   environment: Environment,
   target: Target,
   busy: readonly string[] = [],
-  latestLeader?: string,
 ): Promise<{ node: string; note: string }> {
-  const roles = await findRoles(environment, latestLeader);
-  const leader = environment.system.leadership === 'none' ? undefined : roles.leader;
+  const roles = await pollRoles(environment);
+  const leader = environment.system.leadership === 'none' ? undefined : roles.leader?.node;
   const nodes = targetsOf(environment);
   const alive = nodes.filter((node) => roles.answering.includes(node));
   const free = alive.filter((node) => !busy.includes(node));
@@ -98,12 +51,8 @@ export async function refuseIfEnded(environment: Environment, node: string): Pro
 /** An election may be under way. Isolating a follower instead would be a different kind of fault. */
 export async function awaitLeader(context: FaultContext): Promise<string> {
   for (let attempt = 1; attempt <= LEADER_POLLS && !context.signal.aborted; attempt++) {
-    const { leader } = await findRoles(
-      context.environment,
-      context.latestLeader?.(),
-      timeoutOfAttempt(attempt),
-    );
-    if (leader !== undefined) return leader;
+    const { leader } = await pollRoles(context.environment);
+    if (leader !== undefined) return leader.node;
     await context.wait(POLL_MS);
   }
   throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
@@ -116,7 +65,7 @@ export async function awaitAnswers(
 ): Promise<string | undefined> {
   const { environment, signal } = context;
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const { answering } = await findRoles(environment);
+    const { answering } = await pollRoles(environment);
     const silent = (nodes ?? idsOf(environment)).filter((node) => !answering.includes(node));
     if (silent.length === 0) break;
     if (attempt === RESTART_POLLS) return `no answer yet from ${silent.join(', ')}`;

@@ -1,9 +1,9 @@
-import { hasEffect } from '../compat/stored/fault-names.ts';
+import { findingsOf, hasEffect } from '../compat/stored/fault-names.ts';
 import type { Environment, LinkTraffic, Link } from '../environment/environment.ts';
 import { keyOf } from '../environment/link-key.ts';
-import type { FaultRecord } from '../history/event.ts';
+import type { FaultFindings, FaultRecord } from '../history/event.ts';
 import type { BypassFindings } from './bypass-watch.ts';
-import type { Evidence, Measured } from './injection.ts';
+import type { Evidence } from './injection.ts';
 
 /** What the nodes sent each other, by `from>to`. */
 export type Traffic = ReadonlyMap<string, LinkTraffic>;
@@ -54,8 +54,7 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
   const evidence = cut.length === 0 ? {} : { evidence: `${nameLinks(shown)} ${loss}; ${elsewhere}` };
   const doubt = findLeak(traffic) ?? (hit.length === 0 ? explainNoLoss(traffic) : findSilence(traffic));
   if (doubt === undefined) return { status: 'installed', ...evidence, measured };
-  const { reason, flags } = doubt;
-  return { status: 'indeterminate', reason, ...evidence, measured: { ...measured, ...flags } };
+  return { status: 'indeterminate', ...doubt, ...evidence, measured };
 }
 
 /** Where the runner carries every message, a cut is its own evidence: a system may be right to send nothing. */
@@ -79,12 +78,12 @@ export function judgeBypasses(
       protocol === 'udp'
         ? `${from} can reach ${to} by UDP at port ${port}, which is not cut here; ${USE_PACKET_FILTERS}`
         : `${from} and ${to} are connected directly at port ${port}, round the cut; ${remedy}`;
-    const measured = { ...evidence.measured, goesPast: true, bypassed: true };
-    return { ...evidence, status: 'indeterminate', reason, measured };
+    const findings = { ...evidence.findings, goesPast: true, bypassed: true };
+    return { ...evidence, status: 'indeterminate', reason, findings };
   }
   if (doubt === undefined) return evidence;
   if (evidence.status !== 'installed')
-    return { ...evidence, measured: { ...evidence.measured, mayBeBypassed: true } };
+    return { ...evidence, findings: { ...evidence.findings, mayBeBypassed: true } };
   const reason = `a path round the cut cannot be ruled out: ${doubt}; ${USE_PACKET_FILTERS}`;
   return { ...evidence, status: 'indeterminate', reason };
 }
@@ -102,13 +101,13 @@ export function nameLinks(links: readonly Link[]): string {
 
 interface Inconclusive {
   readonly reason: string;
-  readonly flags?: Measured;
+  readonly findings?: FaultFindings;
 }
 
 function findLeak({ cut, during }: PartitionTraffic): Inconclusive | undefined {
   const leaking = cut.filter((link) => arrived(during, [link]) > 0);
   if (leaking.length === 0) return undefined;
-  return { reason: `messages still pass from ${nameLinks(leaking)}`, flags: { goesPast: true } };
+  return { reason: `messages still pass from ${nameLinks(leaking)}`, findings: { goesPast: true } };
 }
 
 function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Inconclusive {
@@ -125,7 +124,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
     return { reason };
   }
   const reason = `the nodes sent nothing over any link, so they communicate another way or not at all; if they run behind proxies, ${USE_PEERS}`;
-  return { reason, flags: { goesPast: true, noTraffic: true } };
+  return { reason, findings: { goesPast: true, noTraffic: true } };
 }
 
 /**
@@ -137,7 +136,7 @@ function findSilence({ cut, intact, recent, during }: PartitionTraffic): Inconcl
   const expected = intact.filter((link) => arrived(recent, [link]) > 0 && !includes(cut, reverse(link)));
   if (expected.length === 0 || arrived(during, intact) > 0) return undefined;
   const reason = `no messages arrived on the intact links either (${nameLinks(expected)}); see the nodes' logs, or make the fault longer if these links are often idle`;
-  return { reason, flags: { allSilent: true } };
+  return { reason, findings: { allSilent: true } };
 }
 
 function arrived(traffic: Traffic, links: readonly Link[]): number {
@@ -155,8 +154,9 @@ function size(bytes: number): string {
 }
 
 /** Whether a partition showed that the nodes use no link, and no other path between them either. */
-export function showsNoTraffic({ measured = {} }: Pick<FaultRecord, 'measured'>): boolean {
-  return measured['noTraffic'] === true && !('bypassed' in measured) && !('mayBeBypassed' in measured);
+export function showsNoTraffic(fault: FaultRecord): boolean {
+  const { noTraffic = false, bypassed = false, mayBeBypassed = false } = findingsOf(fault);
+  return noTraffic && !bypassed && !mayBeBypassed;
 }
 
 /** A sequence cuts links too, but changes them too often for evidence about single links. */

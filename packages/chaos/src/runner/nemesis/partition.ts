@@ -1,5 +1,6 @@
 import { warn } from '../../util/unknown-names.ts';
 import type { Environment, Link } from '../environment/environment.ts';
+import { pollRoles } from '../environment/role-poller.ts';
 import { BypassWatch } from './bypass-watch.ts';
 import { combine, Cuts } from './cuts.ts';
 import type { Fault, FaultContext, FaultState } from './fault.ts';
@@ -16,7 +17,7 @@ import {
   type PartitionTraffic,
   type Traffic,
 } from './partition-evidence.ts';
-import { findRoles, peersOf } from './nodes.ts';
+import { peersOf } from './nodes.ts';
 
 /** `nodes` are those that the partition affects most. */
 export interface PartitionState extends FaultState {
@@ -174,9 +175,9 @@ async function judgeLeader(
   isSealed: boolean,
 ): Promise<Evidence> {
   const { environment } = context;
-  const { leaders, followed } = await findRoles(environment);
+  const { leaders, followed } = await pollRoles(environment);
   const successor = leaders.find((node) => node !== leader);
-  if (successor !== undefined) return { ...proof, measured: { ...proof.measured, successor } };
+  if (successor !== undefined) return { ...proof, findings: { successor } };
   if (leaders.length === 0) return proof;
   // Another fault may have left the others without a majority.
   if (context.overlapped())
@@ -185,11 +186,11 @@ async function judgeLeader(
       : indeterminate(`${leader} is still the leader, during another fault`, proof.measured);
   if (environment.system.leadership === 'fixed' || (isSealed && !followed.includes(leader))) {
     const evidence = `${proof.evidence ?? ''}; ${leader} kept its role`;
-    return { ...proof, evidence, measured: { ...proof.measured, keepsRole: true } };
+    return { ...proof, evidence, findings: { keepsRole: true } };
   }
   const advice = isSealed
     ? 'if the system has no elections, let `status` report term 0'
     : "if the system never fails over, give it `leadership: 'fixed'`";
   const reason = `${leader} is still the leader, so the nodes may have found a way round the cut; ${advice}`;
-  return { ...proof, status: 'indeterminate', reason, measured: { ...proof.measured, leadsAsBefore: true } };
+  return { ...proof, status: 'indeterminate', reason, findings: { leadsAsBefore: true } };
 }

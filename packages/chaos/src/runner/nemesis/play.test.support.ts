@@ -2,11 +2,11 @@ import { vi } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
-import type { ScheduledFault } from './fault-plan.ts';
+import { toPlay, type ScheduledFault } from './fault-plan.ts';
 import type { FaultContext } from './fault.ts';
 import { FAULTS } from './faults/index.ts';
 import type { FaultSink } from './injector.ts';
-import { runNemesis, type RunnerOptions } from './run-nemesis.ts';
+import { playPlan, type PlayerOptions } from './play-plan.ts';
 import type { FaultAction, PlannedFault } from '../compat/schedule.ts';
 import type { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -24,7 +24,7 @@ export async function play(
   controller = new AbortController(),
   /** How long something takes that is recorded. */
   takesMs: (f: Line['f'], fault: FaultRecord) => number = () => 0,
-  more: Partial<RunnerOptions> = {},
+  more: Partial<PlayerOptions> = {},
 ): Promise<{ lines: Line[]; outcome: unknown }> {
   let nowMs = 0;
   const lines: Line[] = [];
@@ -38,9 +38,9 @@ export async function play(
   // A drift is measured against this clock.
   const realNow = performance.now.bind(performance);
   const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + nowMs);
-  const outcome = await runNemesis({
+  const outcome = await playPlan({
     environment,
-    plan,
+    plan: { faults: plan.map(toPlay), named: [] },
     faults: FAULTS.map(({ fault }) => fault),
     sink,
     signal: controller.signal,

@@ -3,7 +3,7 @@ import { callFault } from './call-fault.ts';
 import type { LeftOutFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 import { FAULTS, faultsNamed } from './faults/index.ts';
-import { lacking } from './lacking.ts';
+import { lacking, neverApplies } from './lacking.ts';
 
 /** Outside this computer, these are tried out inside the nodes, which must run for that. */
 const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-shift']);
@@ -15,7 +15,9 @@ const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-star
 export async function preflight(faults: readonly Fault[], environment: Environment): Promise<LeftOutFault[]> {
   const asked = FAULTS.filter(
     ({ fault }) =>
-      faults.includes(fault) && (environment.name === 'local' || !TRIED_IN_NODES.includes(fault)),
+      faults.includes(fault) &&
+      !neverApplies(fault, environment) &&
+      (environment.name === 'local' || !TRIED_IN_NODES.includes(fault)),
   );
   const found = asked.map(async ({ fault }) => {
     const reason = await callFault(fault, 'unsupported', undefined, () =>

@@ -13,7 +13,7 @@ export interface FaultSelection {
   /** Those of each group that it lists. `single` is planned like the default, and is not among these. */
   readonly groups: readonly (readonly Fault[])[];
   /** The default faults that a correct system may not feel, or not recover from by itself. */
-  readonly optional: readonly Fault[];
+  readonly harsh: readonly Fault[];
 }
 
 /** Throws `bad_arguments` for an unknown name or an invalid fault. */
@@ -27,14 +27,14 @@ export function selectFaults(
     const listed = FAULTS.filter(
       ({ fault, isSingle, builtOn }) => isAllowed(fault) && (isSingle ?? builtOn?.every(isAllowed)),
     );
-    const optional = listed.filter(
+    const harsh = listed.filter(
       ({ fault, isSingle }) => isSingle !== true || fault.effects?.includes('moves-clocks'),
     );
     return {
       faults: listed.map(({ fault }) => fault),
       named: [],
       groups: [],
-      optional: optional.map(({ fault }) => fault),
+      harsh: harsh.map(({ fault }) => fault),
     };
   }
   const faults = readFaults(given).filter(isAllowed);
@@ -44,7 +44,7 @@ export function selectFaults(
       .map(({ fault }) => fault)
       .filter(isAllowed),
   );
-  return { faults, named: faults.filter(({ name }) => names.includes(name)), groups, optional: [] };
+  return { faults, named: faults.filter(({ name }) => names.includes(name)), groups, harsh: [] };
 }
 
 function readFaults(given: readonly (string | ListedFault)[]): Fault[] {

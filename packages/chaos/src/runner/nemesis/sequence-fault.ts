@@ -83,6 +83,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       // `evidence` reports the failure.
       state.playing.catch(() => undefined);
     },
+    finishSteps,
     evidence: async (state, { signal }) => {
       state.isDue = true;
       await state.playing?.catch((cause: unknown) => {
@@ -91,12 +92,16 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       return await state.steps.evidence(effects);
     },
     stop: async (state) => {
-      state.isDue = true;
-      await state.playing?.catch(() => undefined);
+      await finishSteps(state);
       await state.steps.undo();
     },
     leftOver: (_, context) => awaitAnswers(context),
   };
+}
+
+async function finishSteps(state: SequenceState): Promise<void> {
+  state.isDue = true;
+  await state.playing?.catch(() => undefined);
 }
 
 function* roundsOf(state: SequenceState, least: number): Iterable<Round> {

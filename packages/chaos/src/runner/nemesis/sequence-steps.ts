@@ -4,14 +4,16 @@ import { formatDuration } from '../../util/temporal.ts';
 import type { CrashPoint, InterruptedWrite } from '../environment/controls/disk/disks.ts';
 import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Link } from '../environment/environment.ts';
+import { pollRoles } from '../environment/role-poller.ts';
 import type { Effect } from '../history/effects.ts';
+import { awaitWrite } from './await-write.ts';
 import { Cuts } from './cuts.ts';
 import { disksOf } from './disk/disks-of.ts';
 import type { FaultContext } from './fault.ts';
 import { isolate, oneWay } from './grudge.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 import { lacking } from './lacking.ts';
-import { findRoles, idsOf, refuseIfEnded, timeoutOfAttempt } from './nodes.ts';
+import { idsOf, refuseIfEnded } from './nodes.ts';
 import type { Traffic } from './partition-evidence.ts';
 import { ProcessWatch } from './process-fault.ts';
 
@@ -88,10 +90,11 @@ export class SequenceSteps {
    * False if none came in so many election timeouts.
    */
   async awaitWrite(elections = 2): Promise<boolean> {
-    const { awaitWrite, signal } = this.#context;
-    const hasWritten = await awaitWrite?.(Math.min(elections * this.electionTimeoutMs, PATIENCE.mostMs));
+    const { run, signal } = this.#context;
+    const outcome =
+      run && (await awaitWrite(run, Math.min(elections * this.electionTimeoutMs, PATIENCE.mostMs)));
     signal.throwIfAborted();
-    return hasWritten ?? true;
+    return outcome !== 'failed' && outcome !== 'none';
   }
 
   /** Reconnects all nodes, and waits until the system works. */
@@ -114,7 +117,7 @@ export class SequenceSteps {
 
   /** No client begins an operation while `step` runs. */
   async holdClients(step: () => Promise<void>): Promise<void> {
-    await (this.#context.clients?.holdDuring(step) ?? step());
+    await (this.#context.run?.clients.holdDuring(step) ?? step());
   }
 
   /**
@@ -204,8 +207,15 @@ export class SequenceSteps {
     this.#down.delete(node);
     if (this.#cuts.any) await this.#cuts.apply();
     // Some servers answer only once they have found a peer, which a cut may prevent.
-    await this.#poll(this.#cuts.any ? 3 : PATIENCE.elections, async () =>
-      (await findRoles(environment)).answering.includes(node),
+    await this.#poll(
+      this.#cuts.any ? 3 : PATIENCE.elections,
+      async () =>
+        (
+          await pollRoles(
+            environment,
+            environment.nodes.filter(({ id }) => id === node),
+          )
+        ).answering.length > 0,
     );
   }
 
@@ -242,16 +252,11 @@ export class SequenceSteps {
       return;
     }
     const present = environment.nodes.filter(({ id }) => this.nodes.includes(id) && !absent.includes(id));
-    const isFound = async (attempt: number): Promise<boolean> => {
-      const { leader, term } = await findRoles(
-        { system: environment.system, nodes: present },
-        this.#context.latestLeader?.(),
-        timeoutOfAttempt(attempt),
-      );
+    const isFound = async (): Promise<boolean> => {
+      const { leader } = await pollRoles(environment, present);
       // A former leader that has just been reconnected may not know yet that it was replaced.
-      if (leader === undefined || (absent.length > 0 && term < this.#term)) return false;
-      [this.leader, this.#term] = [leader, term];
-      this.#context.clients?.noteLeader(leader);
+      if (leader === undefined || (absent.length > 0 && leader.term < this.#term)) return false;
+      [this.leader, this.#term] = [leader.node, leader.term];
       return true;
     };
     if (!this.isStuck) this.isStuck = !(await this.#poll(PATIENCE.elections, isFound));
@@ -304,7 +309,7 @@ export class SequenceSteps {
     this.#trafficBefore ??= this.#cuts.past.before;
   }
 
-  async #poll(elections: number, isDone: (attempt: number) => Promise<boolean>): Promise<boolean> {
+  async #poll(elections: number, isDone: () => Promise<boolean>): Promise<boolean> {
     const { environment, signal } = this.#context;
     const timeoutMs = Math.min(elections * environment.system.electionTimeoutMs, PATIENCE.mostMs);
     const result = await poll(isDone, { timeoutMs, intervalMs: POLL_MS, signal });

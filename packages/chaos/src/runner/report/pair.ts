@@ -1,4 +1,5 @@
 import type { HistoryEvent, NoteRecord, OperationEvent } from '../history/event.ts';
+import { noteOf } from '../history/run-notes.ts';
 
 /** An invocation and its completion, which is missing if the operation was still pending at the end. */
 export interface PairedOperation {
@@ -24,7 +25,8 @@ export function pairHistory(history: readonly HistoryEvent[]): PairedHistory {
   let unplaced = 0;
   for (const event of history) {
     if (event.process === 'nemesis') {
-      if (event.f === 'note') notes.push({ ...(event.value as NoteRecord), time: event.time });
+      const note = noteOf(event);
+      if (note !== undefined && note.kind !== 'topology') notes.push({ ...note, time: event.time });
       continue;
     }
     if (event.type === 'invoke') {

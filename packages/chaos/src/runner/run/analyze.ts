@@ -37,7 +37,7 @@ const experimentRecord = z.looseObject({
   model: z.enum(['kv', 'register']),
   workloadOptions: z.record(text, z.json()).optional(),
   isOwnWorkload: z.boolean().optional(),
-  leftOut: z.array(z.object({ kind: text, reason: text })).optional(),
+  leftOut: z.array(z.object({ kind: text, reason: text, neverApplies: z.boolean().optional() })).optional(),
   hasLeader: z.boolean().optional(),
   stoppedAtSeconds: z.number().optional(),
   memory: z
@@ -102,9 +102,9 @@ export async function analyzeFolder(
   const check = HistoryCheck.of(workload, { timeLimitMs: options.timeLimitMs }, experiment.besides);
   const history = { [Symbol.iterator]: () => folder.history().validated()[Symbol.iterator]() };
   for (const event of history) check.observe(event);
-  if (Object.keys(check.tally.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
+  if (Object.keys(check.view.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
-  const { events, last, run } = check.tally;
+  const { events, last, run } = check.view;
   const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(experiment)];
   const records = { experiment, workload, check, history, clocks };
   const results = await finishCheck(

@@ -2,10 +2,11 @@ import { once, setMaxListeners } from 'node:events';
 
 import type { Environment } from '../environment/environment.ts';
 import { readLastLines } from '../environment/process/exits/log-tail.ts';
+import type { Leader } from '../environment/role-poller.ts';
 import { ChaosError } from '../../errors.ts';
 import { poll } from '../../util/retry.ts';
 import { awaitNodes, findEnded, type AbsentNode } from './await-nodes.ts';
-import type { ClusterMonitor, Leader } from './cluster-monitor.ts';
+import type { ClusterMonitor } from './cluster-monitor.ts';
 
 const POLL_MS = 100;
 

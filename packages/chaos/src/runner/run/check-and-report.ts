@@ -5,7 +5,7 @@ import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../verdict/results.ts';
 import { invariantsChecker, orderedKeysChecker } from '../verdict/store-checkers.ts';
-import { findFaults } from '../verdict/timeline.ts';
+import type { RunView } from '../view/run-view.ts';
 import { messageOf } from '../../errors.ts';
 import { completedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -36,30 +36,30 @@ export async function finishCheck(
   const { experiment, check, history, clocks } = records;
   const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true } = experiment;
   const { ending, stoppedAtSeconds, memory } = experiment;
-  const { tally } = check;
+  const { view } = check;
   const checks = await check.finish();
   const allNodes = [...nodes, ...laterNodes];
   const logs = await checkLogs?.(allNodes.map((node) => ({ node, path: folder.logFile(node) })));
   const concluded = concludeRun({
-    tally,
+    view,
     checks,
     clocks,
     runErrors: readTroubles(experiment),
     ending,
     rules: check.finishRules(),
-    requirements: { nemeses: requiredKinds(experiment, tally.nemesisEvents), minOperations },
+    requirements: { nemeses: requiredKinds(experiment, view), minOperations },
     history,
     runCheckers: [
       invariantsChecker({ logs, hasRaftLogs, ending }),
       ...(check.hasOrderedKeys ? [orderedKeysChecker] : []),
     ],
+    caveats: [experiment.afterOutage ?? [], experiment.caveats ?? []].flat(),
     wasStopped: stoppedAtSeconds !== undefined,
   });
   const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
   const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
   return {
     ...concluded,
-    remarks: [experiment.afterOutage ?? [], experiment.caveats ?? [], concluded.remarks ?? []].flat(),
     ...(first === undefined ? {} : { firstViolationSeconds: first }),
     ...(memory === undefined ? {} : { memory }),
   };
@@ -71,7 +71,7 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
   await folder.writeJson('results', results);
   const checks = allChecks(experiment, results);
   const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
-  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.tally.last }, drawn);
+  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.view.last }, drawn);
   const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
   const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
   const describe = describerOf(workload);
@@ -86,11 +86,10 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
  * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
  * injected kinds count, or all of them if none was injected.
  */
-function requiredKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
+function requiredKinds(experiment: ExperimentRecord, { faults }: RunView): readonly string[] {
   const { nemeses, demandsEveryKind = false } = experiment;
   if (demandsEveryKind) return nemeses;
-  const { windows } = findFaults(history);
-  const injected = windows.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
+  const injected = faults.all.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
   return injected.length === 0 ? nemeses : injected;
 }
 

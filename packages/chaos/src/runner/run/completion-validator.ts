@@ -1,4 +1,5 @@
 import { toCompletion, type KeysCompletion, type StoreCompletion } from '../clients/client.ts';
+import { DEFAULT_READS } from '../history/writes.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Json, Operation } from '../history/operation.ts';
 import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
@@ -7,7 +8,7 @@ import { showValue } from '../../util/show-value.ts';
 import { ANSWER_SCHEMAS } from '../workloads/ordered-keys/answer-schema.ts';
 import { yesOrNo } from '../workloads/results.ts';
 import { decode } from '../workloads/single-key/decode.ts';
-import { DEFAULT_READS, type ClientActivity } from '../workloads/workload.ts';
+import type { ClientActivity } from '../workloads/workload.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type ValidatedWorkload = Pick<

@@ -60,8 +60,10 @@ export class CrashMonitor {
   #record(exit: NodeExit): void {
     const { node, log = [], agoMs = 0 } = exit;
     const at = Math.max(0, this.#recorder.now() - Math.round(Math.max(0, agoMs) * 1e6));
-    if (this.#isOver || at > this.#stoppedAt) return;
-    const kind = exit.isOfOtherService === true || this.#expected.includes(exit, at) ? 'exit' : 'crash';
+    const cause = this.#expected.causeOf(exit, at);
+    // The exit of a member that the runner has removed is the evidence of that fault, and no news.
+    if (this.#isOver || at > this.#stoppedAt || cause === 'removal') return;
+    const kind = exit.isOfOtherService === true || cause !== undefined ? 'exit' : 'crash';
     const key = `${this.#phases.findLastIndex((time) => time <= at)} ${kind} ${node}`;
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);

@@ -97,7 +97,7 @@ it('meets its goals, and says what the system survived', async () => {
   const { results } = await run({});
   expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
-    'not tried: power loss, change of members, slow or lossy link, disk fault',
+    'not tried: power loss, slow or lossy link, disk fault',
   ]);
   expect(results.survival?.slice(-2)).toMatchObject([
     { name: 'quick sequences', faults: 6, data: 'safe' },

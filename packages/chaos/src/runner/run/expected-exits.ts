@@ -35,15 +35,16 @@ export class ExpectedExits {
     this.#now = now;
   }
 
-  includes({ node, exitCode, signal }: NodeExit, at: number): boolean {
+  /** Undefined if the exit was not to be expected. */
+  causeOf({ node, exitCode, signal }: NodeExit, at: number): Period['cause'] | undefined {
     const isOnRequest = ENDS_ON_REQUEST.includes(signal ?? exitCode);
-    return this.#periods.some(
+    return this.#periods.find(
       (period) =>
         period.node === node &&
         period.from <= at &&
         at <= period.to &&
         (period.cause !== 'action' || isOnRequest),
-    );
+    )?.cause;
   }
 
   faultStarted({ id, nodes }: FaultRecord): void {

@@ -34,14 +34,14 @@ export async function judgeHistory(
     );
   const check = HistoryCheck.of(workload, limits);
   for (const event of history) check.observe(event);
-  const { tally } = check;
-  const { nemeses = [], minOperations = 0, ending, wasStopped = false } = tally.end ?? {};
+  const { view } = check;
+  const { nemeses = [], minOperations = 0, ending, wasStopped = false } = view.end ?? {};
   return concludeRun({
     checks: await check.finish(),
     rules: check.finishRules(),
-    tally,
+    view,
     clocks: [],
-    runErrors: readTroubles(tally.end),
+    runErrors: readTroubles(view.end),
     ending,
     requirements: { nemeses, minOperations },
     history,

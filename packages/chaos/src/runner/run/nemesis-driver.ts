@@ -1,48 +1,27 @@
 import { once } from 'node:events';
 
 import { messageOf } from '../../errors.ts';
-import { mayWaitForOperator } from '../verdict/rules/judge-rules.ts';
 import { pauseFor } from '../../util/pause-for.ts';
-import { poll } from '../../util/retry.ts';
-import { formatDuration } from '../../util/temporal.ts';
 import type { Environment } from '../environment/environment.ts';
-import { reachesMajority } from '../history/effects.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { ClientControl } from '../nemesis/fault.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
-import { nameOfGoal } from '../nemesis/goals.ts';
-import { OVERTIME_MS, type Nemesis, type NemesisContext, type RunFeedback } from '../nemesis/nemesis.ts';
+import { OVERTIME_MS, type Nemesis, type NemesisContext, type LiveRun } from '../nemesis/nemesis.ts';
 import { byReason } from '../report/by-reason.ts';
-import { countSucceeded } from '../verdict/efficacy.ts';
-import type { HistoryTally } from '../verdict/history-tally.ts';
-import { findUnmetGoals } from '../verdict/rules/unmet-goals.ts';
-import { findFaults, findLeaderTerms } from '../verdict/timeline.ts';
 import { CallGuard } from './call-guard.ts';
 import type { Experiment } from './experiment.ts';
 import type { Progress } from './progress.ts';
+import { untilView } from './until-view.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 
-const POLL_MS = 100;
-/** A sequence acts on the first write of a leader, before many more follow. */
-const WRITE_POLL_MS = 5;
-/** Between faults, a node gets so many times the time for a recovery, since a run that ends early has tested less. */
-const RECOVERY_FACTOR = 2;
-
-interface DriverParts {
+interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'recoveryMs' | 'idleMs'> {
   readonly environment: Environment;
   readonly recorder: Recorder;
-  readonly tally: HistoryTally;
   readonly guard: CallGuard;
   readonly progress: Progress;
   readonly callTimeoutMs: number;
-  /** How long the system may take to recover. */
-  readonly recoveryMs: number;
-  /** An operation has ended after this time, unless the generator gives none. */
-  readonly idleMs: number;
   readonly minOperations: () => number;
-  readonly clients: ClientControl;
 }
 
 /** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
@@ -58,7 +37,7 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
-  #service: Promise<boolean> | undefined;
+  #waiting: Promise<boolean> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
     this.#experiment = experiment;
@@ -85,7 +64,9 @@ export class NemesisDriver {
     if (isOpenEnded) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
     this.leftOut = plan?.leftOut ?? [];
-    this.#announceUnsupported(this.leftOut.filter(({ lacksTime }) => lacksTime !== true));
+    this.#announceUnsupported(
+      this.leftOut.filter(({ lacksTime, neverApplies }) => lacksTime !== true && neverApplies !== true),
+    );
     this.required =
       (await this.#call('namesIn', (nemesis) => nemesis.namesIn?.(environment))) ?? this.required;
     return plan;
@@ -97,13 +78,10 @@ export class NemesisDriver {
     end: AbortSignal,
   ): Promise<readonly Reason[]> {
     const { nemesis, isOpenEnded = false } = this.#experiment;
-    const { environment, recorder, tally } = this.#parts;
+    const { environment, recorder, view } = this.#parts;
     const timeLimitMs = this.timeLimitSeconds * 1000;
-    // A test's own nemesis may run until its signal is aborted.
-    const overtimeMs =
-      isOpenEnded && nemesis?.overtimeMs === OVERTIME_MS.limited
-        ? OVERTIME_MS.openEnded
-        : (nemesis?.overtimeMs ?? 0);
+    const { overtimeMs: limited = 0, openEndedOvertimeMs = limited } = nemesis ?? {};
+    const overtimeMs = isOpenEnded ? openEndedOvertimeMs : limited;
     const faults = new AbortController();
     const abort = (): void => faults.abort();
     const timer = setTimeout(abort, timeLimitMs + overtimeMs);
@@ -113,16 +91,16 @@ export class NemesisDriver {
       ...hooks,
       environment,
       recorder,
-      writers: (since) => tally.liveness.writersSince(since),
+      writers: (since) => view.service.writersSince(since),
       elapsedMs: () => this.#elapsedMs,
       timeLimitMs,
       signal: faults.signal,
-      feedback: this.#feedback(end),
+      run: this.#liveRun(end),
     });
-    warnOfUnprovedFaults(tally.nemesisEvents);
+    warnOfUnprovedFaults(view.faults.installed);
     if (!hasReason(this.#problems, 'not_recovered') && !hasReason(this.#problems, 'needs_operator')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
-      while (!end.aborted && this.#lacksOperations()) await pauseFor(POLL_MS, end);
+      await untilView(() => !this.#lacksOperations(), Infinity, end);
     }
     clearTimeout(timer);
     return this.#problems;
@@ -138,98 +116,43 @@ export class NemesisDriver {
     const running = (async () => await this.#experiment.nemesis?.run(context))();
     try {
       await Promise.race([running, isOver]);
-      await this.#service;
+      await this.#waiting;
       await new CallGuard().call('nemesis.run()', { timeoutMs: this.#parts.callTimeoutMs }, () => running);
     } catch (error) {
       this.#problems.push({ code: 'run_failed', message: `the nemesis failed: ${messageOf(error)}` });
     }
   }
 
-  #feedback(end: AbortSignal): RunFeedback {
-    const { tolerates = 0, isOpenEnded = false } = this.#experiment;
-    const { tally, recorder, recoveryMs, clients } = this.#parts;
+  #liveRun(end: AbortSignal): LiveRun {
+    const { view, recorder, recoveryMs, idleMs, clients } = this.#parts;
     return {
-      tolerates,
+      view,
       clients,
-      // The end of the overtime must not cut this wait short, since the verdict depends on its outcome.
-      awaitService: () => (this.#service = this.#awaitService(end)),
-      awaitRecovery: (description) => this.#awaitRecovery(description, end),
-      awaitWrite: async (timeoutMs) => {
-        const since = recorder.now();
-        const isAnswered = (): boolean => tally.availability.servedAt >= since;
-        return (await poll(isAnswered, { timeoutMs, intervalMs: WRITE_POLL_MS, signal: end })) === true;
-      },
+      recoveryMs,
+      idleMs,
+      isOpenEnded: this.#experiment.isOpenEnded ?? false,
+      now: () => recorder.now(),
+      // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
+      until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
       lacksOperations: () => this.#lacksOperations(),
-      unmetGoals: () => {
-        const { run, nemesisEvents: events, last } = tally;
-        if (!isOpenEnded || run === undefined) return [];
-        return findUnmetGoals(run, findFaults(events).windows, findLeaderTerms(events, last.time)).map(
-          nameOfGoal,
-        );
-      },
       leaveOut: (faults) => {
         this.leftOut = [...this.leftOut, ...faults];
         this.required = this.required.filter((name) => !faults.some(({ kind }) => kind === name));
       },
-      mayNeedOperator: () =>
-        mayWaitForOperator(findFaults(tally.nemesisEvents).windows, this.#experiment.nodes),
-      needsOperator: (description) => {
-        const message = `the system took no write in the ${formatDuration(recoveryMs)} after "${description}"`;
-        this.#problems.push({ code: 'needs_operator', message });
-      },
+      report: (code, message) => void this.#problems.push({ code, message }),
     };
-  }
-
-  async #awaitService(signal: AbortSignal): Promise<boolean> {
-    const {
-      recorder,
-      tally: { availability },
-      recoveryMs,
-      idleMs,
-    } = this.#parts;
-    const since = recorder.now();
-    while (!signal.aborted && availability.servedAt < since) {
-      // A generator that writes seldom, or has ended, shows nothing either way.
-      if ((recorder.now() - Math.max(since, availability.triedAt)) / 1e6 > idleMs) break;
-      if ((recorder.now() - since) / 1e6 > recoveryMs) return availability.triedAt < since;
-      await pauseFor(POLL_MS, signal);
-    }
-    return true;
-  }
-
-  /** A run with a time limit has no time for this. */
-  async #awaitRecovery(description: string, signal: AbortSignal): Promise<boolean> {
-    const { isOpenEnded = false, waive = [] } = this.#experiment;
-    if (!isOpenEnded || waive.includes('liveness')) return true;
-    const { environment, recorder, tally, recoveryMs, idleMs } = this.#parts;
-    const members = (nodes: string[]): string[] =>
-      nodes.filter((node) => environment.nodes.some(({ id }) => id === node));
-    const findFailing = (): string | undefined =>
-      tally.liveness.findFailing(
-        members(tally.writers()),
-        members(tally.silentReaders()),
-        recorder.now() - idleMs * 1e6,
-      );
-    const timeoutMs = RECOVERY_FACTOR * recoveryMs;
-    await poll(() => findFailing() === undefined, { timeoutMs, intervalMs: POLL_MS, signal });
-    const failing = findFailing();
-    if (failing === undefined || signal.aborted) return true;
-    const message = `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`;
-    this.#problems.push({ code: 'not_recovered', message });
-    return false;
   }
 
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */
   #lacksOperations(): boolean {
-    const { tally, recorder, recoveryMs, minOperations } = this.#parts;
+    const { view, recorder, recoveryMs, minOperations } = this.#parts;
     // A run with a time limit makes up for the outages that it has caused.
-    const hadOutage = findFaults(tally.nemesisEvents).windows.some(reachesMajority);
+    const hadOutage = view.faults.latestOfMajority !== undefined;
     const overtimeMs =
       this.#experiment.isOpenEnded === true ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
-    const succeeded = countSucceeded(tally.operations());
+    const { succeeded, service } = view;
     const reachable = (succeeded * (this.timeLimitSeconds * 1000 + overtimeMs)) / this.#elapsedMs;
-    const isStalled =
-      tally.availability.triedAt >= 0 && (recorder.now() - tally.availability.servedAt) / 1e6 > recoveryMs;
+    const isStalled = service.hasWrites && (recorder.now() - service.writes.takenAt) / 1e6 > recoveryMs;
     return overtimeMs > 0 && succeeded < minOperations() && reachable >= minOperations() && !isStalled;
   }
 

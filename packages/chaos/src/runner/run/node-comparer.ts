@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
-import { canonical } from '../verdict/rules/comparison.ts';
+import { canonical } from '../view/comparison.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';
 import { pauseFor } from '../../util/pause-for.ts';
@@ -10,7 +10,7 @@ export interface NodeComparerOptions {
   readonly processes: ReadonlyMap<string, number>;
   /** The nodes that must answer; the others may serve no reads, as a standby does. */
   readonly required: readonly string[];
-  /** How long the nodes may differ, from the first comparison on. */
+  /** How long the nodes may differ, from the first comparison of each read on. */
   readonly convergenceMs: number;
   readonly read: (
     process: number,
@@ -43,7 +43,8 @@ export class NodeComparer {
   readonly #options: NodeComparerOptions;
   readonly #readers: readonly Reader[];
   readonly #pending = new Map<string, Promise<void>>();
-  #deadline: number | undefined;
+  /** Set once the nodes have failed to agree on a read. More patience would not change the verdict. */
+  #hasDiverged = false;
 
   constructor(options: NodeComparerOptions) {
     this.#options = options;
@@ -67,16 +68,18 @@ export class NodeComparer {
 
   async #repeat(operation: Operation): Promise<void> {
     const { convergenceMs, signal } = this.#options;
-    const deadline = (this.#deadline ??= performance.now() + convergenceMs);
+    const deadline = performance.now() + convergenceMs;
     for (let round = 1; !signal.aborted; round++) {
       // A write of unknown outcome may arrive between two reads, so one round never decides.
-      const isLast = round > 1 && performance.now() >= deadline;
+      const isLast = round > 1 && (this.#hasDiverged || performance.now() >= deadline);
       const answers = await Promise.all(this.#readers.map((reader) => this.#ask(reader, operation, isLast)));
       const lacksOne = this.#readers.some(
         ({ isRequired, isGivenUp }, at) =>
           answers[at] === undefined && !isGivenUp && (isRequired || round < PATIENCE.attempts),
       );
-      if (isLast || (!lacksOne && new Set(answers.filter((one) => one !== undefined)).size <= 1)) return;
+      const differ = new Set(answers.filter((one) => one !== undefined)).size > 1;
+      this.#hasDiverged ||= isLast && differ;
+      if (isLast || (!lacksOne && !differ)) return;
       await pauseFor(PAUSE_MS, signal);
     }
   }

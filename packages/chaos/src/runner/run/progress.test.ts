@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { Recorder } from '../history/recorder.ts';
+import { RunView } from '../view/run-view.ts';
 import { Progress, type Output } from './progress.ts';
 
 useVirtualTime();
@@ -12,7 +13,9 @@ function setUp(isTerminal = false) {
   const output: Output = { isTerminal, columns: 40, write: (text) => written.push(text) };
   const recorder = new Recorder({ write: () => undefined, end: () => Promise.resolve() }, () => now);
   const leader = { node: 'n2', term: 3 };
-  const progress = new Progress({ output, recorder, leader: () => leader, timeLimitSeconds: 60 });
+  const view = new RunView();
+  recorder.subscribe((event) => view.observe(event));
+  const progress = new Progress({ output, recorder, view, leader: () => leader, timeLimitSeconds: 60 });
   return { progress, recorder, written, advance: (seconds: number) => (now += BigInt(seconds * 1e9)) };
 }
 

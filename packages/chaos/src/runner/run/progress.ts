@@ -1,7 +1,7 @@
+import type { Leader } from '../environment/role-poller.ts';
 import { displayText } from '../history/display-text.ts';
-import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { Leader } from './cluster-monitor.ts';
+import type { RunView } from '../view/run-view.ts';
 import { formatMegabytes } from './memory-monitor.ts';
 
 /** From this time limit on, a run shows the runner's memory, and tells of a violation at once. */
@@ -18,6 +18,7 @@ export interface Output {
 export interface ProgressOptions {
   readonly output: Output;
   readonly recorder: Recorder;
+  readonly view: RunView;
   /** Missing for a system without a leader. */
   readonly leader?: (() => Leader | undefined) | undefined;
   readonly timeLimitSeconds: number;
@@ -30,9 +31,6 @@ export class Progress {
   /** The plan of an open-ended run may raise it. */
   timeLimitSeconds: number;
   readonly #options: ProgressOptions;
-  readonly #counts = { ok: 0, fail: 0, info: 0 };
-  readonly #faults = new Map<string, FaultRecord>();
-  readonly #unsubscribe: () => void;
   #timer: NodeJS.Timeout | undefined;
   #phase = 'set-up';
   #mainStart: number | undefined;
@@ -43,7 +41,6 @@ export class Progress {
   constructor(options: ProgressOptions) {
     this.#options = options;
     this.timeLimitSeconds = options.timeLimitSeconds;
-    this.#unsubscribe = options.recorder.subscribe((event) => this.#onEvent(event));
   }
 
   start(): void {
@@ -75,17 +72,16 @@ export class Progress {
 
   stop(): void {
     clearInterval(this.#timer);
-    this.#unsubscribe();
     if (this.#drawn) this.#options.output.write('\n');
     this.#drawn = false;
   }
 
   /** The line as of now. */
   line(): string {
-    const { recorder } = this.#options;
+    const { recorder, view } = this.#options;
     const { timeLimitSeconds } = this;
     const now = recorder.now();
-    const { ok, fail, info } = this.#counts;
+    const { ok, fail, info } = view.completed();
     const done = ok + fail + info;
     const seconds = (now - this.#last.time) / 1e9;
     const rate = seconds > 0 ? Math.round((done - this.#last.done) / seconds) : 0;
@@ -104,7 +100,7 @@ export class Progress {
       leader === undefined
         ? 'no leader'
         : `leader ${leader.node}${leader.term > 0 ? `, term ${leader.term}` : ''}`;
-    const faults = [...this.#faults.values()].map(({ description }) => displayText(description));
+    const faults = view.faults.active.map(({ description }) => displayText(description));
     return [
       time.padStart(9),
       `ok ${ok}, fail ${fail}, info ${info}`,
@@ -125,15 +121,5 @@ export class Progress {
     const width = Math.max(20, output.columns - 1);
     output.write(`\r\x1b[K${line.length > width ? `${line.slice(0, width - 1)}…` : line}`);
     this.#drawn = true;
-  }
-
-  #onEvent(event: HistoryEvent): void {
-    if (event.process !== 'nemesis') {
-      if (event.type !== 'invoke') this.#counts[event.type]++;
-    } else if (event.f !== 'note') {
-      const fault = event.value as FaultRecord;
-      if (event.f === 'start' && fault.status !== 'skipped') this.#faults.set(fault.id, fault);
-      if (event.f === 'stop') this.#faults.delete(fault.id);
-    }
   }
 }

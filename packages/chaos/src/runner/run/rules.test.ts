@@ -313,7 +313,7 @@ describe('the rule exposure', () => {
         'Exercised:  faults on 1 node; final reads on 2 nodes\nUntested:   no failover seen',
         'no fault hit n2, n3',
         'no kill hit all nodes, n2, n3, a majority',
-        'not tried: isolation, power loss, pause, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault',
+        'not tried: isolation, power loss, pause, rolling restart, clock fault, quick sequence, graceful stop, slow or lossy link, disk fault',
         'no client got through to n3',
         'no final read on n3',
       ].join('\n            '),

@@ -5,6 +5,7 @@ import { storeTroubles } from '../compat/stored/troubles.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
+import { hasRecovered } from '../verdict/rules/liveness.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Caveat, Environment } from '../environment/environment.ts';
@@ -17,7 +18,6 @@ import { pauseFor } from '../../util/pause-for.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { awaitNodes } from './await-nodes.ts';
 import { awaitFirstLeader, awaitStart } from './await-start.ts';
-import { awaitWrites } from './await-writes.ts';
 import { callFinalChecks } from './call-final-checks.ts';
 import type { CallGuard } from './call-guard.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
@@ -31,8 +31,10 @@ import { MemoryMonitor } from './memory-monitor.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
 import type { Groups } from './plan-groups.ts';
 import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
+import { recordTopology } from './record-topology.ts';
 import type { RunFolder } from './run-folder.ts';
 import { settleAndRead } from './settle.ts';
+import { untilView } from './until-view.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
@@ -41,6 +43,8 @@ export const OPERATION_TIMEOUT_MS = 2000;
 /** How much of the history stays in memory, in characters of its lines. */
 const KEPT_CHARACTERS = 32 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
+/** After a late recovery the clients go on for this long, so that they see what the faults have left. */
+const AFTER_RECOVERY_MS = 1000;
 
 /** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
 export type RunObserver = (
@@ -126,6 +130,7 @@ export class Run {
     const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
     const { environment } = new CrashMonitor({ environment: parts.environment, recorder: this.recorder });
+    this.#over.signal.addEventListener('abort', recordTopology(environment, this.recorder));
     const hasLinks = experiment.nemesis?.facilities?.includes('clients') === true;
     this.#network = new ClientNetwork(environment, hasLinks);
     this.#environment = environment;
@@ -136,6 +141,7 @@ export class Run {
     this.#progress = new Progress({
       output: parts.output ?? SILENT,
       recorder: this.recorder,
+      view: parts.check.view,
       leader: environment.system.leadership === 'none' ? undefined : () => this.monitor.leader,
       timeLimitSeconds,
     });
@@ -151,7 +157,7 @@ export class Run {
       ...parts,
       environment,
       recorder: this.recorder,
-      tally: parts.check.tally,
+      view: parts.check.view,
       progress: this.#progress,
       recoveryMs: this.#startTimeoutMs,
       idleMs: 5 * operationTimeoutMs,
@@ -264,7 +270,7 @@ export class Run {
     this.#report('run_failed', ...mistakes, ...(isComplete ? [] : ['the run failed']));
     this.#phase('end', 'the nodes have stopped', {
       end: {
-        events: this.#check.tally.events.main,
+        events: this.#check.view.events.main,
         nemeses: this.faults.required,
         minOperations,
         ...storeTroubles(this.runErrors),
@@ -365,7 +371,11 @@ export class Run {
         await pauseFor(quietMs, end.signal);
         if (this.#waives('liveness')) return;
         this.#progress.phase('waiting for writes');
-        await awaitWrites(this.#check.tally, work, this.#startTimeoutMs, end.signal);
+        const { view } = this.#check;
+        if (hasRecovered(view)) return;
+        void work.then(endAll, endAll);
+        if (await untilView(() => hasRecovered(view), this.#startTimeoutMs, end.signal))
+          await pauseFor(AFTER_RECOVERY_MS, end.signal);
       }
     } finally {
       end.abort();
@@ -416,7 +426,7 @@ export class Run {
     this.#phase('final reads', 'final reads of all keys');
     const { nodes } = this.#network;
     const compares = nodes.length > 1 && !this.#waives('convergence') && !this.#workload.readsEveryNode;
-    const compared = compares ? { nodes, required: this.#check.tally.readers() } : undefined;
+    const compared = compares ? { nodes, required: this.#check.view.readers() } : undefined;
     const { signal } = this.#decided;
     const parts = { workload: this.#workload, clients: this.#clients, recorder: this.recorder, signal };
     const onWaiting = (): void => this.awaits('the system to settle');

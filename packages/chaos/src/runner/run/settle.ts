@@ -7,7 +7,7 @@ import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../histo
 import type { ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
-import { canonical } from '../verdict/rules/comparison.ts';
+import { canonical } from '../view/comparison.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';

@@ -178,7 +178,8 @@ function survival({ survival: classes = [] }: Results): string[] {
   return labelled('Under', lines);
 }
 
-function exposure({ leftOut = [] }: ExperimentRecord, results: Results): string[] {
+function exposure(experiment: ExperimentRecord, results: Results): string[] {
+  const leftOut = experiment.leftOut?.filter(({ neverApplies }) => neverApplies !== true) ?? [];
   const { exercised = [], notExercised = [] } = results.exposure ?? {};
   const kinds =
     leftOut.length > MAX_ITEMS

@@ -1,13 +1,11 @@
-import type { HistoryEvent } from '../history/event.ts';
+import type { FaultWindow } from '../view/fault-windows.ts';
 import { warn } from '../../util/unknown-names.ts';
 
 /** The runner cannot check the fault of a test's own nemesis, and refusing one without evidence would break working tests. */
-export function warnOfUnprovedFaults(history: readonly HistoryEvent[]): void {
-  const unproved = history.flatMap((event) => {
-    if (event.process !== 'nemesis' || event.f !== 'stop' || !('status' in event.value)) return [];
-    const { kind, status, evidence, measured } = event.value;
-    return status === 'installed' && evidence === undefined && measured === undefined ? [kind] : [];
-  });
+export function warnOfUnprovedFaults(faults: readonly FaultWindow[]): void {
+  const unproved = faults
+    .filter(({ to, evidence, measured }) => to !== null && evidence === undefined && measured === undefined)
+    .map(({ kind }) => kind);
   for (const kind of new Set(unproved))
     warn(
       `the nemesis recorded ${kind} as installed without evidence; the verdict assumes that it took effect`,

@@ -15,7 +15,7 @@ import { displayText } from '../history/display-text.ts';
 import type { FaultRecord, NoteRecord, OperationEvent } from '../history/event.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
-import { isReadOnlyTransaction } from '../history/writes.ts';
+import { DEFAULT_READS, isReadOnlyTransaction } from '../history/writes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import type { ClientControl } from '../nemesis/fault.ts';
@@ -23,7 +23,7 @@ import { CONVERGENCE_MS } from '../workloads/options.ts';
 import { completionOf } from '../workloads/ordered-keys/keys-generator.ts';
 import { RunningWorkload } from '../workloads/running-workload.ts';
 import { Stagger } from '../workloads/stagger.ts';
-import { DEFAULT_READS, type ClientActivity } from '../workloads/workload.ts';
+import type { ClientActivity } from '../workloads/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { NodeComparer } from './node-comparer.ts';
@@ -239,7 +239,7 @@ export class WorkloadRunner implements ClientControl {
     this.#changeFaults({ isInjecting: true });
   }
 
-  noteLeader(leader: string): void {
+  #noteLeader(leader: string): void {
     if (this.#standby === undefined || leader === this.#faults.leader) return;
     this.#changeFaults({ leader });
     this.#standby.release(leader);
@@ -263,7 +263,7 @@ export class WorkloadRunner implements ClientControl {
       if (event.process !== 'nemesis') return;
       if (event.f === 'note') {
         const { kind, node } = event.value as NoteRecord;
-        return kind === 'leader' && node !== undefined ? this.noteLeader(node) : undefined;
+        return kind === 'leader' && node !== undefined ? this.#noteLeader(node) : undefined;
       }
       const { id, status, description } = event.value as FaultRecord;
       let { begun, kills } = this.#faults;

@@ -13,8 +13,9 @@ import { warn } from '../../util/unknown-names.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import type { Environment, Facility } from '../environment/environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../environment/process/cleanup/temporary-folder.ts';
+import { pollRoles } from '../environment/role-poller.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
-import { awaitHealth, findRoles, idsOf } from '../nemesis/nodes.ts';
+import { awaitHealth, idsOf } from '../nemesis/nodes.ts';
 import { selectFaults } from '../nemesis/select-faults.ts';
 import { awaitNodes } from '../run/await-nodes.ts';
 import { awaitStart } from '../run/await-start.ts';
@@ -137,7 +138,7 @@ export class ScriptedSystem implements RunningSystem {
         warn(`${id} is unhealthy; waiting for its health check to pass`);
     await this.#awaitAnswers(idsOf(environment));
     const isLed = async (): Promise<boolean> =>
-      environment.system.leadership === 'none' || (await findRoles(environment)).leader !== undefined;
+      environment.system.leadership === 'none' || (await pollRoles(environment)).leader !== undefined;
     if (!(await poll(isLed, { timeoutMs: startTimeoutMs, intervalMs: 100 })))
       throw new ChaosError('no_leader', `no node became the leader within ${formatDuration(startTimeoutMs)}`);
     await environment.disks?.sync();
@@ -189,7 +190,7 @@ export class ScriptedSystem implements RunningSystem {
   async #restartCrashed(starting: readonly string[]): Promise<string[]> {
     const environment = this.#environment;
     if (this.#faults.active.size > 0) return [];
-    const { answering } = await findRoles(environment);
+    const { answering } = await pollRoles(environment);
     const silent = idsOf(environment).filter((id) => !answering.includes(id) && !starting.includes(id));
     for (const id of silent) {
       if ((await environment.processes?.(id))?.running === 0)

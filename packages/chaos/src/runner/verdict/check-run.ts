@@ -39,17 +39,17 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
       workload?.rules,
     );
     for (const event of history) check.observe(event);
-    const { tally } = check;
-    const { ending = tally.end?.ending } = recorded;
+    const { view } = check;
+    const { ending = view.end?.ending } = recorded;
     return concludeRun({
       ...recorded,
-      tally,
+      view,
       checks: check.finishNow(),
       rules: check.finishRules(),
-      runErrors: [...recorded.runErrors, ...readTroubles(tally.end)],
+      runErrors: [...recorded.runErrors, ...readTroubles(view.end)],
       ending,
       runCheckers: [invariantsChecker({ ...recorded, ending }), orderedKeysChecker],
-      wasStopped: tally.end?.wasStopped ?? false,
+      wasStopped: view.end?.wasStopped ?? false,
     });
   } catch (error) {
     // The checkers are built in, so the mistake is in the history, and their own error tells it best.

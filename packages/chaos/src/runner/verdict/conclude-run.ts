@@ -7,14 +7,17 @@ import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
 import { toLinearizability } from './all-checks.ts';
 import { describeViolation } from './describe-findings.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
-import type { HistoryTally } from './history-tally.ts';
+import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
+import { remarkOnOutages } from './rules/availability.ts';
+import { findCrashes } from './rules/crashes.ts';
+import { describeExposure } from './rules/exposure.ts';
 import { judgeRules, remarkOnStricterRules } from './rules/judge-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
-import { describeSurvival, remarkOnDurability, remarkOnOutages, remarkOnShutdowns } from './survival.ts';
-import { countElections, findFaults, findLeaderTerms } from './timeline.ts';
+import { describeSurvival, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
+import { countElections, summarizeFaults } from './timeline.ts';
 
 /** What is known of a run besides its history. */
 export interface RunFacts {
@@ -27,50 +30,54 @@ export interface RunFacts {
 }
 
 export interface RunFindings extends RunFacts {
-  readonly tally: HistoryTally;
+  readonly view: RunView;
   readonly checks: readonly CheckReport[];
   /** The reports of the workload's part in the rules. */
   readonly rules?: readonly CheckReport[];
   /** It may be iterated several times. */
   readonly history: Iterable<HistoryEvent>;
   readonly runCheckers: readonly RunChecker[];
+  /** Remarks on how the run was set up. */
+  readonly caveats?: readonly string[];
   /** Set if the run ended at a violation, so that it owes no further faults or operations. */
   readonly wasStopped?: boolean;
 }
 
 /** Adds the rules and the further checkers to the checks of the workload, and combines the verdicts. */
 export function concludeRun(findings: RunFindings): Results {
-  const { tally, history, checks, clocks, runErrors, rules: ofWorkload = [] } = findings;
-  const faults = findFaults(tally.nemesisEvents);
-  const reigns = findLeaderTerms(tally.nemesisEvents, tally.last.time);
-  const further = findings.runCheckers.map((checker) => checker({ history, tally, faults, reigns }));
+  const { view, history, checks, clocks, runErrors, rules: ofWorkload = [] } = findings;
+  const { run, leaderTerms: reigns } = view;
+  const further = findings.runCheckers.map((checker) => checker({ history, view }));
   const facts = {
-    operations: tally.operations(),
+    operations: view.operations(),
     invariants: judgeInvariants(NO_LOG_FINDINGS),
     ...countElections(NO_LOG_FINDINGS, reigns),
     reigns,
-    faults,
+    faults: summarizeFaults(view),
   };
   for (const { fields } of further) Object.assign(facts, fields);
   const needsOperator = hasReason(runErrors, 'needs_operator');
-  const ruled = judgeRules(tally, facts, ofWorkload, needsOperator);
-  const reports = [
-    ...[...checks, ...(ruled.rules ?? [])].map(withName),
-    ...further.flatMap((one) => one.reports),
-  ];
+  const rules = judgeRules(view, ofWorkload, needsOperator);
+  const ruled = rules.map(withName);
+  const reports = [...checks.map(withName), ...ruled, ...further.flatMap((one) => one.reports)];
   const located = locateViolations(
     history,
     reports.flatMap(({ violations }) => violations),
-    faults.windows,
+    view,
   );
-  const crashes = (ruled.crashes ?? []).filter(({ isAtStart }) => !isAtStart);
-  for (const [at, violation] of reports.findLast(({ name }) => name === 'crashes')?.violations.entries() ??
-    [])
-    if (crashes[at] !== undefined) located.set(violation, locateMoment(crashes[at].time, faults.windows));
+  const crashes = findCrashes(view);
+  const later = crashes.filter(({ isAtStart }) => !isAtStart);
+  for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
+    if (later[at] !== undefined) located.set(violation, locateMoment(later[at].time, view.faults.all));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
-  const { verdict, causes } = conclude(reports, located, findDoubts(findings, facts, reports, endedEarly));
+  const { verdict, causes } = conclude(
+    reports,
+    located,
+    findDoubts(findings, facts.elections, reports, endedEarly),
+  );
+  const ofService = ruled.filter(({ name }) => ['liveness', 'availability', 'crashes'].includes(name));
   const ofData = reports
-    .filter(({ name }) => !['liveness', 'availability', 'crashes'].includes(name))
+    .filter((report) => !ofService.includes(report))
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
   const isSafe = verdict === 'valid' && lost === 0;
@@ -80,24 +87,36 @@ export function concludeRun(findings: RunFindings): Results {
     reasons: causes.map(({ message }) => message),
     causes,
     remarks: [
-      ...(lost > 0 && ruled.waived?.includes('durability') === true
+      ...remarkOnOutages(view),
+      ...(findings.caveats ?? []),
+      ...(lost > 0 && run?.waived.includes('durability') === true
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
         : []),
-      ...remarkOnStricterRules(tally, reports),
-      ...remarkOnOutages(tally, faults.windows),
-      ...remarkOnShutdowns(faults.windows),
-      ...remarkOnDurability(tally, faults.windows, ofData),
+      ...remarkOnStricterRules(view, reports),
+      ...remarkOnShutdowns(view),
+      ...remarkOnDurability(view, ofData),
     ],
-    survival: describeSurvival(tally, faults.windows, isSafe, ofData),
+    survival: describeSurvival(view, isSafe, ofData),
     ...(first < Infinity && { firstViolationSeconds: Math.round(first / 1e6) / 1e3 }),
-    ...(tally.end?.messages && { messages: { ...tally.end.messages, operations: tally.invocations } }),
+    ...(view.end?.messages && { messages: { ...view.end.messages, operations: view.invocations } }),
     checks,
-    ...ruled,
+    ...(run && {
+      rules,
+      waived: run.waived,
+      crashes,
+      exits: findCrashes(view, 'exit'),
+      exposure: describeExposure(view, run, rules),
+    }),
     linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),
     ...facts,
     // A run that ends early does not wait for the recovery from its last faults.
-    recoveries: tally
-      .recoveries(faults.windows)
+    recoveries: view.faults.all
+      .filter(({ status, to }) => status !== 'skipped' && to !== null)
+      .map(({ id, kind }) => ({
+        faultId: id,
+        kind,
+        milliseconds: view.faults.impacts.get(id)?.recoveryMs ?? null,
+      }))
       .filter(({ milliseconds }) => !endedEarly || milliseconds !== null),
     clocks,
   };
@@ -105,8 +124,8 @@ export function concludeRun(findings: RunFindings): Results {
 
 /** What makes the run inconclusive, whatever its checks say. */
 function findDoubts(
-  { tally, runErrors, ending, requirements, wasStopped }: RunFindings,
-  facts: Parameters<typeof findInconclusiveReasons>[0],
+  { view, runErrors, ending, requirements, wasStopped }: RunFindings,
+  elections: number,
   reports: readonly CheckReport[],
   endedEarly: boolean,
 ): Reason[] {
@@ -114,14 +133,13 @@ function findDoubts(
     code: 'not_recovered',
     message: `the cluster did not recover completely: ${what}`,
   }));
-  const problems = [...(isTruncated(tally, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
+  const problems = [...(isTruncated(view, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
   const doubts = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
   // Nothing else needs saying about a run that was interrupted while it started.
-  if (hasReason(runErrors, 'interrupted') && tally.phases.has('set-up') && !tally.phases.has('main'))
+  if (hasReason(runErrors, 'interrupted') && view.phases.has('set-up') && !view.phases.has('main'))
     return doubts;
   if (hasReason(runErrors, 'flooded')) return doubts;
-  if (wasStopped !== true)
-    doubts.push(...findInconclusiveReasons(facts, requirements, (f) => tally.mostCommonError(f)));
+  if (wasStopped !== true) doubts.push(...findInconclusiveReasons(view, requirements, elections));
   else if (reports.every(({ verdict }) => verdict !== 'invalid'))
     doubts.push({
       code: 'interrupted',
@@ -130,7 +148,7 @@ function findDoubts(
   return doubts;
 }
 
-function isTruncated({ run, end, events, phases }: HistoryTally, endedEarly: boolean): boolean {
+function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
   if (run !== undefined || end !== undefined) return run === undefined || end?.events !== events.main - 1;
   // Older releases wrote no last note, but began this phase in every run that did not end early.
   return phases.has('set-up') && !phases.has('last look') && !endedEarly;

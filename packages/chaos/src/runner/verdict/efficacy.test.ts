@@ -1,37 +1,23 @@
 import { describe, expect, it } from 'vitest';
 
+import type { FaultWindow } from '../view/fault-windows.ts';
+import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import { findInconclusiveReasons } from './efficacy.ts';
-import type { Results } from './results.ts';
-
-type Window = Results['faults']['windows'][number];
 
 /** The doubts about a run with one leader throughout, in which these faults were required. */
-function doubts(...faults: readonly (Partial<Window> & { kind: string })[]): string[] {
-  const usual = {
-    id: '',
-    nodes: [],
-    description: '',
-    status: 'installed',
-    from: 1,
-    to: 2,
-    measured: { undoMs: 1 },
-  } as const;
-  const results = {
-    operations: { ok: 1, fail: 0, info: 0, byFunction: {} },
-    reigns: [],
-    elections: 1,
-    faults: {
-      installed: 1,
-      skipped: 0,
-      indeterminate: 0,
-      windows: faults.map((fault) => ({ ...usual, ...fault })),
-    },
-  };
-  return findInconclusiveReasons(
-    results,
-    { nemeses: faults.map(({ kind }) => kind), minOperations: 0 },
-    () => undefined,
-  ).map(({ message }) => message);
+function doubts(...faults: readonly (Partial<FaultWindow> & { kind: string })[]): string[] {
+  const { view, at } = recordedView();
+  const timed = faults.map(({ from = 1, to, ...fields }, id) => {
+    return { from, to: to ?? 2, fault: faultOf({ id: `f${id}`, measured: { undoMs: 1 }, ...fields }) };
+  });
+  at(0).invoke(0, { f: 'add', key: '', value: 1 });
+  at(0).complete(0, { type: 'ok' });
+  for (let second = 1; second <= 4; second++)
+    for (const { from, to, fault } of timed)
+      if (second === from) at(second).startFault(fault);
+      else if (second === to) at(second).stopFault(fault);
+  const requirements = { nemeses: faults.map(({ kind }) => kind), minOperations: 0 };
+  return findInconclusiveReasons(view, requirements, 1).map(({ message }) => message);
 }
 
 describe('the efficacy of faults', () => {

@@ -1,11 +1,12 @@
-import { expandNames, isOfName } from '../compat/required-names.ts';
-import { aimsAtLeader } from '../compat/stored/fault-names.ts';
+import { attemptsByName } from '../compat/required-names.ts';
+import { aimsAtLeader, findingsOf } from '../compat/stored/fault-names.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
 import { nearestName } from '../../util/unknown-names.ts';
 import { isPartition, showsNoTraffic } from '../nemesis/partition-evidence.ts';
-import type { Results } from './results.ts';
+import type { FaultWindow } from '../view/fault-windows.ts';
+import type { RunView } from '../view/run-view.ts';
 
 /** The minimum of faults and operations that makes a run conclusive. */
 export interface RunRequirements {
@@ -15,48 +16,39 @@ export interface RunRequirements {
   readonly minOperations: number;
 }
 
-type Facts = Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>;
-type Windows = Results['faults']['windows'];
+/** By each required name. */
+type Attempts = ReadonlyMap<string, readonly FaultWindow[]>;
 
 /**
  * Why a run without anomalies is still inconclusive: a cluster that felt no fault, or was hardly used, may
  * have any bug. Empty if the run is conclusive.
  */
 export function findInconclusiveReasons(
-  facts: Facts,
+  view: RunView,
   { nemeses, minOperations }: RunRequirements,
-  mostCommonError: (f: string) => string | undefined,
+  elections: number,
 ): Reason[] {
-  const required = expandNames(nemeses);
+  const required = attemptsByName(nemeses, view.faults.all);
   const as = (code: ReasonCode, messages: readonly string[]): Reason[] =>
     messages.map((message) => ({ code, message }));
   return [
-    ...as('too_few_operations', findLackingOperations(facts, minOperations, mostCommonError)),
-    ...as('fault_without_effect', findLackingFaults(facts, required)),
-    ...as('partition_without_effect', findVainPartitions(facts, required)),
+    ...as('too_few_operations', findLackingOperations(view, minOperations)),
+    ...as('fault_without_effect', findLackingFaults(view, required)),
+    ...as('partition_without_effect', findVainPartitions(view, required, elections)),
   ];
 }
 
-/** Watch polls succeed even if the cluster makes no progress. */
-export function countSucceeded({ ok, byFunction }: Results['operations']): number {
-  return ok - (byFunction['watch']?.ok ?? 0);
-}
-
-function findLackingOperations(
-  { operations }: Facts,
-  minOperations: number,
-  mostCommonError: (f: string) => string | undefined,
-): string[] {
+function findLackingOperations(view: RunView, minOperations: number): string[] {
   const reasons: string[] = [];
-  const succeeded = countSucceeded(operations);
+  const { succeeded } = view;
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)
     reasons.push(
       `only ${succeeded} operations succeeded, at least ${minOperations} are needed; if the system is that slow, lower --rate or --min-operations`,
     );
-  for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
+  for (const [f, { ok, fail, info }] of Object.entries(view.operations().byFunction)) {
     if (ok > 0) continue;
-    const error = mostCommonError(f);
+    const error = view.mostCommonError(f);
     const advice =
       f === 'cas' && succeeded > 0
         ? '; for a store without compare-and-set, the workloads kv and register take `cas: false`'
@@ -68,61 +60,58 @@ function findLackingOperations(
   return reasons;
 }
 
-function findLackingFaults({ faults }: Facts, required: ReadonlySet<string>): string[] {
+function findLackingFaults({ faults }: RunView, required: Attempts): string[] {
   const reasons: string[] = [];
-  if (required.size > 0 && faults.installed === 0)
+  if (required.size > 0 && faults.installed.length === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
-  for (const name of required) {
-    const why = whyNoEffect(name, faults.windows, required);
+  for (const [name, attempts] of required) {
+    const why = whyNoEffect(name, attempts, faults.all);
     if (why !== undefined) reasons.push(`the requested fault ${name} never took effect: ${why}`);
   }
   return reasons;
 }
 
 function findVainPartitions(
-  { faults, reigns: leaderTerms, elections }: Facts,
-  required: ReadonlySet<string>,
+  { faults: { all }, leaderTerms }: RunView,
+  required: Attempts,
+  elections: number,
 ): string[] {
   const reasons: string[] = [];
   // The nemesis leaves out the partitions that nobody named, if the nodes never talk to each other.
   const isLeftOut = (fault: FaultRecord): boolean =>
     fault.effects !== undefined && !required.has(fault.kind) && showsNoTraffic(fault);
-  const partitions = faults.windows.filter(
+  const partitions = all.filter(
     (fault) => isPartition(fault) && fault.status !== 'skipped' && !isLeftOut(fault),
   );
-  if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['goesPast'] === true))
+  if (partitions.length > 0 && partitions.every((fault) => findingsOf(fault).goesPast === true))
     reasons.push(
-      partitions.every(({ measured }) => measured?.['noTraffic'] === true)
+      partitions.every((fault) => findingsOf(fault).noTraffic === true)
         ? 'the nodes communicated around the blocked links or not at all, so there was no partition; if they never talk to each other, leave out the partitions'
         : 'the nodes communicated around the blocked links, so there was no partition',
     );
   else {
     // The partitions before it were recorded as installed, but the same path may have led round them.
-    const bypassed = partitions.find(({ measured }) => measured?.['bypassed'] === true);
+    const bypassed = partitions.find((fault) => findingsOf(fault).bypassed === true);
     if (bypassed !== undefined)
       reasons.push(`no partition counts, since ${bypassed.reason ?? 'one was bypassed'}`);
   }
-  for (const { nodes, measured } of faults.windows)
-    if (measured?.['leadsAsBefore'] === true)
+  for (const fault of all)
+    if (findingsOf(fault).leadsAsBefore === true)
       reasons.push(
-        `the partitioned leader ${nodes.join(', ')} kept leading, so the partitions had no effect`,
+        `the partitioned leader ${fault.nodes.join(', ')} kept leading, so the partitions had no effect`,
       );
   const changes = Math.max(elections, leaderTerms.length);
-  if (changes < 2 && faults.windows.some((fault) => needsElection(fault, faults.windows)))
+  if (changes < 2 && all.some((fault) => needsElection(fault, all)))
     reasons.push('the leader was partitioned away, but no other leader was elected');
   return reasons;
 }
 
 /** Whether a fault took the leader away for so long that another one must have been elected. */
-function needsElection(fault: Windows[number], windows: Windows): boolean {
-  const { status, measured = {}, from, to } = fault;
+function needsElection(fault: FaultWindow, windows: readonly FaultWindow[]): boolean {
+  const { status, from, to } = fault;
+  const { keepsRole, successor } = findingsOf(fault);
   // A system without failover keeps its primary, however well that is cut off.
-  if (
-    !aimsAtLeader(fault) ||
-    status !== 'installed' ||
-    measured['keepsRole'] === true ||
-    'successor' in measured
-  )
+  if (!aimsAtLeader(fault) || status !== 'installed' || keepsRole === true || successor !== undefined)
     return false;
   // Another fault may have left the other nodes without a majority.
   return !windows.some(
@@ -135,8 +124,11 @@ function needsElection(fault: Windows[number], windows: Windows): boolean {
 }
 
 /** Undefined if a fault of that name took effect. */
-function whyNoEffect(name: string, windows: Windows, required: ReadonlySet<string>): string | undefined {
-  const attempts = windows.filter(({ kind }) => isOfName(kind, name, required));
+function whyNoEffect(
+  name: string,
+  attempts: readonly FaultWindow[],
+  windows: readonly FaultWindow[],
+): string | undefined {
   if (attempts.some(({ status }) => status === 'installed')) return undefined;
   if (attempts.length > 0)
     return [...new Set(attempts.map(({ reason, status }) => reason ?? status))].join('; ');

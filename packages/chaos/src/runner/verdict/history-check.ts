@@ -4,7 +4,7 @@ import { isCheckedApart, isOfKeys, type HistoryEvent } from '../history/event.ts
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
-import { HistoryTally } from './history-tally.ts';
+import { RunView } from '../view/run-view.ts';
 import type { CheckReport } from './results.ts';
 import { isRuleViolated } from './rules/judge-rules.ts';
 
@@ -14,11 +14,11 @@ const BATCH = 1000;
 const ENOUGH_BESIDE = 500;
 
 /**
- * Passes the events of a run to the checkers of its workload, and tallies them. Every way to a verdict leads through it:
+ * Passes the events of a run to the checkers of its workload, and folds them into its view. Every way to a verdict leads through it:
  * the live run, `analyze`, `check` and `checkRun`. Its methods throw `bad_test`.
  */
 export class HistoryCheck {
-  readonly tally = new HistoryTally();
+  readonly view = new RunView();
   /** Whether there were operations on ordered keys, which the checkers do not get. */
   hasOrderedKeys = false;
   readonly #checks: readonly GuardedCheck[];
@@ -45,7 +45,7 @@ export class HistoryCheck {
   }
 
   observe(event: HistoryEvent): void {
-    this.tally.observe(event);
+    this.view.observe(event);
     if (event.type === 'invoke' && event.beside === true) this.#besideTransactions++;
     if (isOfKeys(event)) this.hasOrderedKeys = true;
     else if (this.#batch.push(event) >= BATCH) this.flush();
@@ -71,7 +71,7 @@ export class HistoryCheck {
     this.flush();
     return (
       [...this.#checks, ...this.#besideChecks, ...this.#rules()].some((check) => check.isViolated()) ||
-      isRuleViolated(this.tally)
+      isRuleViolated(this.view)
     );
   }
 
@@ -102,7 +102,7 @@ export class HistoryCheck {
 
   /** A history of an older release does not describe its run, and lacks the operations that the rules need. */
   #rules(): GuardedCheck[] {
-    const waived: readonly string[] | undefined = this.tally.run?.waived;
+    const waived: readonly string[] | undefined = this.view.run?.waived;
     return this.#ruleChecks.flatMap(([name, check]) => (waived?.includes(name) === false ? [check] : []));
   }
 }

@@ -2,9 +2,13 @@ import { formatDuration } from '../../util/temporal.ts';
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent, OperationEvent } from '../history/event.ts';
-import type { Results } from './results.ts';
+import type { FaultWindow } from '../view/fault-windows.ts';
+import type { RunView } from '../view/run-view.ts';
 
-type Windows = Results['faults']['windows'];
+type Windows = readonly FaultWindow[];
+
+/** The answer to an operation, or else its invocation. */
+type Answer = OperationEvent & { readonly invocation: OperationEvent };
 
 /** Where and when a violation happened. */
 export interface Location {
@@ -16,7 +20,7 @@ export interface Location {
   /** When it showed, and through which node. */
   readonly seenAt: number;
   readonly node: string | undefined;
-  /** The faults between those two moments, or else the last ones before. */
+  /** The faults between those two moments, or else the last ones before that had not ended when its first operation began. */
   readonly faults: Windows;
 }
 
@@ -26,10 +30,10 @@ const NEAREST_FAULTS = 2;
 export function locateViolations(
   history: Iterable<HistoryEvent>,
   violations: readonly CheckerViolation[],
-  windows: Windows,
+  view: RunView,
 ): Map<CheckerViolation, Location> {
   const events = findEvents(history, new Set(violations.flatMap(({ operations = [] }) => operations)));
-  const injected = windows.filter(({ status }) => status !== 'skipped');
+  const injected = view.faults.all.filter(({ status }) => status !== 'skipped');
   const locations = new Map<CheckerViolation, Location>();
   for (const violation of violations) {
     const { operations = [], at = -1 } = violation;
@@ -40,7 +44,12 @@ export function locateViolations(
       events.get(at) ??
       all.findLast(({ final, comparison }) => final !== true && comparison === undefined) ??
       last;
-    const before = injected.filter((fault) => hasBegun(fault, last.time));
+    // A wrong answer by itself may be due to anything before it.
+    const isAlone = all.length === 1 && !view.isWrite(last.invocation);
+    const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
+    const before = injected.filter(
+      (fault) => hasBegun(fault, last.time) && (isAlone || (fault.to ?? Infinity) >= first.invocation.time),
+    );
     const since = before.filter(({ to }) => (to ?? Infinity) >= time);
     const faults = since.length >= NEAREST_FAULTS ? since : before.slice(-NEAREST_FAULTS);
     locations.set(violation, { time, seenAt: last.time, node: last.node, faults });
@@ -62,19 +71,16 @@ function hasBegun({ from, measured }: Windows[number], time: number): boolean {
 }
 
 /** By the index of its invocation: the answer to each of these operations, or else the invocation. */
-function findEvents(
-  history: Iterable<HistoryEvent>,
-  named: ReadonlySet<number>,
-): Map<number, OperationEvent> {
-  const events = new Map<number, OperationEvent>();
-  const open = new Map<number, number>();
+function findEvents(history: Iterable<HistoryEvent>, named: ReadonlySet<number>): Map<number, Answer> {
+  const events = new Map<number, Answer>();
+  const open = new Map<number, OperationEvent>();
   for (const event of named.size === 0 ? [] : history) {
     if (event.process === 'nemesis') continue;
-    if (event.type === 'invoke') open.set(event.process, event.index);
-    const invocation = open.get(event.process) ?? -1;
+    if (event.type === 'invoke') open.set(event.process, event);
+    const invocation = open.get(event.process);
     // An `info` tells nothing that the invocation did not.
-    if (event.type !== 'info' && named.has(invocation))
-      events.set(invocation, { ...events.get(invocation), ...event });
+    if (event.type !== 'info' && invocation !== undefined && named.has(invocation.index))
+      events.set(invocation.index, { ...invocation, ...event, invocation });
   }
   return events;
 }

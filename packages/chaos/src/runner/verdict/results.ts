@@ -3,9 +3,10 @@ import type { FaultRecord } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
+import type { Counts, LeaderTerm } from '../view/run-view.ts';
 import type { KeysResults } from '../workloads/ordered-keys/checker/check-keys.ts';
 
-export type { FinalState };
+export type { Counts, FinalState, LeaderTerm };
 
 export type Verdict = 'valid' | 'invalid' | 'unknown';
 
@@ -27,21 +28,6 @@ export interface InvariantViolation {
   readonly term?: number;
   /** Nanoseconds since the start of the run, where known. */
   readonly time?: number;
-}
-
-export interface Counts {
-  readonly ok: number;
-  readonly fail: number;
-  readonly info: number;
-}
-
-/** The period in which a node was leader, as the nodes reported it. */
-export interface LeaderTerm {
-  readonly node: string;
-  readonly term: number;
-  /** Nanoseconds since the start of the run. */
-  readonly from: number;
-  readonly to: number;
 }
 
 /** How a node's clocks differed, as measured during the run. */
@@ -176,7 +162,11 @@ export interface ExperimentRecord {
   /** Set if the test defined the workload, so that it cannot be made again from this record. */
   readonly isOwnWorkload?: boolean;
   /** The default faults that did not fit the system, the environment or the time. */
-  readonly leftOut?: readonly { readonly kind: string; readonly reason: string }[];
+  readonly leftOut?: readonly {
+    readonly kind: string;
+    readonly reason: string;
+    readonly neverApplies?: boolean;
+  }[];
   /** False for a system without a leader. */
   readonly hasLeader?: boolean;
   /** When the run was stopped because a checker had found a violation, in seconds since the start. */

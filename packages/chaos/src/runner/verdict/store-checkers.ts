@@ -6,22 +6,20 @@ import type { FinalState } from '../history/run-notes.ts';
 import { checkKeysIn } from '../workloads/ordered-keys/checker/check-keys.ts';
 import type { Clocks } from '../workloads/ordered-keys/checker/leases.ts';
 import { invariantChecks, keysChecks } from './all-checks.ts';
-import type { HistoryTally } from './history-tally.ts';
+import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS, type LogFindings } from './invariants.ts';
 import type { CheckReport, Results } from './results.ts';
 import { countElections } from './timeline.ts';
 
-export type RunChecker = (run: {
-  readonly history: Iterable<HistoryEvent>;
-  readonly tally: HistoryTally;
-  readonly faults: Results['faults'];
-  readonly reigns: Results['reigns'];
-}) => { readonly reports: readonly CheckReport[]; readonly fields: Partial<Results> };
+export type RunChecker = (run: { readonly history: Iterable<HistoryEvent>; readonly view: RunView }) => {
+  readonly reports: readonly CheckReport[];
+  readonly fields: Partial<Results>;
+};
 
-export const orderedKeysChecker: RunChecker = ({ history, tally, faults }) => {
+export const orderedKeysChecker: RunChecker = ({ history, view }) => {
   // By default, servers compact revisions older than five minutes.
-  const mayHaveCompacted = tally.last.time > 240e9;
-  const keys = checkKeysIn(history, { clocks: clocksIn(faults), mayHaveCompacted });
+  const mayHaveCompacted = view.last.time > 240e9;
+  const keys = checkKeysIn(history, { clocks: clocksIn(view), mayHaveCompacted });
   const fields = keys === null ? {} : { keys };
   return { reports: keysChecks(fields), fields };
 };
@@ -40,8 +38,8 @@ export function invariantsChecker({
   hasRaftLogs = false,
   ending,
 }: NodeFindings): RunChecker {
-  return ({ reigns }) => {
-    const fields = { invariants: judgeInvariants(logs, ending), ...countElections(logs, reigns) };
+  return ({ view }) => {
+    const fields = { invariants: judgeInvariants(logs, ending), ...countElections(logs, view.leaderTerms) };
     return { reports: invariantChecks(fields, hasRaftLogs), fields };
   };
 }
@@ -50,8 +48,8 @@ export function invariantsChecker({
 const NOTICED_NS = 5e9;
 
 /** How far the clocks of a run can be trusted. */
-function clocksIn({ windows }: Results['faults']): Clocks {
-  const held = windows.filter(({ status }) => status !== 'skipped');
+function clocksIn({ faults: { all } }: RunView): Clocks {
+  const held = all.filter(({ status }) => status !== 'skipped');
   const faults = held
     .filter((fault) => hasEffect(fault, 'moves-clocks'))
     .map(({ from, to }) => ({ from: from - NOTICED_NS, to: to ?? Infinity }));

@@ -1,14 +1,11 @@
 // What the system survived, for the summary and the report. None of it changes the verdict.
-import { formatDuration } from '../../util/temporal.ts';
-import { hasEffect } from '../compat/stored/fault-names.ts';
+import { findingsOf, hasEffect } from '../compat/stored/fault-names.ts';
 import { displayText } from '../history/display-text.ts';
 import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
-import type { HistoryTally } from './history-tally.ts';
+import type { RunView } from '../view/run-view.ts';
 import type { Location } from './locate-violations.ts';
-import type { Results, Survival } from './results.ts';
-
-type Windows = Results['faults']['windows'];
+import type { Survival } from './results.ts';
 
 /** A fault is in the first class whose effect it has. */
 const CLASSES: readonly (readonly [Effect, string])[] = [
@@ -26,9 +23,6 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
   ['degrades-links', 'slow or lossy links'],
 ];
 
-/** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
-const NOTABLE_OUTAGE_NS = 5e9;
-
 function classAmong(nodes: number | undefined, fault: FaultRecord): string {
   const [effect, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
   const isOfMajority = nodes !== 1 && reachesMajority(fault) && effect !== 'interrupts-recovery';
@@ -37,20 +31,16 @@ function classAmong(nodes: number | undefined, fault: FaultRecord): string {
 
 /** In the order in which the classes first came. `locations`: of the violations of data. */
 export function describeSurvival(
-  { run, availability }: HistoryTally,
-  windows: Windows,
+  { run, faults: { installed, impacts } }: RunView,
   isSafe: boolean,
   locations: readonly Location[],
 ): Survival[] {
   const classOf = (fault: FaultRecord): string => classAmong(run?.nodes.length, fault);
-  const installed = windows.filter(({ status }) => status === 'installed');
   // A loss that only a much later read reveals may be due to any fault in between.
   const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));
   const violated = new Set(suspects.flatMap((classes) => (classes.size <= 2 ? [...classes] : [])));
   return [...new Set(installed.map(classOf))].map((name) => {
-    const services = installed.flatMap(
-      (fault) => (classOf(fault) === name && availability.byFault.get(fault.id)) || [],
-    );
+    const services = installed.flatMap((fault) => (classOf(fault) === name && impacts.get(fault.id)) || []);
     const total = (field: 'operations' | 'ok'): number =>
       services.reduce((all, service) => all + service[field], 0);
     const data = isSafe ? 'safe' : violated.has(name) ? 'violated' : 'undecided';
@@ -58,28 +48,9 @@ export function describeSurvival(
   });
 }
 
-export function remarkOnOutages({ run, availability }: HistoryTally, windows: Windows): string[] {
-  const minority = Math.floor(((run?.nodes.length ?? 0) - 1) / 2);
-  const outages = availability
-    .outages(windows, minority)
-    .filter(({ outage, isUnrecovered }) => isUnrecovered || outage >= NOTABLE_OUTAGE_NS);
-  const total = outages.reduce((all, { outage }) => all + outage, 0);
-  const [longest] = outages;
-  if (longest === undefined || total < NOTABLE_OUTAGE_NS) return [];
-  const advice =
-    run?.tolerates === undefined ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
-  return [
-    `No write succeeded for ${formatDuration(total / 1e6)} in all during single faults on a minority of the nodes, at most for ${formatDuration(longest.outage / 1e6)} with ${longest.description}.${advice}`,
-  ];
-}
-
 /** A system that keeps its data in the memory of its replicas loses it by design when most of them restart. */
-export function remarkOnDurability(
-  { run }: HistoryTally,
-  windows: Windows,
-  locations: readonly Location[],
-): string[] {
-  const outage = windows.findLast(
+export function remarkOnDurability({ run, faults }: RunView, locations: readonly Location[]): string[] {
+  const outage = faults.all.findLast(
     (fault) =>
       fault.status !== 'skipped' &&
       reachesMajority(fault) &&
@@ -94,9 +65,9 @@ export function remarkOnDurability(
 }
 
 /** A program that ignores its stop signal is killed in every deployment. */
-export function remarkOnShutdowns(windows: Windows): string[] {
+export function remarkOnShutdowns({ faults }: RunView): string[] {
   const nodes = new Set(
-    windows.flatMap(({ measured }) => String(measured?.['killedNodes'] ?? '').match(/[^,]+/g) ?? []),
+    faults.all.flatMap((fault) => String(findingsOf(fault).killedNodes ?? '').match(/[^,]+/g) ?? []),
   );
   return nodes.size === 0
     ? []

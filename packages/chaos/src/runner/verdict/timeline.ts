@@ -1,32 +1,9 @@
-import type { FaultRecord, HistoryEvent, NemesisEvent, NoteRecord } from '../history/event.ts';
+import type { FaultRecord } from '../history/event.ts';
+import type { RunView } from '../view/run-view.ts';
 import type { LogFindings } from './invariants.ts';
 import type { LeaderTerm, Results } from './results.ts';
 
-type Windows = Results['faults']['windows'];
-
-function nemesisEvents(history: readonly HistoryEvent[]): NemesisEvent[] {
-  return history.filter((event): event is NemesisEvent => event.process === 'nemesis');
-}
-
-/** Each fault with its window, in the order in which they began. */
-export function findFaults(history: readonly HistoryEvent[]): Results['faults'] {
-  const windows = new Map<string, Windows[number]>();
-  for (const { f, time, value } of nemesisEvents(history)) {
-    const fault = value as FaultRecord;
-    if (f === 'start') {
-      const from = time;
-      windows.set(fault.id, { ...fault, from, to: fault.status === 'skipped' ? time : null });
-    } else if (f === 'stop') {
-      const started = windows.get(fault.id);
-      if (started === undefined) continue;
-      // What was measured while the fault lasted is often known only at its end.
-      const { reason, ...ended } = { ...started, ...fault, from: started.from, to: time };
-      // The `reason` of an initially indeterminate fault is dropped once its effect has been observed.
-      const isDoubted = reason !== undefined && (ended.status !== 'installed' || fault.reason !== undefined);
-      windows.set(fault.id, isDoubted ? { ...ended, reason } : ended);
-    }
-  }
-  const all = [...windows.values()];
+export function summarizeFaults({ faults: { all } }: RunView): Results['faults'] {
   const count = (status: FaultRecord['status']): number =>
     all.filter((fault) => fault.status === status).length;
   return {
@@ -35,20 +12,6 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
     indeterminate: count('indeterminate'),
     windows: all,
   };
-}
-
-/** The periods of leadership, from status polls; the last one lasts until `end`. */
-export function findLeaderTerms(history: readonly HistoryEvent[], end: number): LeaderTerm[] {
-  const notes = nemesisEvents(history)
-    .filter(({ f }) => f === 'note')
-    .map(({ time, value }) => ({ time, note: value as NoteRecord }))
-    .filter(({ note }) => note.kind === 'leader' && note.node !== undefined);
-  return notes.map(({ time, note }, at) => ({
-    node: note.node ?? '',
-    term: note.term ?? 0,
-    from: time,
-    to: notes[at + 1]?.time ?? end,
-  }));
 }
 
 /** The leaders in their order. One that is elected again stands once, since that is no failover. */

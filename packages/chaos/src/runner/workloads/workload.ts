@@ -46,6 +46,12 @@ export interface Workload {
   /** The functions that change nothing, so that a timeout counts as `fail`. Default: `read` and `get`. */
   readonly reads?: readonly string[];
   /**
+   * By function: the result which says that a write changed nothing, such as `{ cas: false }`. Such a write does not show that the
+   * system is available. Default: `false` if the function also answers `true`, and `null` if it also answers a call without argument
+   * with a value.
+   */
+  readonly refusals?: Readonly<Record<string, null | boolean | number | string>>;
+  /**
    * By function: converts the value of an `ok` outcome (null if there is none) to the one that is recorded. A
    * conversion that throws ends the run with `bad_client`; its message says what was expected.
    */
@@ -72,8 +78,6 @@ export interface ClientActivity extends Omit<Workload, 'checker'> {
   readonly drain?: OperationGenerator;
 }
 
-export const DEFAULT_READS: readonly string[] = ['read', 'get'];
-
 function isChecker(value: unknown): boolean {
   const { name, start } = (value ?? {}) as Record<string, unknown>;
   return typeof value === 'function' || (typeof name === 'string' && typeof start === 'function');
@@ -94,6 +98,7 @@ const schema = z.strictObject({
   ),
   convergenceMs: z.number().nonnegative().optional(),
   reads: z.array(z.string()).optional(),
+  refusals: z.record(z.string(), z.union([z.null(), z.boolean(), z.number(), z.string()])).optional(),
   results: z.record(z.string(), functionSchema).optional(),
   isolation: z.enum(ISOLATION_LEVELS).optional(),
   describe: functionSchema.optional(),

@@ -6,7 +6,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { isolate } from '../../nemesis/grudge.ts';
-import { findRoles } from '../../nemesis/nodes.ts';
+import { pollRoles } from '../role-poller.ts';
 import { seaworthyServer } from '../../../seaworthy/system/server.ts';
 import type { Environment } from '../environment.ts';
 import { createLocalEnvironment } from './local-environment.ts';
@@ -28,7 +28,7 @@ describe('nodes that tell each other where they are', () => {
     await rm(directory, { recursive: true });
   });
 
-  const leader = async (): Promise<string | undefined> => (await findRoles(environment)).leader;
+  const leader = async (): Promise<string | undefined> => (await pollRoles(environment)).leader?.node;
   /** Whether a node has learned the addresses of all members from the log. */
   const hasLearned = async (node: string): Promise<boolean> => {
     const log = await readFile(environment.logFile(node), 'utf8');

@@ -1,4 +1,5 @@
 import type { PowerLoss } from '../../environment/controls/disk/disks.ts';
+import { awaitWrite } from '../await-write.ts';
 import type { Fault, FaultContext, FaultState } from '../fault.ts';
 import type { Evidence } from '../injection.ts';
 import { diskFault, disksOf } from './disks-of.ts';
@@ -40,7 +41,7 @@ async function start(state: PowerCutState, context: FaultContext): Promise<void>
   };
   const ran = await onAll((node) => isRunning(context, node));
   // Listing processes blocks the clients, and a server that syncs a few times a second has nothing to lose after that.
-  await context.awaitWrite?.(WRITE_MS);
+  if (context.run !== undefined) await awaitWrite(context.run, WRITE_MS);
   // Where a pause fails, the kill alone is still a power loss.
   await onAll((node) => environment.pause(node).catch(() => undefined));
   context.begins();

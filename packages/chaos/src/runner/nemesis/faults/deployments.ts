@@ -28,10 +28,8 @@ const DEPLOYMENT = {
     seen.find(({ status }) => status !== 'installed') ?? {
       status: 'installed',
       evidence: seen.map(({ evidence }) => evidence).join('; '),
-      measured: {
-        stops: seen.length,
-        killedNodes: nodes.filter((_, at) => seen[at]?.measured['wasKilled']).join(),
-      },
+      measured: { stops: seen.length },
+      findings: { killedNodes: nodes.filter((_, at) => seen[at]?.measured['wasKilled']).join() },
     },
   stop: async ({ down }, { environment }) => {
     if (down !== undefined) await environment.restart(down);

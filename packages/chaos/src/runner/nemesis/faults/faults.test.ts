@@ -8,7 +8,7 @@ import type { Leadership } from '../../environment/system.ts';
 import type { FaultRecord } from '../../history/event.ts';
 import type { ScheduledFault } from '../fault-plan.ts';
 import { contextOf, LEADER, play } from '../play.test.support.ts';
-import type { RunnerOptions } from '../run-nemesis.ts';
+import type { PlayerOptions } from '../play-plan.ts';
 import { addressOf, ScriptedEnvironment } from '../scripted-environment.test.support.ts';
 import { partitionFlapping } from './partition-flapping.ts';
 import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
@@ -21,7 +21,7 @@ type Action = ScheduledFault['action'] & Record<string, unknown>;
 async function nest(
   environment: ScriptedEnvironment,
   actions: readonly Action[],
-  more: Partial<RunnerOptions> = {},
+  more: Partial<PlayerOptions> = {},
 ): Promise<FaultRecord[]> {
   const plan = actions.map((action, at) => ({
     id: `f${at}`,

@@ -1,3 +1,4 @@
+import { pollRoles } from '../../environment/role-poller.ts';
 import { messageOf } from '../../../errors.ts';
 import type { Fault } from '../fault.ts';
 import { MemberAdmin } from '../member-admin.ts';
@@ -10,7 +11,7 @@ import {
   SPARE_MS,
   type MemberState,
 } from '../member-fault.ts';
-import { findRoles, idsOf } from '../nodes.ts';
+import { idsOf } from '../nodes.ts';
 
 interface AddPlan {
   /** In [0, 1); picks the members through which the node joins. */
@@ -35,7 +36,7 @@ export const memberAdd: Fault<AddPlan, AddState> = {
   adapt: (plan, { nodes }) => ({ ...plan, maxNodes: nodes.length + 2 }),
   prepare: async (plan, { environment, signal }) => {
     const admin = new MemberAdmin(environment, signal);
-    const { answering } = await findRoles(environment);
+    const { answering } = await pollRoles(environment);
     const members = answering.length === 0 ? idsOf(environment) : answering;
     const from = Math.floor(plan.draw * members.length);
     const through = [...members.slice(from), ...members.slice(0, from)].slice(0, 2);

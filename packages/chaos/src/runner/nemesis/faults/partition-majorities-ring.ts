@@ -1,7 +1,8 @@
+import { pollRoles } from '../../environment/role-poller.ts';
 import type { Fault } from '../fault.ts';
 import { majoritiesRing } from '../grudge.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
-import { findRoles, orderNodes } from '../nodes.ts';
+import { orderNodes } from '../nodes.ts';
 import { shuffle } from '../shuffle.ts';
 
 interface RingPlan {
@@ -23,7 +24,7 @@ export const partitionMajoritiesRing: Fault<RingPlan, PartitionState> = {
     if (
       plan.hitsLeader === true &&
       order.length === 3 &&
-      (await findRoles(environment, context.latestLeader?.())).leader === order[1]
+      (await pollRoles(environment)).leader?.node === order[1]
     )
       order.push(...order.splice(0, 1));
     const description = `every node sees a different majority: ${order.join(' – ')}`;

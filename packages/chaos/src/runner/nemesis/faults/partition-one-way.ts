@@ -1,8 +1,9 @@
+import { pollRoles } from '../../environment/role-poller.ts';
 import type { Fault, TargetPlan } from '../fault.ts';
 import { oneWay, type OneWay } from '../grudge.ts';
 import { lacking } from '../lacking.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
-import { findRoles, idsOf, leaderTitle } from '../nodes.ts';
+import { idsOf, leaderTitle } from '../nodes.ts';
 
 /** A node, the leader if there is one, can send but not receive, or the reverse. */
 export const partitionOneWay: Fault<TargetPlan & { readonly way: OneWay }, PartitionState> = {
@@ -15,7 +16,7 @@ export const partitionOneWay: Fault<TargetPlan & { readonly way: OneWay }, Parti
     const { leadership = 'elected' } = environment.system;
     const { node, note } = await context.choose(target);
     const wantsLeader = note === '' && target.prefer === 'leader' && leadership === 'elected';
-    const isVacant = wantsLeader && (await findRoles(environment)).leader === undefined;
+    const isVacant = wantsLeader && (await pollRoles(environment)).leader === undefined;
     const who = note === '' ? node : `${leaderTitle(environment)} ${node}`;
     const what = way === 'deaf' ? 'can send but not receive' : 'can receive but not send';
     const description = `${who} ${what}${isVacant ? ' (nobody led)' : ''}`;

@@ -1,140 +1,81 @@
+// Judges the outages of a run, which `view/outages.ts` defines.
 import { formatDuration } from '../../../util/temporal.ts';
-import type { CheckerViolation } from '../../checkers/checker.ts';
-import { effectsOf } from '../../compat/stored/fault-names.ts';
-import { isTolerated } from '../../history/effects.ts';
-import type { FaultRecord, OperationEvent } from '../../history/event.ts';
+import type { CheckerResult, CheckerViolation } from '../../checkers/checker.ts';
+import { displayText } from '../../history/display-text.ts';
 import type { RunStart } from '../../history/run-notes.ts';
-import type { Counts, Results } from '../results.ts';
+import type { Outage } from '../../view/outages.ts';
+import type { RunView } from '../../view/run-view.ts';
 
-/** So many writes through nodes that a fault spares must fail before the system is said not to serve. */
-const ENOUGH_FAILURES = 3;
+/** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
+const NOTABLE_MS = 5000;
 
-/** What the clients got during one fault. Times are nanoseconds. */
-interface Service {
-  readonly nodes: readonly string[];
-  operations: number;
-  ok: number;
-  isOverlapped: boolean;
-  /** When the last write succeeded, or else the fault began, and how many have failed since. */
-  servedAt: number;
-  failures: number;
-  /** The longest time in which writes were tried, and none succeeded. */
-  outage: number;
-  /** Whether that time lasted until the fault's end. */
-  isUnrecovered: boolean;
+/** Undefined if the test promises no availability. The share of operations is known only at the end of a whole run. */
+export function judgeAvailability(view: RunView, run: RunStart): CheckerResult | undefined {
+  const { tolerates = 0, recoveryMs, waived } = run;
+  const mustServe = tolerates > 0 && !waived.includes('liveness');
+  const share = view.phases.has('last look') ? run.availability : undefined;
+  if (!mustServe && share === undefined) return undefined;
+  // A system that tolerates failures gets as long for a failover as for any recovery.
+  const outages = longestFirst(view).filter(
+    (one) => mustServe && lengthOf(one) >= recoveryMs && isDueTo(view, one, tolerates),
+  );
+  const violations = [
+    ...outages.map((outage) => ({
+      sentence: `no write succeeded for ${describe(view, outage)}, although the test says \`tolerates: ${tolerates}\`.`,
+    })),
+    ...findShortfall(view, share ?? 0),
+  ];
+  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
 }
 
-/** Tallies which operations succeeded during each fault. */
-export class Availability {
-  /** By the id of the fault. */
-  readonly byFault = new Map<string, Service>();
-  /** When the latest write began that succeeded, and the latest that has ended at all. */
-  servedAt = -1;
-  triedAt = -1;
-  /** The first operation that did not succeed. */
-  firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
-  readonly #active = new Map<string, Service>();
-  /** By process: the faults that its operation has met. */
-  readonly #pending = new Map<number, Service[]>();
-
-  startFault({ id, nodes }: FaultRecord, time: number): void {
-    const service = {
-      nodes,
-      operations: 0,
-      ok: 0,
-      isOverlapped: false,
-      servedAt: time,
-      failures: 0,
-      outage: 0,
-      isUnrecovered: false,
-    };
-    this.byFault.set(id, service);
-    this.#active.set(id, service);
-    // A pause may hold up every client in an operation that began before it.
-    for (const met of this.#pending.values()) met.push(service);
-    if (this.#active.size > 1) for (const each of this.#active.values()) each.isOverlapped = true;
-  }
-
-  stopFault({ id }: FaultRecord, time: number): void {
-    const service = this.#active.get(id);
-    this.#active.delete(id);
-    if (service !== undefined) service.isUnrecovered = endOutage(service, time);
-  }
-
-  invoke({ process }: OperationEvent): void {
-    this.#pending.set(process, [...this.#active.values()]);
-  }
-
-  complete(
-    { process, node = '', time, index }: OperationEvent,
-    completion: OperationEvent,
-    isWrite: boolean,
-  ): void {
-    const isOk = completion.type === 'ok';
-    if (!isOk) this.firstFailure ??= { ...completion, index };
-    for (const service of this.#pending.get(process) ?? []) {
-      service.operations++;
-      if (isOk) service.ok++;
-    }
-    this.#pending.delete(process);
-    if (!isWrite) return;
-    this.triedAt = Math.max(this.triedAt, time);
-    if (isOk) this.servedAt = Math.max(this.servedAt, time);
-    for (const service of this.#active.values())
-      if (isOk) endOutage(service, completion.time);
-      else if (!service.nodes.includes(node)) service.failures++;
-  }
-
-  /** The faults that by themselves took at most so many nodes away, each with its outage; the longest first. */
-  outages(
-    windows: Results['faults']['windows'],
-    failures: number,
-  ): (Service & { readonly description: string })[] {
-    return windows
-      .filter(
-        (fault) =>
-          fault.status === 'installed' && isTolerated({ ...fault, effects: effectsOf(fault) }, failures),
-      )
-      .flatMap(({ id, description }) => {
-        const service = this.byFault.get(id);
-        return service === undefined || service.isOverlapped ? [] : [{ ...service, description }];
-      })
-      .sort((a, b) => b.outage - a.outage);
-  }
+/** An outage beyond the time for a recovery is always remarked on, whatever the test promises. */
+export function remarkOnOutages(view: RunView): string[] {
+  const { nodes = [], recoveryMs = Infinity, tolerates } = view.run ?? {};
+  const isOfMinority = (outage: Outage): boolean => isDueTo(view, outage, Math.floor((nodes.length - 1) / 2));
+  const outages = longestFirst(view).filter(
+    (one) =>
+      (lengthOf(one) >= recoveryMs && 2 * one.connected.length > nodes.length) ||
+      (isOfMinority(one) && (one.isUnrecovered || lengthOf(one) >= NOTABLE_MS)),
+  );
+  const totalMs = outages.reduce((all, one) => all + lengthOf(one), 0);
+  const [longest] = outages;
+  if (longest === undefined || totalMs < Math.min(NOTABLE_MS, recoveryMs)) return [];
+  const hasAdvice = tolerates === undefined && isOfMinority(longest);
+  const advice = hasAdvice ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
+  return [
+    `No write succeeded for ${formatDuration(totalMs)} in all while most nodes could reach each other, at most for ${describe(view, longest)}.${advice}`,
+  ];
 }
 
-/** Returns whether that was the longest outage so far. */
-function endOutage(service: Service, time: number): boolean {
-  const isLongest = service.failures >= ENOUGH_FAILURES && time - service.servedAt > service.outage;
-  if (isLongest) service.outage = time - service.servedAt;
-  service.servedAt = time;
-  service.failures = 0;
-  return isLongest;
+/** Whether nothing was wrong but the failure of at most this many nodes. */
+function isDueTo(
+  { faults }: RunView,
+  { faults: ids, failedNodes = Infinity }: Outage,
+  failures: number,
+): boolean {
+  return failedNodes <= failures && ids.every((id) => faults.get(id)?.status === 'installed');
 }
 
-/** A system that tolerates failures gets as long for a failover as for any recovery. */
-export function findOutages(
-  { tolerates = 0, recoveryMs }: RunStart,
-  availability: Availability,
-  { windows }: Results['faults'],
-): CheckerViolation[] {
-  return availability
-    .outages(windows, tolerates)
-    .filter(({ outage }) => outage / 1e6 >= recoveryMs)
-    .map(({ outage, description }) => ({
-      sentence: `no write succeeded for ${formatDuration(outage / 1e6)} with ${description}, although the test says \`tolerates: ${tolerates}\`.`,
-    }));
+function lengthOf({ from, to }: Outage): number {
+  return (to - from) / 1e6;
+}
+
+function longestFirst({ outages }: RunView): Outage[] {
+  return outages.all.toSorted((a, b) => lengthOf(b) - lengthOf(a));
+}
+
+function describe({ faults }: RunView, outage: Outage): string {
+  const causes = outage.faults.map((id) => displayText(faults.get(id)?.description ?? id));
+  const cause = causes.length === 0 ? 'without a fault' : `with ${causes.join(' and ')}`;
+  return `${formatDuration(lengthOf(outage))} ${cause}, from ${formatDuration(outage.from / 1e6)} on`;
 }
 
 /** A violation if less than this share of the operations succeeded. */
-export function findShortfall(
-  share: number,
-  { ok, fail, info }: Counts,
-  { firstFailure }: Availability,
-): CheckerViolation[] {
+function findShortfall(view: RunView, share: number): CheckerViolation[] {
+  const { ok, fail, info } = view.operations();
   const all = ok + fail + info;
-  if (firstFailure === undefined || ok / all >= share) return [];
-  const { index, f, node, error = 'no reason given' } = firstFailure;
+  if (view.firstFailure === undefined || ok / all >= share) return [];
+  const { index, f, node, error = 'no reason given' } = view.firstFailure;
   const demanded = share === 1 ? 'all' : `${Number((100 * share).toPrecision(6))} %`;
   const sentence = `${ok} of ${all} operations succeeded, but ${demanded} must. The first that did not was a ${f}${node === undefined ? '' : ` on ${node}`}: ${error}.`;
   return [{ sentence, operations: [index] }];

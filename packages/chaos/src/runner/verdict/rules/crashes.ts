@@ -1,33 +1,40 @@
-import type { CheckerResult } from '../../checkers/checker.ts';
-import type { NemesisEvent } from '../../history/event.ts';
-import { phaseOf } from '../../compat/stored/phases.ts';
-import { noteOf } from '../../history/run-notes.ts';
 import { formatDuration } from '../../../util/temporal.ts';
+import type { CheckerResult } from '../../checkers/checker.ts';
+import type { RunStart } from '../../history/run-notes.ts';
+import type { RunView } from '../../view/run-view.ts';
 import type { Crash } from '../results.ts';
 
 /** The exits and restarts of nodes that the runner did not cause, in their order. */
 export function findCrashes(
-  events: readonly NemesisEvent[],
+  { notes, phases }: RunView,
   kind: 'crash' | 'exit' | 'protocol' = 'crash',
 ): Crash[] {
-  const mainAt = events.find((event) => phaseOf(event) === 'main')?.time ?? Infinity;
-  const crashes = events.flatMap((event) => {
-    const note = noteOf(event);
-    if (note?.kind !== kind) return [];
-    const { node = '', description, log = [], at: time = event.time } = note;
-    return [{ node, description, log, time, isAtStart: time < mainAt }];
-  });
-  return crashes.sort((a, b) => a.time - b.time);
+  return notes
+    .filter((note) => note.kind === kind)
+    .map(({ node = '', description, log = [], at, time }) => ({ node, description, log, time: at ?? time }))
+    .map((crash) => ({ ...crash, isAtStart: crash.time < (phases.get('main') ?? Infinity) }))
+    .sort((a, b) => a.time - b.time);
 }
 
 export function describeCrash({ description, time, isAtStart }: Crash): string {
   return `${description}, ${isAtStart ? 'while the cluster started' : `${formatDuration(time / 1e6)} into the run`}`;
 }
 
-/** A service that exits until its peers are up is usual, and no fault has been injected by then. */
-export function judgeCrashes(crashes: readonly Crash[]): CheckerResult {
-  const violations = crashes
-    .filter(({ isAtStart }) => !isAtStart)
-    .map((crash) => ({ sentence: `${describeCrash(crash)}.` }));
-  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
+/** A service that exits until its peers are up is usual, and one that waits for an operator may refuse to start. */
+export function judgeCrashes(view: RunView, _: RunStart, awaitsOperator: boolean): CheckerResult {
+  const excusedFrom = awaitsOperator && view.mayNeedOperator ? view.faults.latestOfMajority?.from : undefined;
+  const crashes = findCrashes(view).filter(
+    ({ isAtStart, time }) => !isAtStart && time < (excusedFrom ?? Infinity),
+  );
+  return resultOf(crashes.map(describeCrash));
+}
+
+export function judgeProtocol(view: RunView): CheckerResult | undefined {
+  const mistakes = findCrashes(view, 'protocol');
+  return mistakes.length === 0 ? undefined : resultOf(mistakes.map(({ description }) => description));
+}
+
+function resultOf(violations: readonly string[]): CheckerResult {
+  const sentences = violations.map((violation) => ({ sentence: `${violation}.` }));
+  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations: sentences };
 }

@@ -2,16 +2,17 @@ import type { CheckerResult } from '../../checkers/checker.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { isPartition } from '../../nemesis/partition-evidence.ts';
+import { describeUnmet, findUnmetGoals } from '../../nemesis/unmet-goals.ts';
 import { countFailovers } from '../timeline.ts';
-import type { HistoryTally } from '../history-tally.ts';
-import type { CheckReport, Exposure, Results } from '../results.ts';
-import { describeUnmet, findUnmetGoals } from './unmet-goals.ts';
-
-type Facts = Pick<Results, 'faults' | 'reigns'>;
+import type { RunView } from '../../view/run-view.ts';
+import type { CheckReport, Exposure } from '../results.ts';
 
 /** Faults that come before the first write, or after the last operation, can destroy nothing that the run would miss. */
-export function judgeExposure({ firstWriteAt }: HistoryTally, { faults }: Facts): CheckerResult {
-  const installed = faults.windows.filter(({ status }) => status === 'installed');
+export function judgeExposure({
+  service: { firstWriteAt },
+  faults: { installed },
+}: RunView): CheckerResult | undefined {
+  if (installed.length === 0) return undefined;
   if (firstWriteAt === undefined || installed.some(({ to }) => firstWriteAt < (to ?? Infinity)))
     return { verdict: 'valid', violations: [] };
   const reason =
@@ -20,12 +21,7 @@ export function judgeExposure({ firstWriteAt }: HistoryTally, { faults }: Facts)
 }
 
 /** What a run exercised, and what it did not. `rules`: the reports of the rules that were not waived. */
-export function describeExposure(
-  run: RunStart,
-  tally: HistoryTally,
-  { faults, reigns: leaderTerms }: Facts,
-  rules: readonly CheckReport[],
-): Exposure {
+export function describeExposure(view: RunView, run: RunStart, rules: readonly CheckReport[]): Exposure {
   const exposure = { exercised: [] as string[], notExercised: [] as string[] };
   const add = (count: number, what: string, lack: string | undefined): void => {
     if (count > 0) exposure.exercised.push(what);
@@ -34,11 +30,11 @@ export function describeExposure(
   const lack = (nodes: readonly string[], what: string): void => {
     if (nodes.length > 0) exposure.notExercised.push(`${what} ${nodes.join(', ')}`);
   };
-  const installed = faults.windows.filter(({ status }) => status === 'installed');
+  const { installed } = view.faults;
   const hit = new Set(installed.flatMap(({ nodes }) => nodes));
   add(hit.size || installed.length, `faults on ${plural(hit.size, 'node')}`, 'faults');
   if (installed.length > 0) {
-    const failovers = countFailovers(leaderTerms);
+    const failovers = countFailovers(view.leaderTerms);
     if (run.nodes.length > 1 && run.leadership === 'elected')
       add(failovers, plural(failovers, 'failover'), 'no failover seen');
     lack(
@@ -51,22 +47,22 @@ export function describeExposure(
     const packets = installed.flatMap(({ measured }) => measured?.['packets'] ?? []);
     if (packets.length > 0 && packets.every((count) => count === 0))
       exposure.notExercised.push('no degraded link carried a message');
-    exposure.notExercised.push(...describeUnmet(findUnmetGoals(run, installed, leaderTerms), installed));
+    exposure.notExercised.push(...describeUnmet(findUnmetGoals(view), installed));
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
   ];
   if (held !== undefined && installed.length > 0)
     add(held, `${plural(held, 'lock')} held through a fault`, 'no lock held through a fault');
-  lack(tally.service.unreached(), 'no client got through to');
-  const { asked, answered } = tally.comparison.nodes;
+  lack(view.service.unreached(), 'no client got through to');
+  const { asked, answered } = view.comparison.nodes;
   if (answered.length > 0) exposure.exercised.push(`final reads on ${plural(answered.length, 'node')}`);
   lack(
     asked.filter((node) => !answered.includes(node)),
     'no final read on',
   );
   const isOwn = run.options === undefined;
-  if (isOwn && !tally.hasFinal) exposure.notExercised.push('final reads');
+  if (isOwn && !view.hasFinal) exposure.notExercised.push('final reads');
   else if (isOwn && asked.length === 0 && run.nodes.length > 1 && !run.waived.includes('convergence'))
     exposure.notExercised.push('convergence, as no final operation is among `reads`');
   const isBlind = !rules.some(({ name }) => name === 'durability');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { Recorder } from '../../history/recorder.ts';
-import { HistoryTally } from '../history-tally.ts';
+import { RunView } from '../../view/run-view.ts';
 import { isRuleViolated } from './judge-rules.ts';
 
 it.each([
@@ -12,8 +12,8 @@ it.each([
   'with the nodes %j, a crash after total outage number %i is a violation: %s',
   (nodes, outages, expected) => {
     let time = 0n;
-    const [recorder, tally] = [new Recorder(null, () => ++time), new HistoryTally()];
-    recorder.subscribe((event) => tally.observe(event));
+    const [recorder, view] = [new Recorder(null, () => ++time), new RunView()];
+    recorder.subscribe((event) => view.observe(event));
     const run = {
       workload: 'set',
       reads: [],
@@ -38,6 +38,6 @@ it.each([
       recorder.stopFault(fault);
     }
     recorder.note({ kind: 'crash', node: 'n1', description: 'n1 exited' });
-    expect(isRuleViolated(tally)).toBe(expected);
+    expect(isRuleViolated(view)).toBe(expected);
   },
 );

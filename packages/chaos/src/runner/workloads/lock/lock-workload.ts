@@ -25,6 +25,7 @@ export function lockWorkload(given?: LockOptions): Workload {
   return {
     name: 'lock',
     options,
+    refusals: { acquire: false },
     generator: {
       start({ keys = 2, processes }) {
         const pool = new KeyPool({

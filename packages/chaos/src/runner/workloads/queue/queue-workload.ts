@@ -44,6 +44,7 @@ export function queueWorkload(given?: QueueOptions): Workload {
       linearizable: linearizable(queue),
     }),
     generator: gen.mix([busy, backlog], [2, 1]),
+    refusals: { dequeue: null },
     results: {
       enqueue: argument,
       dequeue: (value) =>

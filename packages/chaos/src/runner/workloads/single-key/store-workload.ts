@@ -49,6 +49,7 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
     name,
     options,
     storeModel: name,
+    refusals: { cas: false },
     generator: {
       start: ({ seed, keys, processes }) => {
         const settings = { seed, keys: keys ?? 8, ...options };

@@ -1,7 +1,7 @@
-import type { CheckerResult } from '../../checkers/checker.ts';
-import { Findings } from '../../checkers/findings.ts';
-import type { OperationEvent } from '../../history/event.ts';
-import type { Json } from '../../history/operation.ts';
+import type { CheckerResult } from '../checkers/checker.ts';
+import { Findings } from '../checkers/findings.ts';
+import type { OperationEvent } from '../history/event.ts';
+import type { Json } from '../history/operation.ts';
 
 const MAX_SHOWN = 80;
 

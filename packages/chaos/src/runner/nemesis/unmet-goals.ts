@@ -1,17 +1,13 @@
-import { hasEffect } from '../../compat/stored/fault-names.ts';
-import { reachesMajority, type Effect } from '../../history/effects.ts';
-import type { RunStart } from '../../history/run-notes.ts';
-import { goalsOf, victimOf, type Goal } from '../../nemesis/goals.ts';
-import type { LeaderTerm, Results } from '../results.ts';
+import { hasEffect } from '../compat/stored/fault-names.ts';
+import { reachesMajority, type Effect } from '../history/effects.ts';
+import type { FaultWindow as Window } from '../view/fault-windows.ts';
+import type { RunView } from '../view/run-view.ts';
+import { goalsOf, victimOf, type Goal } from './goals.ts';
 
-type Window = Results['faults']['windows'][number];
-
-/** The goals of the run that none of these faults has met. */
-export function findUnmetGoals(
-  { nodes, spared = [], leadership }: Pick<RunStart, 'nodes' | 'spared' | 'leadership'>,
-  faults: readonly Window[],
-  leaderTerms: readonly LeaderTerm[],
-): Goal[] {
+/** The goals that no fault has met so far, less those that a system of this shape rules out. */
+export function findUnmetGoals({ run, faults, leaderTerms }: RunView): Goal[] {
+  if (run === undefined) return [];
+  const { nodes, spared = [], leadership, hasFixedMembers = false } = run;
   const targets = nodes.filter((node) => !spared.includes(node));
   const hits = ({ on }: Goal, fault: Window): boolean => {
     switch (on) {
@@ -31,13 +27,19 @@ export function findUnmetGoals(
     }
   };
   const meets = (goal: Goal, fault: Window): boolean =>
-    fault.status === 'installed' &&
     hasEffect(fault, goal.effect) &&
     ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0) &&
     // A sequence lists all nodes that it may hit.
     (goal.on === 'any node' || !hasEffect(fault, 'interrupts-recovery')) &&
     hits(goal, fault);
-  return goalsOf(targets, leadership).filter((goal) => !faults.some((fault) => meets(goal, fault)));
+  const applies = ({ effect }: Goal): boolean =>
+    effect === 'changes-members'
+      ? !hasFixedMembers
+      : nodes.length > 1 || !['isolates', 'degrades-links'].includes(effect);
+  const { installed } = faults;
+  return goalsOf(targets, leadership).filter(
+    (goal) => applies(goal) && !installed.some((fault) => meets(goal, fault)),
+  );
 }
 
 /** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. */

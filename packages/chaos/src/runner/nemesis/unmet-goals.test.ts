@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+
+import type { Effect } from '../history/effects.ts';
+import { faultOf, recordedView } from '../view/view-of.test.support.ts';
+import { describeUnmet, findUnmetGoals } from './unmet-goals.ts';
+
+function untested(...faults: readonly (readonly [Effect, string, number])[]): string[] {
+  const { view, at } = recordedView({ nodes: ['n1', 'n2', 'n3', 'app'], spared: ['app'] });
+  for (const [effect, node, from] of faults) {
+    at(from).note({ kind: 'leader', node: from < 20 ? 'n1' : 'n2', description: '' });
+    const fault = faultOf({ id: `f${from}`, effects: [effect], nodes: [node] });
+    at(from).startFault(fault);
+    at(from + 1).stopFault(fault);
+  }
+  return describeUnmet(findUnmetGoals(view), view.faults.installed);
+}
+
+it('does not miss what a single node with fixed members cannot suffer', () => {
+  const { view } = recordedView({ nodes: ['n1'], hasFixedMembers: true });
+  expect(describeUnmet(findUnmetGoals(view), []).join()).not.toMatch(/isolation|link|members/);
+});
+
+it('names the nodes that a class of fault missed, and the classes that were not tried', () => {
+  expect(untested(['stops', 'n2', 10], ['pauses', 'n1', 15], ['stops', 'n1', 30])).toEqual([
+    'no kill hit the leader, all nodes, n3, a majority',
+    'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault',
+  ]);
+});
+
+it('takes the leader of the time of the fault', () => {
+  expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe('no kill hit all nodes, n2, a majority');
+});

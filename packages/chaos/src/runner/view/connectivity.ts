@@ -1,0 +1,64 @@
+// Who can reach whom at one moment.
+import { effectsOf } from '../compat/stored/fault-names.ts';
+import { removesNodes, type Effect } from '../history/effects.ts';
+import type { FaultRecord, Topology } from '../history/event.ts';
+
+export interface Connectivity {
+  readonly nodes: readonly string[];
+  /** The largest group of running nodes that all reach each other. */
+  readonly connected: readonly string[];
+  /** The nodes whose process has ended. */
+  readonly stopped: readonly string[];
+  /** Whether the other nodes are down or cut off from that group in both directions, and nothing else is wrong. */
+  readonly isClean: boolean;
+}
+
+/** The topology shows all that a fault with only these effects does to the service. */
+const OF_TOPOLOGY: readonly Effect[] = [
+  'cuts-links',
+  'pauses',
+  'restarts',
+  'restarts-in-turn',
+  'loses-unsynced-data',
+  'interrupts-recovery',
+];
+
+/**
+ * `topology` is what the runner did through the environment. A fault that declares that it takes its nodes away may have done so
+ * by its own means, and older histories have no topology.
+ */
+export function connectivityOf(
+  runNodes: readonly string[],
+  faults: readonly FaultRecord[],
+  topology: Topology | undefined,
+): Connectivity {
+  const { nodes = runNodes, stopped = [], paused = [], cut = [] } = topology ?? {};
+  // A sequence lists all nodes that it may hit.
+  const removing = faults.filter(
+    (fault) => removesNodes(effectsOf(fault)) && !effectsOf(fault).includes('interrupts-recovery'),
+  );
+  const isShown = (fault: FaultRecord): boolean =>
+    topology !== undefined &&
+    effectsOf(fault).length > 0 &&
+    effectsOf(fault).every((effect) => OF_TOPOLOGY.includes(effect));
+  const absent = [...stopped, ...paused, ...removing.flatMap((fault) => fault.nodes)];
+  const present = nodes.filter((node) => !absent.includes(node));
+  const links = new Set(cut.map((link) => link.join('>')));
+  const cuts = (a: string, b: string): number =>
+    Number(links.has(`${a}>${b}`)) + Number(links.has(`${b}>${a}`));
+  const groupOf = (first: string): string[] =>
+    present.reduce(
+      (group, node) =>
+        node !== first && group.every((one) => cuts(one, node) === 0) ? [...group, node] : group,
+      [first],
+    );
+  const connected = present.map(groupOf).sort((a, b) => b.length - a.length)[0] ?? [];
+  return {
+    nodes,
+    connected: connected.sort(),
+    stopped,
+    isClean:
+      faults.every((fault) => removing.includes(fault) || isShown(fault)) &&
+      present.every((node) => connected.includes(node) || connected.every((one) => cuts(one, node) === 2)),
+  };
+}

@@ -1,0 +1,192 @@
+// The one fold of a history. Every wait, rule and figure reads it, during a run and in `analyze` alike. It holds no
+// completed operation, so its size does not grow with their number.
+import { phaseOf } from '../compat/stored/phases.ts';
+import { refusalsOf } from '../compat/stored/refusals.ts';
+import {
+  isCheckedApart,
+  type FaultRecord,
+  type HistoryEvent,
+  type NemesisEvent,
+  type NoteRecord,
+  type OperationEvent,
+} from '../history/event.ts';
+import type { Phase, RunEnd, RunStart } from '../history/run-notes.ts';
+import { DEFAULT_READS, isWrite, Refusals } from '../history/writes.ts';
+import { Comparison } from './comparison.ts';
+import { FaultWindows } from './fault-windows.ts';
+import { Outages } from './outages.ts';
+import { Service } from './service.ts';
+
+export interface Counts {
+  readonly ok: number;
+  readonly fail: number;
+  readonly info: number;
+}
+
+/** The period in which a node was leader, as the nodes reported it. */
+export interface LeaderTerm {
+  readonly node: string;
+  readonly term: number;
+  /** Nanoseconds since the start of the run. */
+  readonly from: number;
+  readonly to: number;
+}
+
+type Counters = Map<string, Record<keyof Counts, number>>;
+
+/** Errors may contain ids, so only this many different ones are counted for each function. */
+const MAX_ERRORS = 200;
+
+/** What a history has shown so far. Times are nanoseconds since the start of the run. */
+export class RunView {
+  readonly faults = new FaultWindows();
+  readonly service = new Service();
+  readonly outages = new Outages();
+  readonly comparison = new Comparison();
+  readonly notes: (NoteRecord & { readonly time: number })[] = [];
+  /** When each phase began. */
+  readonly phases = new Map<Phase, number>();
+  /** The index and time of the last event. */
+  last = { index: -1, time: 0 };
+  /** The number of events: of all, and of those that belong into `history.jsonl`. */
+  readonly events = { all: 0, main: 0 };
+  /** The number of operations that were invoked, including the reads that compare the nodes. */
+  invocations = 0;
+  /** The operations that succeeded, less the polls of a watch, which do so even if the system makes no progress. */
+  succeeded = 0;
+  firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
+  /** What the history says of its run; missing in that of an older release. */
+  run: RunStart | undefined;
+  end: RunEnd | undefined;
+  hasFinal = false;
+  readonly #counts: Counters = new Map();
+  readonly #errors = new Map<string, Map<string, number>>();
+  readonly #open = new Map<number, OperationEvent>();
+  #refusals = new Refusals(refusalsOf(undefined));
+  #finalNodes: readonly string[] | undefined;
+
+  observe(event: HistoryEvent): void {
+    this.last = { index: event.index, time: event.time };
+    this.events.all++;
+    if (!isCheckedApart(event)) this.events.main++;
+    if (event.process === 'nemesis') return this.#observeNemesis(event);
+    if (event.type === 'invoke') {
+      this.invocations++;
+      return void this.#open.set(event.process, event);
+    }
+    const invocation = this.#open.get(event.process) ?? event;
+    this.#open.delete(event.process);
+    if (invocation.comparison === undefined) this.#observeOutcome(invocation, event);
+    else this.comparison.add(invocation, event, this.run?.options !== undefined);
+  }
+
+  /** The last one lasts until the last event. */
+  get leaderTerms(): LeaderTerm[] {
+    const notes = this.notes.filter(({ kind, node }) => kind === 'leader' && node !== undefined);
+    return notes.map(({ node = '', term = 0, time: from }, at) => {
+      return { node, term, from, to: notes[at + 1]?.time ?? this.last.time };
+    });
+  }
+
+  /** Whether the system may wait for an operator after its latest outage. One that has come back by itself before does not. */
+  get mayNeedOperator(): boolean {
+    return !this.faults.hasSurvivedTotalOutage && (this.run?.nodes.length ?? 0) > 1;
+  }
+
+  /** How the operations of the workload ended, in all and by function. What never ended counts as `info`. */
+  operations(): Counts & { readonly byFunction: Readonly<Record<string, Counts>> } {
+    const all = new Map([...this.#counts].map(([f, counts]) => [f, { ...counts }]));
+    for (const { f, comparison } of this.#open.values()) if (comparison === undefined) count(all, f, 'info');
+    return { ...sumOf(all), byFunction: Object.fromEntries(all) };
+  }
+
+  completed(): Counts {
+    return sumOf(this.#counts);
+  }
+
+  mostCommonError(f: string): string | undefined {
+    return [...(this.#errors.get(f) ?? [])].sort(([, a], [, b]) => b - a)[0]?.[0];
+  }
+
+  isWrite(invocation: OperationEvent): boolean {
+    return isWrite(invocation, this.run?.reads ?? DEFAULT_READS);
+  }
+
+  /** The writes of the main workload that are under way. */
+  pendingWrites(): OperationEvent[] {
+    return [...this.#open.values()].filter((one) => one.request === undefined && this.isWrite(one));
+  }
+
+  /** The nodes that must serve reads in the end. If only one served them, that may have gone with its role. */
+  readers(): string[] {
+    const readers = this.service.serving('read');
+    return readers.length > 1 ? this.#remaining(readers) : [];
+  }
+
+  /** The nodes that must take writes after a fault. */
+  writers(): string[] {
+    return this.#remaining(this.service.alike('write'));
+  }
+
+  /** The nodes that must serve reads after a fault, and that have answered no comparison of the final reads. */
+  silentReaders(): string[] {
+    if (this.run?.waived.includes('convergence') === true) return [];
+    const { answered } = this.comparison.nodes;
+    return this.#remaining(this.service.alike('read')).filter((node) => !answered.includes(node));
+  }
+
+  #remaining(nodes: readonly string[]): string[] {
+    return nodes.filter((node) => this.#finalNodes?.includes(node) ?? true);
+  }
+
+  #observeNemesis(event: NemesisEvent): void {
+    const { f, time } = event;
+    const note = f === 'note' ? (event.value as NoteRecord) : undefined;
+    if (note === undefined) this.faults.observe(event, event.value as FaultRecord);
+    else if (note.topology === undefined) this.notes.push({ ...note, time });
+    if (note === undefined || note.topology !== undefined)
+      this.outages.change(time, this.run?.nodes ?? [], this.faults.active, note?.topology);
+    const phase = phaseOf(event);
+    if (phase === undefined) return;
+    const { run = this.run, end = this.end, nodes = this.#finalNodes } = note ?? {};
+    if (run !== this.run) this.#refusals = new Refusals(refusalsOf(run));
+    [this.run, this.end, this.#finalNodes] = [run, end, nodes];
+    this.phases.set(phase, time);
+    if (phase === 'main' || phase === 'final reads') this.outages.restart(time, run?.nodes ?? []);
+  }
+
+  #observeOutcome(invocation: OperationEvent, completion: OperationEvent): void {
+    const { f, type, error, final = false } = completion;
+    count(this.#counts, f, type as keyof Counts);
+    if (error !== undefined) this.#countError(f, error);
+    if (type !== 'ok') this.firstFailure ??= { ...completion, index: invocation.index };
+    else if (invocation.request?.do !== 'watch') this.succeeded++;
+    this.hasFinal ||= final;
+    const kind = this.isWrite(invocation) ? 'write' : 'read';
+    const outcome = this.#refusals.outcomeOf(invocation, completion);
+    if (this.phases.has('main')) this.service.sample(invocation, kind, outcome, this.faults.hasBegun);
+    this.service.add(invocation, completion, kind, outcome);
+    if (kind === 'write' && !final) this.outages.add(completion.time, invocation.node, outcome);
+    // A workload that only reads has nothing else to show a recovery by.
+    const hasRecovered = outcome === 'taken' && (kind === 'write' || !this.service.hasWrites);
+    this.faults.add(invocation, completion, hasRecovered);
+  }
+
+  #countError(f: string, error: string): void {
+    const errors = this.#errors.get(f) ?? new Map<string, number>();
+    this.#errors.set(f, errors);
+    if (errors.has(error) || errors.size < MAX_ERRORS) errors.set(error, (errors.get(error) ?? 0) + 1);
+  }
+}
+
+function sumOf(all: Counters): Counts {
+  const sum = (type: keyof Counts): number =>
+    [...all.values()].reduce((total, counts) => total + counts[type], 0);
+  return { ok: sum('ok'), fail: sum('fail'), info: sum('info') };
+}
+
+function count(all: Counters, f: string, type: keyof Counts): void {
+  const counts = all.get(f) ?? { ok: 0, fail: 0, info: 0 };
+  all.set(f, counts);
+  counts[type]++;
+}

@@ -1,0 +1,143 @@
+import type { OperationEvent } from '../history/event.ts';
+import type { WriteOutcome } from '../history/writes.ts';
+
+/** What a node serves is judged by its first operations of a kind: at most `most`, and no fewer than `least`. */
+const SAMPLE = { least: 3, most: 10 };
+
+type Kind = 'read' | 'write';
+
+/** The latest outcomes of some operations. Times are those of the invocations. */
+export class Streak {
+  takenAt = -1;
+  /** Of the attempts since `takenAt`: their number, the first and the last. */
+  failures = 0;
+  first: OperationEvent | undefined;
+  last: OperationEvent | undefined;
+  error: string | undefined;
+  /** Of those that the system did not merely refuse: their number, and the time of the last. */
+  errors = 0;
+  errorAt = -1;
+
+  add(invocation: OperationEvent, outcome: WriteOutcome, error: string | undefined): void {
+    if (invocation.time < this.takenAt) return;
+    if (outcome === 'taken') {
+      this.takenAt = invocation.time;
+      this.failures = this.errors = 0;
+      return;
+    }
+    if (outcome === 'failed') {
+      this.errors++;
+      this.errorAt = invocation.time;
+    }
+    if (this.failures++ === 0) this.first = invocation;
+    this.last = invocation;
+    this.error = error;
+  }
+}
+
+/** The operations of one kind through one node. */
+class NodeStreak extends Streak {
+  /** Of its first operations, while nothing was wrong yet. */
+  readonly sample = { tried: 0, ok: 0 };
+  hasAnswered: boolean | undefined;
+}
+
+/** When the system and each of its nodes last took a write or served a read. */
+export class Service {
+  readonly writes = new Streak();
+  readonly byFunction = new Map<string, Streak>();
+  /** When a write with each outcome last ended. */
+  readonly endedAt: Record<WriteOutcome, number> = { taken: -1, refused: -1, failed: -1 };
+  /** When the first write was acknowledged. */
+  firstWriteAt: number | undefined;
+  hasWrites = false;
+  readonly #byNode = { read: new Map<string, NodeStreak>(), write: new Map<string, NodeStreak>() };
+  /** When the last write ended whose node the runner had chosen. */
+  #routedAt = -1;
+  #hasAnswered = false;
+
+  add(
+    invocation: OperationEvent,
+    { time, error, final }: OperationEvent,
+    kind: Kind,
+    outcome: WriteOutcome,
+  ): void {
+    const { f, node, request, beside } = invocation;
+    const isOfWorkload = request === undefined && beside !== true;
+    this.hasWrites ||= kind === 'write';
+    if (kind === 'write' && outcome === 'taken') this.firstWriteAt ??= time;
+    // The final dequeues of a queue say nothing of whether it takes new elements.
+    if (final === true) return;
+    if (kind === 'read') {
+      if (node !== undefined && isOfWorkload)
+        this.through(node, kind).add(invocation, outcome === 'failed' ? outcome : 'taken', error);
+      return;
+    }
+    this.writes.add(invocation, outcome, error);
+    this.endedAt[outcome] = time;
+    if (node !== undefined) this.#routedAt = time;
+    if (outcome === 'refused' || !isOfWorkload) return;
+    if (!this.byFunction.has(f)) this.byFunction.set(f, new Streak());
+    this.byFunction.get(f)?.add(invocation, outcome, error);
+    if (node !== undefined) this.through(node, kind).add(invocation, outcome, error);
+  }
+
+  /** Learns which nodes serve their own clients, from the first answer of any node to the first fault. */
+  sample({ node }: OperationEvent, kind: Kind, outcome: WriteOutcome, hasFault: boolean): void {
+    if (node === undefined) return;
+    const [streak, isOk] = [this.through(node, kind), outcome !== 'failed'];
+    streak.hasAnswered ||= isOk;
+    this.#hasAnswered ||= isOk;
+    if (!this.#hasAnswered || hasFault || streak.sample.tried === SAMPLE.most) return;
+    streak.sample.tried++;
+    if (isOk) streak.sample.ok++;
+  }
+
+  through(node: string, kind: Kind): NodeStreak {
+    const streak = this.#byNode[kind].get(node) ?? new NodeStreak();
+    this.#byNode[kind].set(node, streak);
+    return streak;
+  }
+
+  /** The nodes through which a write was taken that began after `time`; undefined if no node was asked for one. */
+  writersSince(time: number): string[] | undefined {
+    if (this.#routedAt < time || this.writes.takenAt < 0) return undefined;
+    return [...this.#byNode.write].filter(([, { takenAt }]) => takenAt >= time).map(([node]) => node);
+  }
+
+  /** The nodes that served such operations before the first fault. */
+  serving(kind: Kind): string[] {
+    return this.#sampled(kind).filter((node) => {
+      const { tried, ok } = this.through(node, kind).sample;
+      return ok > (2 / 3) * tried;
+    });
+  }
+
+  /** The nodes that must recover for such operations: all, if all served them. Otherwise a failover may change which do. */
+  alike(kind: Kind): string[] {
+    const serving = this.serving(kind);
+    return serving.length > 1 && serving.length === this.#sampled(kind).length ? serving : [];
+  }
+
+  /** The nodes whose clients never had an operation succeed. */
+  unreached(): string[] {
+    const all = [...this.#byNode.read, ...this.#byNode.write];
+    const nodesWith = (answer: boolean): Set<string> =>
+      new Set(all.filter(([, { hasAnswered }]) => hasAnswered === answer).map(([node]) => node));
+    return [...nodesWith(false)].filter((node) => !nodesWith(true).has(node)).sort();
+  }
+
+  /** The streaks of the system and of these nodes, by the words for their failure. */
+  subjects(writers: readonly string[], readers: readonly string[]): Map<string, Streak> {
+    return new Map([
+      ['the system took no write', this.writes],
+      ...writers.map((node) => [`${node} took no write`, this.through(node, 'write')] as const),
+      ...readers.map((node) => [`${node} served no read`, this.through(node, 'read')] as const),
+    ]);
+  }
+
+  #sampled(kind: Kind): string[] {
+    const sampled = [...this.#byNode[kind]].filter(([, { sample }]) => sample.tried >= SAMPLE.least);
+    return sampled.map(([node]) => node).sort();
+  }
+}

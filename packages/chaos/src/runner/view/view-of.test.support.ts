@@ -1,0 +1,32 @@
+import type { FaultRecord } from '../history/event.ts';
+import { Recorder } from '../history/recorder.ts';
+import type { RunStart } from '../history/run-notes.ts';
+import { RunView } from './run-view.ts';
+
+/** A history in its main phase whose time, in seconds, the test sets, and its view. */
+export function recordedView(given: Partial<RunStart> = {}) {
+  let nowNs = 0;
+  const [recorder, view] = [new Recorder(null, () => BigInt(nowNs)), new RunView()];
+  recorder.subscribe((event) => view.observe(event));
+  const run: RunStart = {
+    workload: 'mine',
+    reads: [],
+    refusals: {},
+    nodes: ['n1', 'n2', 'n3'],
+    leadership: 'elected',
+    recoveryMs: 10_000,
+    waived: [],
+    ...given,
+  };
+  recorder.note({ kind: 'phase', description: '', phase: 'set-up', run });
+  recorder.note({ kind: 'phase', description: '', phase: 'main' });
+  const at = (seconds: number): Recorder => {
+    nowNs = Math.round(seconds * 1e9);
+    return recorder;
+  };
+  return { view, run, at };
+}
+
+export function faultOf(fields: Partial<FaultRecord>): FaultRecord {
+  return { id: 'f1', kind: 'mine', nodes: [], description: 'my fault', status: 'installed', ...fields };
+}
