@@ -84,6 +84,7 @@ export const LAYERS = {
     'seaworthy/simulation',
     'seaworthy/naive',
     'seaworthy/system',
+    'seaworthy/ordered-keys',
     // The simulator is above the runner, so that the runner cannot import it.
     'simulator/index.ts',
     'simulator/machine',

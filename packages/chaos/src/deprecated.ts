@@ -1,7 +1,7 @@
 // Former public names. Each stays as an alias, so that code written against an earlier release still compiles.
 import type { RunRequirements } from './runner/verdict/efficacy.ts';
 import type { FinalState, LeaderTerm } from './runner/verdict/results.ts';
-import type { KeysCheckInput } from './runner/workloads/ordered-keys/checker/check-keys.ts';
+import type { KeysCheckInput } from './seaworthy/ordered-keys/checker/check-keys.ts';
 import type { LinkTraffic, ProcessStatus, WipeResult } from './runner/environment/environment.ts';
 import type { WatchEvent, WatchRevision } from './runner/history/keys.ts';
 import type { AnalyzeOptions } from './runner/run/analyze.ts';

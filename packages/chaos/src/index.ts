@@ -146,12 +146,8 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './runner/verdict/linearizability.ts';
-export {
-  checkKeys,
-  type KeysCheckInput,
-  type KeysResults,
-} from './runner/workloads/ordered-keys/checker/check-keys.ts';
-export type { KeysCheck, KeysViolation } from './runner/workloads/ordered-keys/checker/violation.ts';
+export { checkKeys, type KeysCheckInput } from './seaworthy/ordered-keys/checker/check-keys.ts';
+export type { KeysCheck, KeysResults, KeysViolation } from './runner/compat/keys-results.ts';
 export { checkInvariants } from './seaworthy/system/raft-log/invariants.ts';
 export { parseNodeLog, type NodeLog, type RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
 export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';

@@ -1,7 +1,7 @@
 import { SCRIPTS, type Regression } from './regression.ts';
 
 const ENGINE = 'chaos/src/simulator/engine';
-const KEYS = 'chaos/src/runner/workloads/ordered-keys';
+const KEYS = 'chaos/src/seaworthy/ordered-keys';
 
 /** Bugs in the simulator's own checkers, workloads and operators, which caused false alarms. */
 export const SIMULATOR_REGRESSIONS: readonly Regression[] = [

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 
 import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
-import { isOfKeys } from '../history/event.ts';
 import { phaseOf } from '../compat/stored/phases.ts';
 import { showValue } from '../../util/show-value.ts';
 import type { Checker, CheckerViolation, ReportedResult, ReportedViolation } from './checker.ts';
@@ -45,7 +44,7 @@ function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): 
           const phase = phaseOf(event);
           if (phase !== undefined && phase !== 'end') isInFinalPhase = phase === 'final reads';
           // The function gets the operations of its workload, and not the runner's comparisons of the nodes.
-          const isOwn = event.process !== 'nemesis' && !isOfKeys(event) && event.comparison === undefined;
+          const isOwn = event.process !== 'nemesis' && event.comparison === undefined;
           const operation = isOwn ? pairing.add(event) : undefined;
           // A copy, since a checker that sorts a result must not change it for the others.
           if (operation !== undefined) completed.push(structuredClone(operation));

@@ -15,7 +15,6 @@ export interface ClientWorkload {
   readonly name: string;
   readonly isolation?: IsolationLevel;
   readonly storeModel?: 'kv' | 'register';
-  readonly usesOrderedKeys?: boolean;
 }
 
 /** A client process that needs a connection. */

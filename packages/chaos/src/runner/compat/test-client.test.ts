@@ -24,8 +24,7 @@ async function open(): Promise<{ pool: ConnectionPool; opened: ClientContext[]; 
   const pool = new ConnectionPool({
     connector: testClientConnector(makeClient, 60_000),
     processes: 6,
-    workloadOf: (process) =>
-      process === 5 ? { name: 'ordered-keys', usesOrderedKeys: true } : { name: 'kv', storeModel: 'kv' },
+    workloadOf: (process) => (process === 5 ? { name: 'ordered-keys' } : { name: 'kv', storeModel: 'kv' }),
     readyTimeoutMs: 0,
     onMisuse: vi.fn(),
   });

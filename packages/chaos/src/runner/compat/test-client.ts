@@ -56,9 +56,14 @@ async function connect(makeClient: MakeClient, of: ClientProcess, timeoutMs: num
   };
 }
 
+/** Besides single keys and transactions, `resolveWorkload` allows a `TestClient` only the workloads of ordered keys. */
+function usesOrderedKeys(workload: ClientWorkload): boolean {
+  return workload.storeModel === undefined && transactionModelOf(workload) === undefined;
+}
+
 function routingOf({ process, workload, isReader }: ClientProcess): Routing {
   if (isReader) return 'stay';
-  return workload.usesOrderedKeys === true ? 'follow' : (ROUTINGS[process % ROUTINGS.length] as Routing);
+  return usesOrderedKeys(workload) ? 'follow' : (ROUTINGS[process % ROUTINGS.length] as Routing);
 }
 
 /** A `TestClient` has one method for each kind of workload. Throws `bad_arguments` if it lacks the one that is needed. */
@@ -66,7 +71,7 @@ function methodFor(
   workload: ClientWorkload,
   client: TestClient,
 ): (operation: Operation, signal: AbortSignal) => unknown {
-  if (workload.usesOrderedKeys === true) {
+  if (usesOrderedKeys(workload)) {
     if (client.call === undefined)
       throw new ChaosError('bad_arguments', 'workloads of ordered keys need a client with the method call');
     return (operation, signal) => client.call?.((operation as KeysInvocation).request, signal);

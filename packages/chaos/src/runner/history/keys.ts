@@ -1,10 +1,5 @@
 import type { KeysPlan, KeysRange } from './transaction.ts';
 
-/** All keys that are judged by their revisions begin with this. */
-export const SCOPE = 'x/';
-/** The prefix of fenced keys: one per lock, holding the token of the last holder that wrote it. */
-export const GUARDED = 'x/held/';
-
 /** A key at one revision. Of a deleted one, the version is 0 and the value empty. */
 export interface Item {
   readonly key: string;

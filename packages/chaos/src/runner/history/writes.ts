@@ -23,6 +23,11 @@ export function isWrite(invocation: OperationEvent, reads: readonly string[]): b
   return !reads.includes(invocation.f) && !isReadOnlyTransaction(invocation);
 }
 
+/** Whether an invocation only polls a watch, which succeeds even if the cluster does not work. */
+export function isPoll({ request }: OperationEvent): boolean {
+  return request?.do === 'watch';
+}
+
 /**
  * Tells the writes that the system took from those that it refused. Where the workload does not declare a function's refusal, it is
  * `false` once the function has answered `true`, and `null` once it has answered a call without argument with a value.

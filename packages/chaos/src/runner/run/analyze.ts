@@ -7,13 +7,12 @@ import { z } from 'zod';
 import { readTroubles, storeTroubles } from '../compat/stored/troubles.ts';
 import { hasReason, REASON_CODES, TRUNCATED } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
-import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { ChaosError, HistoryFormatError } from '../../errors.ts';
 import { finalState } from '../history/schema.ts';
 import { parseIsolation } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { finishCheck, storeResults } from './check-and-report.ts';
+import { finishCheck, storeResults, type SystemChecks } from './check-and-report.ts';
 import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
 
@@ -80,7 +79,7 @@ const clockSample = z.object({
 export async function analyzeFolder(
   folder: RunFolder,
   options: AnalyzeOptions,
-  checkLogs: CheckLogs,
+  checks: SystemChecks,
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const json = await folder.readText('experiment');
   const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
@@ -110,7 +109,7 @@ export async function analyzeFolder(
   const results = await finishCheck(
     folder,
     { ...records, experiment: { ...experiment, ...storeTroubles(runErrors) } },
-    experiment.areLogsUnchecked === true ? undefined : checkLogs,
+    experiment.areLogsUnchecked === true ? { ...checks, checkLogs: undefined } : checks,
   );
   if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
   // The stored results may be all that is left of the missing events.

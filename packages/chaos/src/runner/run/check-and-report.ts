@@ -4,7 +4,7 @@ import { concludeRun } from '../verdict/conclude-run.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../verdict/results.ts';
-import { invariantsChecker, orderedKeysChecker } from '../verdict/store-checkers.ts';
+import { invariantsChecker, type RunChecker } from '../verdict/store-checkers.ts';
 import type { RunView } from '../view/run-view.ts';
 import { messageOf } from '../../errors.ts';
 import { completedOperation } from '../history/completed-operation.ts';
@@ -27,11 +27,17 @@ export interface RunRecords {
   readonly clocks: readonly ClockSample[];
 }
 
+/** The checks that a particular system adds to those of the workload. */
+export interface SystemChecks {
+  readonly checkLogs?: CheckLogs | undefined;
+  readonly runCheckers?: readonly RunChecker[] | undefined;
+}
+
 /** Finishes the check of a run. */
 export async function finishCheck(
   folder: RunFolder,
   records: RunRecords,
-  checkLogs: CheckLogs | undefined,
+  { checkLogs, runCheckers = [] }: SystemChecks,
 ): Promise<Results> {
   const { experiment, check, history, clocks } = records;
   const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true } = experiment;
@@ -49,10 +55,7 @@ export async function finishCheck(
     rules: check.finishRules(),
     requirements: { nemeses: requiredKinds(experiment, view), minOperations },
     history,
-    runCheckers: [
-      invariantsChecker({ logs, hasRaftLogs, ending }),
-      ...(check.hasOrderedKeys ? [orderedKeysChecker] : []),
-    ],
+    runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
     caveats: [experiment.afterOutage ?? [], experiment.caveats ?? []].flat(),
     wasStopped: stoppedAtSeconds !== undefined,
   });

@@ -5,7 +5,7 @@ import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import { RULES } from '../history/run-notes.ts';
 import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
-import { ORDERED_KEYS_WORKLOAD_NAMES, WORKLOAD_NAMES } from '../workloads/workload-names.ts';
+import { EXTRA_WORKLOAD_NAMES, WORKLOAD_NAMES } from '../workloads/workload-names.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import type { Experiment } from './experiment.ts';
 
@@ -48,7 +48,7 @@ export function checkExperiment(experiment: Experiment): void {
   const names: readonly string[] = WORKLOAD_NAMES;
   if (typeof workload !== 'object' && !names.includes(workload))
     throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);
-  const extraNames: readonly string[] = [...ORDERED_KEYS_WORKLOAD_NAMES, 'fenced-lock', 'list-append'];
+  const extraNames: readonly string[] = EXTRA_WORKLOAD_NAMES;
   const unknown = extraWorkloadsOf(experiment)?.find((extra) => !extraNames.includes(extra));
   if (unknown !== undefined)
     throw wrong(extraFieldOf(experiment), `some of ${extraNames.join(', ')}`, unknown);

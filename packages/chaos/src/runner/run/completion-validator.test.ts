@@ -1,18 +1,12 @@
 import { describe, expect, it } from 'vitest';
 
-import { Recorder, type Invocation, type KeysInvocation } from '../history/recorder.ts';
+import { Recorder, type Invocation } from '../history/recorder.ts';
 import { readShape } from '../history/schema.ts';
 import { CompletionValidator } from './completion-validator.ts';
 
 const READ: Invocation = { f: 'read', key: 'r', value: null };
 const WRITE: Invocation = { f: 'write', key: 'r', value: 3 };
 const CAS: Invocation = { f: 'cas', key: 'r', value: [1, 2] };
-const LOCK: KeysInvocation = {
-  f: 'lock',
-  key: 'l',
-  value: null,
-  request: { do: 'lock', name: 'l', ttlMs: 1 },
-};
 
 const validator = (name: 'kv' | 'register' = 'register'): CompletionValidator =>
   new CompletionValidator({ storeModel: name });
@@ -97,14 +91,5 @@ describe('what a client returns', () => {
     checked.validate(invocation, { type: 'ok', value: invocation === CAS ? true : 1 });
     checked.validate(invocation, { type: 'ok' });
     expect(() => checked.expectValues()).not.toThrow();
-  });
-
-  it('must be the answer that belongs to a request of ordered keys', () => {
-    const keys = new CompletionValidator({ usesOrderedKeys: true });
-    const answer = { did: 'lock', key: 'l/1', token: 4 };
-    expect(keys.validate(LOCK, { type: 'ok', answer })).toEqual({ type: 'ok', answer });
-    const asText = { type: 'ok', answer: { ...answer, token: '4' } };
-    expect(() => keys.validate(LOCK, asText)).toThrow(mistake(/answer\.token of lock l/));
-    expect(() => keys.validate(LOCK, { type: 'ok' })).toThrow(mistake(/answer of lock l/));
   });
 });

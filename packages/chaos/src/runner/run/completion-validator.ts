@@ -1,11 +1,10 @@
-import { toCompletion, type KeysCompletion, type StoreCompletion } from '../clients/client.ts';
+import { toCompletion, type StoreCompletion } from '../clients/client.ts';
 import { DEFAULT_READS } from '../history/writes.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Json, Operation } from '../history/operation.ts';
-import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
+import type { Completion, Invocation } from '../history/recorder.ts';
 import { toJson } from '../history/to-json.ts';
 import { showValue } from '../../util/show-value.ts';
-import { ANSWER_SCHEMAS } from '../workloads/ordered-keys/answer-schema.ts';
 import { yesOrNo } from '../workloads/results.ts';
 import { decode } from '../workloads/single-key/decode.ts';
 import type { ClientActivity } from '../workloads/workload.ts';
@@ -13,7 +12,7 @@ import type { ClientActivity } from '../workloads/workload.ts';
 type Fields = Readonly<Record<string, unknown>>;
 type ValidatedWorkload = Pick<
   ClientActivity,
-  'storeModel' | 'usesOrderedKeys' | 'results' | 'reads' | 'isolation'
+  'storeModel' | 'completeRequest' | 'results' | 'reads' | 'isolation'
 >;
 type Common = Pick<Completion, 'type' | 'node' | 'revision' | 'error'>;
 
@@ -38,9 +37,10 @@ export class CompletionValidator {
   }
 
   /** Converts what the client returned to a completion, in the form that the history has for this workload. */
-  validate(operation: Operation, returned: unknown): Completion & Pick<KeysCompletion, 'since'> {
-    const { usesOrderedKeys = false, storeModel } = this.#workload;
-    if (usesOrderedKeys) return ofOrderedKeys(operation as KeysInvocation, returned);
+  validate(operation: Operation, returned: unknown): Completion {
+    const { completeRequest, storeModel } = this.#workload;
+    if (completeRequest !== undefined)
+      return completeRequest(operation, commonFields(operation, returned), returned);
     if (storeModel === undefined) return this.#ofOperation(operation, returned);
     const invocation = { value: null, ...operation } as Invocation;
     const converts = this.#acceptsDriverBooleans && invocation.f === 'cas';
@@ -135,16 +135,6 @@ function withBoolean(invocation: Invocation, returned: unknown): unknown {
   return { ...fields, value: convert(invocation, fields['value'], yesOrNo) };
 }
 
-function ofOrderedKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
-  const common = commonFields(invocation, returned);
-  const { answer, since } = returned as KeysCompletion;
-  if (common.type !== 'ok') return { ...common, ...(typeof since === 'number' ? { since } : {}) };
-  const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
-  if (issue === undefined && answer !== undefined) return { ...common, answer };
-  const field = ['answer', ...(issue?.path ?? [])].join('.');
-  throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
-}
-
 /** The type, the optional details, and further fields of the client's own, all in a form that the history file can hold. */
 function commonFields(invocation: Operation, returned: unknown): Common {
   if (typeof returned !== 'object' || returned === null)
@@ -204,7 +194,8 @@ function convert(
   }
 }
 
-function mistake(
+/** The `bad_client` error about one field of what the client returned. */
+export function mistake(
   { f, key = '', value = null }: Operation,
   field: string,
   expected: string,

@@ -8,22 +8,21 @@ import { definedOf } from '../../util/defined-of.ts';
 import { storeTroubles } from '../compat/stored/troubles.ts';
 import { INTERRUPTED } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
-import type { CheckLogs } from '../verdict/invariants.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { extraWorkloadsOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
-import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
 import { VERSION } from '../../version.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import { CallGuard } from './call-guard.ts';
-import { finishCheck, storeResults } from './check-and-report.ts';
+import { finishCheck, storeResults, type SystemChecks } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { allowForGlobals } from './global-state.ts';
 import { guardEnvironment } from './guard-environment.ts';
-import { orderedKeysRate, planGroups, type Groups } from './plan-groups.ts';
+import { planGroups, type SystemGroup } from './plan-groups.ts';
 import type { Output } from './progress.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
 import { runAndRepeat, type Restrictions } from './repeat-run.ts';
@@ -57,11 +56,10 @@ export interface RunOutcome {
   readonly history: readonly HistoryEvent[];
 }
 
-/** What a particular system adds to a run. */
-export interface RunExtensions {
+/** What a particular system adds to a run. Without `checkLogs`, the logs are checked as its definition says. */
+export interface RunExtensions extends SystemChecks {
   readonly observer?: RunObserver;
-  /** Default: the system's own, if it has one. */
-  readonly checkLogs?: CheckLogs;
+  readonly planGroup?: (experiment: Experiment) => SystemGroup | undefined;
 }
 
 const CALL_TIMEOUT_MS = 60_000;
@@ -94,7 +92,7 @@ async function runOnce(
   experiment: Experiment,
   options: RunOptions,
   { afterOutage, remarks, isTrial = false }: Restrictions,
-  { observer, checkLogs }: RunExtensions,
+  { observer, planGroup, checkLogs, runCheckers }: RunExtensions,
 ): Promise<RunOutcome> {
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
@@ -103,9 +101,9 @@ async function runOnce(
     timeLimitMs: options.checkTimeLimitMs,
     callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
   };
-  const groups = planGroups(experiment);
+  const systemGroup = planGroup?.(experiment);
+  const groups = planGroups(experiment, systemGroup);
   const check = HistoryCheck.of(groups[0].workload, limits, extraWorkloadsOf(experiment));
-  warnOfLongKeysCheck(orderedKeysRate(groups) * experiment.timeLimitSeconds);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
@@ -149,7 +147,7 @@ async function runOnce(
       check,
       stopAtFirstViolation,
       needsOperator: afterOutage !== undefined,
-      minOperations: minOperationsOf(experiment, groups),
+      minOperations: minOperationsOf(experiment, systemGroup),
     },
   );
   onWaiting = (what) => run.awaits(what);
@@ -157,7 +155,7 @@ async function runOnce(
   try {
     if (!isTrial) await folder.becomeLatest();
     record = {
-      ...describe({ ...experiment, nodes }, groups, environment, toIso(instant)),
+      ...describe({ ...experiment, nodes }, systemGroup, environment, toIso(instant)),
       ...recordOfWorkload(workload),
       ...(options.command === undefined ? {} : { command: options.command(environment) }),
     };
@@ -192,7 +190,7 @@ async function runOnce(
   const history = events ?? folder.history();
   const { clocks } = run.monitor;
   const records = { experiment: final, workload, check, history, clocks };
-  const results = await finishCheck(folder, records, logCheck);
+  const results = await finishCheck(folder, records, { checkLogs: logCheck, runCheckers });
   if (!isTrial) await storeResults(folder, records, results);
   if (run.stopFailure !== undefined) {
     output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
@@ -208,33 +206,19 @@ async function runOnce(
   };
 }
 
-/** About an hour of the workloads that run beside the main one. */
-const MANY_KEYS_OPERATIONS = 160_000;
-
-function warnOfLongKeysCheck(planned: number): void {
-  if (planned > MANY_KEYS_OPERATIONS)
-    warn(
-      `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which takes long; the workload kv alone is checked in bounded memory`,
-    );
-}
-
 /** A run is inconclusive with fewer successful operations than this share of those planned. */
 const MIN_SHARE = 1 / 4;
-/** Lower for locks, whose clients wait most of the time. */
-const MIN_SHARE_OF_LOCKS = 1 / 40;
 
-function minOperationsOf(experiment: Experiment, groups: Groups): number {
-  const { workload, timeLimitSeconds, ratePerSecond } = experiment;
-  const keysRate = orderedKeysRate(groups);
-  const isOfLocks = (workload === 'lock' || workload === 'fenced-lock') && keysRate > 0;
-  const share = isOfLocks ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
-  const allPerSecond = ratePerSecond + (extraWorkloadsOf(experiment) === undefined ? 0 : keysRate);
-  return experiment.minOperations ?? Math.floor(timeLimitSeconds * allPerSecond * share);
+function minOperationsOf(experiment: Experiment, systemGroup: SystemGroup | undefined): number {
+  const { timeLimitSeconds, ratePerSecond } = experiment;
+  const { minShare = MIN_SHARE, ratePerSecond: extraRate = 0 } = systemGroup ?? {};
+  const allPerSecond = ratePerSecond + (extraWorkloadsOf(experiment) === undefined ? 0 : extraRate);
+  return experiment.minOperations ?? Math.floor(timeLimitSeconds * allPerSecond * minShare);
 }
 
 function describe(
   experiment: Experiment,
-  groups: Groups,
+  systemGroup: SystemGroup | undefined,
   environment: Environment,
   startedAt: string,
 ): Omit<ExperimentRecord, 'model'> {
@@ -257,7 +241,7 @@ function describe(
     startedAt,
     version: VERSION,
     operationTimeoutMs: experiment.operationTimeoutMs ?? OPERATION_TIMEOUT_MS,
-    minOperations: minOperationsOf(experiment, groups),
+    minOperations: minOperationsOf(experiment, systemGroup),
     hasRaftLogs: experiment.hasRaftLogs ?? true,
     hasLeader: environment.system.leadership !== 'none',
   };

@@ -20,7 +20,6 @@ import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import type { ClientControl } from '../nemesis/fault.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
-import { completionOf } from '../workloads/ordered-keys/keys-generator.ts';
 import { RunningWorkload } from '../workloads/running-workload.ts';
 import { Stagger } from '../workloads/stagger.ts';
 import type { ClientActivity } from '../workloads/workload.ts';
@@ -77,7 +76,7 @@ type Marks = Pick<OperationEvent, 'final' | 'comparison'>;
 
 const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
 
-/** After the main phase, leases must expire and watches catch up within this time. */
+/** After the final operations, the `drain` of each workload must end within this time. */
 const DRAIN_MS = 25_000;
 /** The final operations may take as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
@@ -215,7 +214,7 @@ export class WorkloadRunner implements ClientControl {
     return all.every((operation) => this.#onlyReads(operation)) ? 'reads' : 'writes';
   }
 
-  /** Waits for leases to expire and watches to catch up; returns false on timeout. */
+  /** Performs the `drain` of each workload; returns false on timeout. */
   async drain(signal: AbortSignal): Promise<boolean> {
     const end = performance.now() + DRAIN_MS;
     while (!signal.aborted) {
@@ -367,10 +366,10 @@ export class WorkloadRunner implements ClientControl {
   ): Promise<CompletedOperation> {
     const { recorder } = this.#options;
     const { workload, running, validator, isBeside = false } = this.#groupOf(process);
-    const { name, storeModel, usesOrderedKeys = false, reads = DEFAULT_READS } = workload;
+    const { name, storeModel, completeRequest, reads = DEFAULT_READS } = workload;
     const { f, key = '', value = null } = operation;
     const marks = {
-      ...(storeModel === undefined && !usesOrderedKeys && { workload: name }),
+      ...(storeModel === undefined && completeRequest === undefined && { workload: name }),
       ...(isBeside && { beside: true }),
       ...phase,
     };
@@ -378,18 +377,21 @@ export class WorkloadRunner implements ClientControl {
     const invoked = recorder.invoke(process, { ...operation, key, value, ...marks }, node);
     if (node !== undefined) this.#standby?.invoke(process, node);
     // The client gets a copy, so that it cannot change what was recorded.
-    const outcome: Completion = await this.#clients.invoke(process, structuredClone(operation), signal).then(
-      (returned) => this.#validate(() => validator.validate(operation, returned), node) ?? UNRECORDABLE,
-      (error: unknown) => ({ type: reads.includes(f) ? 'fail' : 'info', error: describeClientError(error) }),
-    );
-    const completion = completionOf(outcome);
+    const completion: Completion = await this.#clients
+      .invoke(process, structuredClone(operation), signal)
+      .then(
+        (returned) => this.#validate(() => validator.validate(operation, returned), node) ?? UNRECORDABLE,
+        (error: unknown) => ({
+          type: reads.includes(f) ? 'fail' : 'info',
+          error: describeClientError(error),
+        }),
+      );
     const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
     const completed = completedOperation(invoked, ended);
-    // The polls of a watch succeed even if the cluster does not work.
-    this.#hasSucceeded ||= completed.type === 'ok' && !usesOrderedKeys;
+    // A request may be a poll, which succeeds even if the cluster does not work.
+    this.#hasSucceeded ||= completed.type === 'ok' && completeRequest === undefined;
     if (phase.comparison !== undefined) running.observeComparison(completed);
-    // The generators of ordered keys also need the request and the whole answer.
-    else running.observe(usesOrderedKeys ? { ...outcome, ...operation, ...completed } : completed);
+    else running.observe(completed);
     const hasWritten = completed.type === 'ok' && !this.#onlyReads(operation);
     if (node !== undefined) this.#standby?.complete(process, node, hasWritten);
     return completed;

@@ -1,6 +1,7 @@
 // Every check of a run has one form, the `CheckReport`, from which the verdict and all reports are made. Three fields of
 // `results.json` are older than that form and keep their own: `linearizability`, `keys` and `invariants`. This file
 // converts between the two.
+import { keysChecks } from '../compat/keys-results.ts';
 import type { CheckReport, ExperimentRecord, Results } from './results.ts';
 
 /** Every check of a run: those of the workload, of the rules, of ordered keys, and of the invariants. */
@@ -8,27 +9,8 @@ export function allChecks({ hasRaftLogs = true }: ExperimentRecord, results: Res
   return [
     ...workloadChecks(results),
     ...(results.rules ?? []),
-    ...keysChecks(results),
+    ...keysChecks(results.keys),
     ...invariantChecks(results, hasRaftLogs),
-  ];
-}
-
-/** The check of ordered keys, if the run used any. */
-export function keysChecks({ keys }: Pick<Results, 'keys'>): CheckReport[] {
-  if (keys === undefined) return [];
-  const { verdict, reason, operations, revisions } = keys;
-  const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
-    sentence: `wrong ${check}: ${sentence}.`,
-    operations: indices,
-  }));
-  return [
-    {
-      name: 'ordered keys',
-      verdict,
-      counts: { operations, revisions },
-      ...(reason === undefined ? {} : { reason }),
-      violations,
-    },
   ];
 }
 

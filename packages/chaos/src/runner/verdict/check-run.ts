@@ -10,11 +10,12 @@ import { concludeRun, type RunFacts } from './conclude-run.ts';
 import { HistoryCheck } from './history-check.ts';
 import { checkerOfModel, type LinearizabilityOptions, type ModelName } from './linearizability.ts';
 import type { Results } from './results.ts';
-import { invariantsChecker, orderedKeysChecker, type NodeFindings } from './store-checkers.ts';
+import { invariantsChecker, type NodeFindings, type RunChecker } from './store-checkers.ts';
 
 export interface RecordedRun extends RunFacts, NodeFindings {
   readonly history: readonly HistoryEvent[];
   readonly model: ModelName;
+  readonly runCheckers: readonly RunChecker[];
 }
 
 /** The general part of the public `checkRun`, which documents it. */
@@ -48,7 +49,7 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
       rules: check.finishRules(),
       runErrors: [...recorded.runErrors, ...readTroubles(view.end)],
       ending,
-      runCheckers: [invariantsChecker({ ...recorded, ending }), orderedKeysChecker],
+      runCheckers: [invariantsChecker({ ...recorded, ending }), ...recorded.runCheckers],
       wasStopped: view.end?.wasStopped ?? false,
     });
   } catch (error) {

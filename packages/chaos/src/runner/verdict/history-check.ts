@@ -1,6 +1,6 @@
 import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
-import { isCheckedApart, isOfKeys, type HistoryEvent } from '../history/event.ts';
+import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
@@ -19,8 +19,6 @@ const ENOUGH_BESIDE = 500;
  */
 export class HistoryCheck {
   readonly view = new RunView();
-  /** Whether there were operations on ordered keys, which the checkers do not get. */
-  hasOrderedKeys = false;
   readonly #checks: readonly GuardedCheck[];
   readonly #besideChecks: readonly GuardedCheck[];
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
@@ -47,8 +45,7 @@ export class HistoryCheck {
   observe(event: HistoryEvent): void {
     this.view.observe(event);
     if (event.type === 'invoke' && event.beside === true) this.#besideTransactions++;
-    if (isOfKeys(event)) this.hasOrderedKeys = true;
-    else if (this.#batch.push(event) >= BATCH) this.flush();
+    if (this.#batch.push(event) >= BATCH) this.flush();
   }
 
   /** Lets the checkers see all events so far. */
@@ -56,7 +53,7 @@ export class HistoryCheck {
     const batch = this.#batch;
     this.#batch = [];
     const main = batch.filter((event) => !isCheckedApart(event));
-    const beside = batch.filter(isCheckedApart);
+    const beside = batch.filter((event) => event.process !== 'nemesis' && event.beside === true);
     if (main.length > 0) for (const check of [...this.#checks, ...this.#rules()]) check.observe(main);
     if (beside.length > 0) for (const check of this.#besideChecks) check.observe(beside);
   }

@@ -11,7 +11,7 @@ import {
   type OperationEvent,
 } from '../history/event.ts';
 import type { Phase, RunEnd, RunStart } from '../history/run-notes.ts';
-import { DEFAULT_READS, isWrite, Refusals } from '../history/writes.ts';
+import { DEFAULT_READS, isPoll, isWrite, Refusals } from '../history/writes.ts';
 import { Comparison } from './comparison.ts';
 import { FaultWindows } from './fault-windows.ts';
 import { Outages } from './outages.ts';
@@ -160,7 +160,7 @@ export class RunView {
     count(this.#counts, f, type as keyof Counts);
     if (error !== undefined) this.#countError(f, error);
     if (type !== 'ok') this.firstFailure ??= { ...completion, index: invocation.index };
-    else if (invocation.request?.do !== 'watch') this.succeeded++;
+    else if (!isPoll(invocation)) this.succeeded++;
     this.hasFinal ||= final;
     const kind = this.isWrite(invocation) ? 'write' : 'read';
     const outcome = this.#refusals.outcomeOf(invocation, completion);

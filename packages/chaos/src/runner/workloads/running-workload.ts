@@ -127,8 +127,7 @@ export class RunningWorkload {
       });
       if (next === undefined || next === null) return null;
       if (isWait(next)) return { waitMs: Math.min(Math.max(next.waitMs, 0), MAX_WAIT_MS) };
-      // The history has a field for the request of an operation on ordered keys.
-      return this.#workload.usesOrderedKeys === true ? next : recordable(next);
+      return this.#workload.completeRequest === undefined ? recordable(next) : next;
     });
   }
 

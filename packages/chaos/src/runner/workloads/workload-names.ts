@@ -14,6 +14,11 @@ export const ORDERED_KEYS_WORKLOAD_NAMES: readonly OrderedKeysWorkloadName[] = [
   'lease',
   'lock',
 ];
+export const EXTRA_WORKLOAD_NAMES: readonly ExtraWorkloadName[] = [
+  ...ORDERED_KEYS_WORKLOAD_NAMES,
+  'fenced-lock',
+  'list-append',
+];
 export const WORKLOAD_NAMES: readonly WorkloadName[] = [
   ...new Set<WorkloadName>([
     ...SINGLE_KEY_WORKLOAD_NAMES,

@@ -15,6 +15,7 @@ import {
 } from '../generators/generator.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Json, Operation } from '../history/operation.ts';
+import type { Completion } from '../history/recorder.ts';
 import { functionSchema, parseDefinition } from '../../util/parse-definition.ts';
 
 /** Workloads of single keys, whose histories are checked key by key. */
@@ -70,10 +71,13 @@ export interface Workload {
   readonly storeModel?: SingleKeyWorkloadName;
 }
 
-/** The part of a workload that client processes perform. A workload of ordered keys has no checkers of its own. */
+/** The part of a workload that client processes perform. */
 export interface ClientActivity extends Omit<Workload, 'checker'> {
-  /** Set if its operations carry a `request` on ordered keys, and its outcomes an `answer`. */
-  readonly usesOrderedKeys?: boolean;
+  /**
+   * Set if its operations carry a `request`, in place of a `value` that its name defines. Makes the completion from what the client
+   * has `returned`, whose `common` fields are validated already. Throws `bad_client`.
+   */
+  readonly completeRequest?: (operation: Operation, common: Completion, returned: unknown) => Completion;
   /** Asked in rounds after the final operations, until it has nothing for any process. Its operations are not retried. */
   readonly drain?: OperationGenerator;
 }

@@ -1,7 +1,7 @@
 import { checkHistory, kv, readHistory } from '@seaworthy/porcupine';
 import type { AnyStateMachine } from '@seaworthy/replica';
 
-import { checkKeys } from '../../runner/workloads/ordered-keys/checker/check-keys.ts';
+import { checkKeys } from '../ordered-keys/checker/check-keys.ts';
 import { isOfKeys } from '../../runner/history/event.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
 import { whyInconclusive } from '../../simulator/engine/exercised.ts';

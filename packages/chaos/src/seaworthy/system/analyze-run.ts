@@ -1,12 +1,12 @@
 import { analyzeFolder, type AnalyzeOptions } from '../../runner/run/analyze.ts';
 import type { RunFolder } from '../../runner/run/run-folder.ts';
 import type { ExperimentRecord, Results } from '../../runner/verdict/results.ts';
-import { checkRaftLogs } from './raft-log/invariants.ts';
+import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';
 
 /** Checks a stored run again, from its folder alone unless the test defined the workload. Throws a `ChaosError`. */
 export async function analyzeRun(
   folder: RunFolder,
   options: AnalyzeOptions = {},
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
-  return await analyzeFolder(folder, options, checkRaftLogs);
+  return await analyzeFolder(folder, options, SEAWORTHY_CHECKS);
 }

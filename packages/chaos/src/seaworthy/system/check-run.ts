@@ -4,6 +4,7 @@ import { checkRecordedRun } from '../../runner/verdict/check-run.ts';
 import type { RunRequirements } from '../../runner/verdict/efficacy.ts';
 import type { LinearizabilityOptions, ModelName } from '../../runner/verdict/linearizability.ts';
 import type { ClockSample, FinalState, Results } from '../../runner/verdict/results.ts';
+import { orderedKeysChecker } from '../ordered-keys/run-checker.ts';
 import { findInLogs } from './raft-log/invariants.ts';
 import type { NodeLog } from './raft-log/node-log.ts';
 
@@ -29,5 +30,9 @@ export interface RunCheckInput {
 export function checkRun(input: RunCheckInput, options: LinearizabilityOptions = {}): Results {
   const { demands: requirements } = input;
   const runErrors = readTroubles(input);
-  return checkRecordedRun({ ...input, logs: findInLogs(input.logs), requirements, runErrors }, options);
+  const logs = findInLogs(input.logs);
+  return checkRecordedRun(
+    { ...input, logs, requirements, runErrors, runCheckers: [orderedKeysChecker] },
+    options,
+  );
 }

@@ -1,7 +1,8 @@
 import type { Experiment } from '../../runner/run/experiment.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../../runner/run/run-experiment.ts';
+import { planOrderedKeys } from '../ordered-keys/plan-group.ts';
 import { recordLiveFeed } from './live-recording.ts';
-import { checkRaftLogs } from './raft-log/invariants.ts';
+import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';
 
 /**
  * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
@@ -9,5 +10,9 @@ import { checkRaftLogs } from './raft-log/invariants.ts';
  * environment failed, or a client returned what cannot be recorded.
  */
 export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
-  return await executeExperiment(experiment, options, { observer: recordLiveFeed, checkLogs: checkRaftLogs });
+  return await executeExperiment(experiment, options, {
+    observer: recordLiveFeed,
+    planGroup: planOrderedKeys,
+    ...SEAWORTHY_CHECKS,
+  });
 }

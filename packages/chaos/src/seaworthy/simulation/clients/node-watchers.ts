@@ -1,7 +1,7 @@
 import { encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 
-import type { WatchLog, WatchBatch } from '../../../runner/workloads/ordered-keys/checker/operations.ts';
-import { SCOPE } from '../../../runner/history/keys.ts';
+import type { WatchLog, WatchBatch } from '../../ordered-keys/checker/operations.ts';
+import { SCOPE } from '../../ordered-keys/prefixes.ts';
 import type { Recorder } from '../../../runner/history/recorder.ts';
 import { changesOf } from '../../system/wire-calls.ts';
 import type { StoreNode } from '../store-program.ts';

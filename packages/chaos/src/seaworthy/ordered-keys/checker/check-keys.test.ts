@@ -2,9 +2,10 @@ import { decodeWatch, type Reply, type Request } from '@seaworthy/client/wire';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import type { OperationEvent } from '../../../history/event.ts';
-import type { Item, KeysAnswer, KeysRequest } from '../../../history/keys.ts';
-import { checkKeys, type KeysResults } from './check-keys.ts';
+import type { OperationEvent } from '../../../runner/history/event.ts';
+import type { Item, KeysAnswer, KeysRequest } from '../../../runner/history/keys.ts';
+import type { KeysResults } from '../../../runner/compat/keys-results.ts';
+import { checkKeys } from './check-keys.ts';
 import { useServer } from './one-server.test.support.ts';
 
 const CLOCKS = { rate: 1, faults: [], healedAt: 0 };

@@ -1,8 +1,8 @@
 import type { SeededRandom } from '@seaworthy/core';
 
-import type { KeysCompletion } from '../../clients/client.ts';
-import { GUARDED } from '../../history/keys.ts';
-import type { KeysInvocation } from '../../history/recorder.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import { GUARDED } from './prefixes.ts';
+import type { KeysInvocation } from '../../runner/history/recorder.ts';
 import { invocationOf, type KeysGenerator } from './keys-generator.ts';
 
 interface Holding {

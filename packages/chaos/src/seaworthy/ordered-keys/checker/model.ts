@@ -1,5 +1,5 @@
-import type { Item, PartResult } from '../../../history/keys.ts';
-import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../../history/transaction.ts';
+import type { Item, PartResult } from '../../../runner/history/keys.ts';
+import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../../runner/history/transaction.ts';
 import { inOrder, isIn, type VersionedStore } from './versioned-store.ts';
 
 /** The result that the model expects of a transaction. */

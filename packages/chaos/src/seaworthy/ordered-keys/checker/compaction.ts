@@ -1,5 +1,5 @@
 import { nameOf, type KeysOperation } from './operations.ts';
-import type { KeysViolation } from './violation.ts';
+import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** The server's error for a request of a compacted revision. */
 const BEGINS = /^compacted: .*history begins at (\d+)/;

@@ -1,10 +1,10 @@
-import type { Item } from '../../../history/keys.ts';
+import type { Item } from '../../../runner/history/keys.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import { LaterWrites, revisionsMade } from './order.ts';
 import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
-import type { KeysViolation } from './violation.ts';
+import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 interface Holder {
   readonly operation: KeysOperation;

@@ -1,10 +1,10 @@
 import type { SeededRandom } from '@seaworthy/core';
 
-import type { KeysCompletion } from '../../clients/client.ts';
-import type { KeysFunction } from '../../history/event.ts';
-import type { KeysRequest } from '../../history/keys.ts';
-import type { Completion, KeysInvocation } from '../../history/recorder.ts';
-import type { KeysRange } from '../../history/transaction.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import type { KeysFunction } from '../../runner/history/event.ts';
+import type { KeysRequest } from '../../runner/history/keys.ts';
+import type { Completion, KeysInvocation } from '../../runner/history/recorder.ts';
+import type { KeysRange } from '../../runner/history/transaction.ts';
 
 /** State shared by all processes that use ordered keys. */
 export interface SharedState {

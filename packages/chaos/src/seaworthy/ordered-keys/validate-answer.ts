@@ -1,6 +1,9 @@
 import { z } from 'zod';
 
-import type { KeysRequest } from '../../history/keys.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import type { KeysRequest } from '../../runner/history/keys.ts';
+import type { Completion, KeysInvocation } from '../../runner/history/recorder.ts';
+import { mistake } from '../../runner/run/completion-validator.ts';
 
 const number = z.number();
 const text = z.string();
@@ -35,7 +38,7 @@ const transaction = z.object({
 const changes = z.array(item.extend({ previous: item.nullable() }));
 
 /** The `KeysAnswer` that belongs to each kind of `KeysRequest`. */
-export const ANSWER_SCHEMAS: Readonly<Record<KeysRequest['do'], z.ZodType>> = {
+const ANSWER_SCHEMAS: Readonly<Record<KeysRequest['do'], z.ZodType>> = {
   txn: transaction,
   read: transaction,
   move: transaction,
@@ -47,3 +50,17 @@ export const ANSWER_SCHEMAS: Readonly<Record<KeysRequest['do'], z.ZodType>> = {
   lock: z.object({ did: z.literal('lock'), key: text, token: number }),
   unlock: z.object({ did: z.literal('unlock') }),
 };
+
+/** Adds the answer that a client has `returned` to the `common` fields of its completion. Throws `bad_client`. */
+export function validateAnswer(
+  invocation: KeysInvocation,
+  common: Completion,
+  returned: unknown,
+): KeysCompletion {
+  const { answer, since } = returned as KeysCompletion;
+  if (common.type !== 'ok') return { ...common, ...(typeof since === 'number' ? { since } : {}) };
+  const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
+  if (issue === undefined && answer !== undefined) return { ...common, answer };
+  const field = ['answer', ...(issue?.path ?? [])].join('.');
+  throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
+}

@@ -1,5 +1,5 @@
-import type { Item } from '../../../history/keys.ts';
-import type { KeysRange } from '../../../history/transaction.ts';
+import type { Item } from '../../../runner/history/keys.ts';
+import type { KeysRange } from '../../../runner/history/transaction.ts';
 import { firstWhere } from './first-where.ts';
 
 /** The number of revisions that share a list of keys. */

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import type { Item } from '../../../history/keys.ts';
+import type { Item } from '../../../runner/history/keys.ts';
 import { deletedAt } from './model.ts';
 import { inOrder, VersionedStore } from './versioned-store.ts';
 

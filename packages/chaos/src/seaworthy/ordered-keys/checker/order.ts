@@ -5,7 +5,7 @@ import { applyTransaction } from './model.ts';
 import { ObservedRevisions, type RevisionObservation } from './observed-revisions.ts';
 import { nameOf, type KeysOperation, type KeyWrite, type WatchLog } from './operations.ts';
 import { planOf, type Replayed } from './replay.ts';
-import type { KeysViolation } from './violation.ts';
+import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** Collects every observation of a revision. */
 export function observationsIn(

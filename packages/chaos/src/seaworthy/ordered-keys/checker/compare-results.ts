@@ -1,4 +1,4 @@
-import type { Item, PartResult } from '../../../history/keys.ts';
+import type { Item, PartResult } from '../../../runner/history/keys.ts';
 import type { ExpectedResult } from './model.ts';
 
 /** A mismatch between a result and the model: its description, and the key concerned, if any. */

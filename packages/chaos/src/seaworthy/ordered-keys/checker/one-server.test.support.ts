@@ -3,9 +3,9 @@ import { configuration, logIndex, nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { INITIAL_SETTINGS, KvService, KvStateMachine, type KvNode } from '@seaworthy/kv-server';
 
-import type { HistoryEvent } from '../../../history/event.ts';
-import { Recorder } from '../../../history/recorder.ts';
-import { WireCalls } from '../../../../seaworthy/system/wire-calls.ts';
+import type { HistoryEvent } from '../../../runner/history/event.ts';
+import { Recorder } from '../../../runner/history/recorder.ts';
+import { WireCalls } from '../../system/wire-calls.ts';
 import { completionOf } from '../keys-generator.ts';
 import { KeysWorkload, type KeysWorkloadOptions } from '../keys-workload.ts';
 

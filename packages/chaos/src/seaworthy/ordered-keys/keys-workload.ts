@@ -1,7 +1,7 @@
-import type { KeysCompletion } from '../../clients/client.ts';
-import type { KeysInvocation } from '../../history/recorder.ts';
-import { ProcessRandoms } from '../../generators/process-randoms.ts';
-import type { OrderedKeysWorkloadName } from '../workload.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import type { KeysInvocation } from '../../runner/history/recorder.ts';
+import { ProcessRandoms } from '../../runner/generators/process-randoms.ts';
+import type { OrderedKeysWorkloadName } from '../../runner/workloads/workload.ts';
 import type { KeysGenerator, SharedState } from './keys-generator.ts';
 import { LeaseGenerator } from './lease-generator.ts';
 import { LockGenerator } from './lock-generator.ts';

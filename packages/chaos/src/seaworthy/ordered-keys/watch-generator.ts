@@ -1,10 +1,10 @@
 import type { SeededRandom } from '@seaworthy/core';
 
-import type { KeysCompletion } from '../../clients/client.ts';
-import { SCOPE } from '../../history/keys.ts';
-import type { WatchedKeys } from '../../history/keys.ts';
-import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysRange } from '../../history/transaction.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import { SCOPE } from './prefixes.ts';
+import type { WatchedKeys } from '../../runner/history/keys.ts';
+import type { KeysInvocation } from '../../runner/history/recorder.ts';
+import type { KeysRange } from '../../runner/history/transaction.ts';
 import { invocationOf, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 interface Watching {

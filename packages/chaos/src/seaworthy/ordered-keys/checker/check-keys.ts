@@ -1,8 +1,8 @@
 // Checks the workloads of ordered keys by the store's revisions, so no search is needed. A watch on all keys tells
 // what each revision changed. The operations are replayed on a model against that change log, and the replay is the
 // basis for the checks of real-time order, watches, compaction, leases and locks.
-import type { HistoryEvent } from '../../../history/event.ts';
-import { GUARDED, SCOPE } from '../../../history/keys.ts';
+import type { HistoryEvent } from '../../../runner/history/event.ts';
+import { GUARDED, SCOPE } from '../prefixes.ts';
 import { changeLogOf } from './change-log.ts';
 import { checkCompaction } from './compaction.ts';
 import { checkLeases, type Clocks } from './leases.ts';
@@ -10,7 +10,7 @@ import { checkLocks } from './locks.ts';
 import { keysOperationsIn, keyWritesIn, watchLogsIn, type WatchLog } from './operations.ts';
 import { checkWithoutRevision, checkOrder, observationsIn } from './order.ts';
 import { replay } from './replay.ts';
-import type { KeysViolation } from './violation.ts';
+import type { KeysResults } from '../../../runner/compat/keys-results.ts';
 import { checkWatch } from './watches.ts';
 
 export interface KeysCheckInput {
@@ -24,20 +24,6 @@ export interface KeysCheckInput {
   readonly tellings?: readonly WatchLog[];
   /** @deprecated Use `mayHaveCompacted`. */
   readonly isForgetful?: boolean;
-}
-
-export interface KeysResults {
-  readonly verdict: 'valid' | 'invalid' | 'unknown';
-  /** Why, where the verdict is `unknown`. */
-  readonly reason?: string;
-  /** Operations on ordered keys that were answered. */
-  readonly operations: number;
-  /** Revisions that changed any of these keys. */
-  readonly revisions: number;
-  readonly watches: number;
-  /** Revisions created by the end of a lease. */
-  readonly leaseEnds: number;
-  readonly violations: readonly KeysViolation[];
 }
 
 /**

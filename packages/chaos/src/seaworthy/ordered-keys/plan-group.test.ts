@@ -1,12 +1,14 @@
 import { expect, it } from 'vitest';
 
-import type { Experiment } from './experiment.ts';
-import { planGroups } from './plan-groups.ts';
+import type { Experiment } from '../../runner/run/experiment.ts';
+import { planGroups } from '../../runner/run/plan-groups.ts';
+import { planOrderedKeys } from './plan-group.ts';
 
 /** The name, the processes and the rate of each group. */
 function groupsOf(fields: object): (string | number)[][] {
   const experiment = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
-  return planGroups(experiment).map((group) => [group.workload.name, group.processes, group.ratePerSecond]);
+  const groups = planGroups(experiment, planOrderedKeys(experiment));
+  return groups.map((group) => [group.workload.name, group.processes, group.ratePerSecond]);
 }
 
 it.each(['extraWorkloads', 'besides'])(

@@ -1,5 +1,5 @@
-import type { HistoryEvent, OperationEvent } from '../../../history/event.ts';
-import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../../history/keys.ts';
+import type { HistoryEvent, OperationEvent } from '../../../runner/history/event.ts';
+import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../../runner/history/keys.ts';
 
 /** One operation on ordered keys. */
 export interface KeysOperation {

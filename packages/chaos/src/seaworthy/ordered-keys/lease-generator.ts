@@ -1,9 +1,9 @@
 import type { SeededRandom } from '@seaworthy/core';
 
-import type { KeysCompletion } from '../../clients/client.ts';
-import type { KeysFunction } from '../../history/event.ts';
-import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysPlan } from '../../history/transaction.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import type { KeysFunction } from '../../runner/history/event.ts';
+import type { KeysInvocation } from '../../runner/history/recorder.ts';
+import type { KeysPlan } from '../../runner/history/transaction.ts';
 import { invocationOf, token, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 interface Held {

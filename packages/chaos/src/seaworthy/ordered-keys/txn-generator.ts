@@ -1,10 +1,10 @@
 import type { SeededRandom } from '@seaworthy/core';
 
-import type { KeysCompletion } from '../../clients/client.ts';
-import type { Item, PartResult } from '../../history/keys.ts';
-import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
-import { mix, type Choice } from '../../generators/mix.ts';
+import type { KeysCompletion } from '../../runner/clients/client.ts';
+import type { Item, PartResult } from '../../runner/history/keys.ts';
+import type { KeysInvocation } from '../../runner/history/recorder.ts';
+import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../runner/history/transaction.ts';
+import { mix, type Choice } from '../../runner/generators/mix.ts';
 import { invocationOf, token, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 type Kind = 'range' | 'past' | 'write' | 'conditional' | 'increment' | 'delete' | 'move' | 'compact' | 'many';

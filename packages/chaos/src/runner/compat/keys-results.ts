@@ -1,0 +1,46 @@
+// The field `keys` of `results.json`, which the check in `seaworthy/ordered-keys` fills. Reports of stored runs read it too.
+import type { CheckerResult } from '../checkers/checker.ts';
+
+/** The check that failed, as named in the summary of a run. */
+export type KeysCheck = 'transactions' | 'watches' | 'leases' | 'locks';
+
+export interface KeysViolation {
+  readonly check: KeysCheck;
+  /** One sentence that describes the contradiction. */
+  readonly sentence: string;
+  /** History indices of the invocations that it is about. */
+  readonly operations: readonly number[];
+}
+
+export interface KeysResults {
+  readonly verdict: 'valid' | 'invalid' | 'unknown';
+  /** Why, where the verdict is `unknown`. */
+  readonly reason?: string;
+  /** Operations on ordered keys that were answered. */
+  readonly operations: number;
+  /** Revisions that changed any of these keys. */
+  readonly revisions: number;
+  readonly watches: number;
+  /** Revisions created by the end of a lease. */
+  readonly leaseEnds: number;
+  readonly violations: readonly KeysViolation[];
+}
+
+/** The check of ordered keys, if the run used any. */
+export function keysChecks(keys: KeysResults | undefined): (CheckerResult & { readonly name: string })[] {
+  if (keys === undefined) return [];
+  const { verdict, reason, operations, revisions } = keys;
+  const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
+    sentence: `wrong ${check}: ${sentence}.`,
+    operations: indices,
+  }));
+  return [
+    {
+      name: 'ordered keys',
+      verdict,
+      counts: { operations, revisions },
+      ...(reason === undefined ? {} : { reason }),
+      violations,
+    },
+  ];
+}

@@ -1,0 +1,29 @@
+import { keysChecks } from '../../runner/compat/keys-results.ts';
+import { hasEffect } from '../../runner/compat/stored/fault-names.ts';
+import type { RunChecker } from '../../runner/verdict/store-checkers.ts';
+import type { RunView } from '../../runner/view/run-view.ts';
+import { checkKeysIn } from './checker/check-keys.ts';
+import type { Clocks } from './checker/leases.ts';
+
+/** Checks the operations on ordered keys of a run, if it has any. */
+export const orderedKeysChecker: RunChecker = ({ history, view }) => {
+  // A long history is read from its files, which is not worth it if all events are of the main workload.
+  if (view.events.all === view.events.main) return { reports: [], fields: {} };
+  // By default, servers compact revisions older than five minutes.
+  const mayHaveCompacted = view.last.time > 240e9;
+  const keys = checkKeysIn(history, { clocks: clocksIn(view), mayHaveCompacted });
+  const fields = keys === null ? {} : { keys };
+  return { reports: keysChecks(keys ?? undefined), fields };
+};
+
+/** A fault is recorded only once its effect is observed, so it may have begun this much earlier. */
+const NOTICED_NS = 5e9;
+
+/** How far the clocks of a run can be trusted. */
+function clocksIn({ faults: { all } }: RunView): Clocks {
+  const held = all.filter(({ status }) => status !== 'skipped');
+  const faults = held
+    .filter((fault) => hasEffect(fault, 'moves-clocks'))
+    .map(({ from, to }) => ({ from: from - NOTICED_NS, to: to ?? Infinity }));
+  return { rate: 1.05, faults, healedAt: Math.max(0, ...held.map(({ to }) => to ?? Infinity)) };
+}
