@@ -1,8 +1,11 @@
+import { fileURLToPath } from 'node:url';
+
 import { longTimeouts, vitestConfig } from '../../.config/vitest.ts';
 
 /** Whole runs on local processes, one after another: they would hurt each other's timing. */
 export default vitestConfig({
-  include: ['{src,selftest}/**/*.teeth.test.ts'],
+  dir: fileURLToPath(new URL('../..', import.meta.url)),
+  include: ['{packages/chaos/src,tools/detection}/**/*.teeth.test.ts'],
   ...longTimeouts,
   fileParallelism: false,
 });

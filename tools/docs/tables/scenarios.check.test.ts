@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { codeSpans } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-import { DEFECTS, WORKLOADS, type DefectName } from '../../../packages/chaos/selftest/matrix/defects.ts';
-import { isInMatrix } from '../../../packages/chaos/selftest/matrix/plan-trials.ts';
+import { DEFECTS, WORKLOADS, type DefectName } from '../../detection/matrix/defects.ts';
+import { isInMatrix } from '../../detection/matrix/plan-trials.ts';
 import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
 import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
 
