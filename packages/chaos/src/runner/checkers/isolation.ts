@@ -29,8 +29,9 @@ export interface IsolationOptions {
 
 /** A history is also checked while it grows, up to this many events; beyond, a check would stall the clients. */
 const EARLY_EVENTS = 200_000;
-/** Each early check reads the history from its start, so it waits until that has grown by this factor. */
+/** Each early check reads the history from its start, so the next waits until that has grown by this factor, or this long for each event. */
 const EARLY_GROWTH = 1.25;
+const EARLY_NS_PER_EVENT = 150_000;
 
 const NO_VALUE_READ =
   'no read returned a value, although writes were committed; the client must answer with the steps, and the value of each read filled in';
@@ -68,7 +69,8 @@ class IsolationCheck implements Check {
   readonly #sessions = new Map<number, { number: number; isUsed: boolean }>();
   /** The events so far, while they are checked early. */
   #events: object[] | undefined;
-  #checkedEvents = 0;
+  #checked = { events: 0, time: 0 };
+  #time = 0;
   #earlyViolation: CheckerResult | undefined;
   readonly #seen = { write: false, read: false, value: false };
 
@@ -84,6 +86,7 @@ class IsolationCheck implements Check {
   observe(event: HistoryEvent): void {
     if (event.process === 'nemesis' || event.f !== this.#f || isOfKeys(event)) return;
     const { index, type, key, value, error, commit } = event;
+    this.#time = event.time;
     const own = { index, process: this.#sessionOf(event), type, key: key || null, value, error, commit };
     try {
       this.#recorder.add(own);
@@ -99,8 +102,10 @@ class IsolationCheck implements Check {
 
   isViolated(): boolean {
     const events = this.#events;
-    if (events !== undefined && events.length > this.#checkedEvents * EARLY_GROWTH) {
-      this.#checkedEvents = events.length;
+    const { events: checked, time } = this.#checked;
+    const isDue = this.#time > time + checked * EARLY_NS_PER_EVENT;
+    if (events !== undefined && (isDue || events.length > checked * EARLY_GROWTH)) {
+      this.#checked = { events: events.length, time: this.#time };
       const result = checkIsolation(readTransactions(events, this.#options), this.#level);
       if (result.verdict === 'invalid' && this.#seen.value) {
         this.#earlyViolation = toCheckerResult(result);

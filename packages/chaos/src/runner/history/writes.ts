@@ -39,8 +39,7 @@ export class Refusals {
     this.#byFunction = new Map(Object.entries(declared));
   }
 
-  outcomeOf(invocation: OperationEvent, { type, f, value, answer }: OperationEvent): WriteOutcome {
-    if (type !== 'ok') return 'failed';
+  outcomeOf(invocation: OperationEvent, { f, value, answer }: OperationEvent): 'taken' | 'refused' {
     if (answer?.did === 'txn') return answer.succeeded ? 'taken' : 'refused';
     if (this.#byFunction.has(f)) return value === this.#byFunction.get(f) ? 'refused' : 'taken';
     if (value === true) this.#byFunction.set(f, false);

@@ -12,6 +12,7 @@ export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<Write
   const isIdle = (): boolean => run.now() - Math.max(since, endedAt.failed) > run.idleMs * 1e6;
   await run.until(() => writes.takenAt >= since || isIdle(), timeoutMs);
   if (writes.takenAt >= since) return 'taken';
-  if (!isIdle() && endedAt.failed > (since + run.now()) / 2) return 'failed';
+  const hasTimedOut = run.now() - since >= timeoutMs * 1e6;
+  if (hasTimedOut && endedAt.failed > (since + run.now()) / 2) return 'failed';
   return endedAt.refused > since ? 'refused' : 'none';
 }

@@ -66,7 +66,15 @@ export function followPlan(source: PlanSource): Nemesis {
     },
     namesIn: async (environment) => requiredKinds(await planFor(environment)),
     run: async (context) => {
-      const { environment, recorder: sink, timeLimitMs = Infinity } = context;
+      const {
+        environment,
+        recorder: sink,
+        elapsedMs,
+        signal,
+        run,
+        beforeFault,
+        timeLimitMs = Infinity,
+      } = context;
       const { faults: planned, leftOut, named } = await planFor(environment);
       const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
       if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
@@ -82,7 +90,7 @@ export function followPlan(source: PlanSource): Nemesis {
         .filter(({ startMs }) => startMs < timeLimitMs)
         .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
       await playPlan({
-        ...context,
+        ...{ environment, elapsedMs, signal, run, beforeFault },
         plan: { faults: inTime, named },
         faults,
         sink,

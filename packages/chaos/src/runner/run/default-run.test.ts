@@ -93,12 +93,36 @@ function run({ setUp, refuses, ...options }: Traits, fields: Partial<Experiment>
   );
 }
 
+it('does not take a stop during the wait for a write for a system that needs an operator', async () => {
+  const { results } = await run(
+    { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
+    {
+      workload: {
+        ...workloads.register(),
+        checker: {
+          name: 'impatient',
+          start: () => {
+            let [isHealed, failures] = [false, 0];
+            return {
+              observe: ({ f, type, value }) => {
+                isHealed ||= f === 'stop' && (value as { kind: string }).kind === 'kill-all';
+                if (isHealed && type === 'fail') failures++;
+              },
+              isViolated: () => failures > 20,
+              finish: () => ({ verdict: 'invalid', violations: [{ sentence: 'It fails.' }] }),
+            };
+          },
+        },
+      },
+    },
+  );
+  expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
+});
+
 it('meets its goals, and says what the system survived', async () => {
   const { results } = await run({});
   expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
-  expect(results.exposure?.notExercised).toEqual([
-    'not tried: power loss, slow or lossy link, disk fault',
-  ]);
+  expect(results.exposure?.notExercised).toEqual(['not tried: power loss, slow or lossy link, disk fault']);
   expect(results.survival?.slice(-2)).toMatchObject([
     { name: 'quick sequences', faults: 6, data: 'safe' },
     { name: 'kills of a majority', faults: 2, data: 'safe' },
@@ -384,7 +408,7 @@ it('remarks on an outage while one node is down, which is invalid if the test to
   const { results } = await run(needsAll, kills);
   expect([results.verdict, results.remarks?.join()]).toEqual([
     'valid',
-    expect.stringContaining('No write succeeded for'),
+    expect.stringContaining('no write succeeded for'),
   ]);
   expect((await run(needsAll, { ...kills, tolerates: 1 })).results.reasons[0]).toMatch(/^availability: /);
   expect((await run({}, { ...kills, tolerates: 1 })).results.reasons).toEqual([]);

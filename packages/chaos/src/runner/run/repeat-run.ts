@@ -42,55 +42,57 @@ export async function runAndRepeat(
   options: RunOptions,
   runOnce: RunOnce,
 ): Promise<RunOutcome> {
-  const isAborted = (): boolean => options.signal?.aborted === true;
-  let restrictions: Restrictions = { withheld: [], remarks: [] };
-  for (;;) {
-    const { withheld, awaited = [], remarks, afterOutage } = restrictions;
+  for (let restrictions: Restrictions = { withheld: [], remarks: [] }; ;) {
     const last = await attempt(runOnce, experiment, options, restrictions);
-    const late = last.lateSetUps.filter((service) => !awaited.includes(service));
-    if (late.length > 0 && last.outcome?.results.verdict !== 'valid' && !isAborted()) {
-      const remark = `In a first run (${last.directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
-      options.output?.write(`${remark}\n`);
-      restrictions = { ...restrictions, awaited: [...awaited, ...late], remarks: [...remarks, remark] };
-      continue;
+    const isAborted = (): boolean => options.signal?.aborted === true;
+    const found = isAborted()
+      ? undefined
+      : await findRestriction(last, restrictions, experiment, options, runOnce);
+    if (found === undefined || isAborted()) {
+      if (last.outcome === undefined) throw last.error;
+      return last.outcome;
     }
-    if (
-      restrictions.settles !== true &&
-      hasReason(last.outcome?.results.causes, 'unsettled') &&
-      !isAborted()
-    ) {
-      const remark = `In a first run (${last.directory}), the system was still at work during the final operations, so this run waits before them. To spare the first run, set the workload's convergenceMs.`;
-      options.output?.write(`${remark}\n`);
-      restrictions = { ...restrictions, settles: true, remarks: [...remarks, remark] };
-      continue;
-    }
-    const found =
-      experiment.nemesis?.isDefault === true && !isAborted()
-        ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
-            attempt(runOnce, trial, trialOptions, {
-              withheld: [...withheld, ...without],
-              awaited,
-              settles: restrictions.settles ?? false,
-              remarks: [],
-              isTrial: true,
-            }),
-          )
-        : undefined;
-    if (found !== undefined && !isAborted()) {
-      options.output?.write(`${found.remark}\n`);
-      restrictions = {
-        ...restrictions,
-        withheld: [...withheld, ...found.aids],
-        remarks: [...remarks, found.remark],
-      };
-      continue;
-    }
-    if (last.outcome === undefined) throw last.error;
-    const outage = afterOutage === undefined && !isAborted() ? describeOutage(last.outcome) : undefined;
-    if (outage === undefined) return last.outcome;
-    options.output?.write(`${outage}\n`);
-    restrictions = { ...restrictions, afterOutage: outage };
+    const { remark, ...added } = found;
+    options.output?.write(`${remark}\n`);
+    const remarks =
+      added.afterOutage === undefined ? [...restrictions.remarks, remark] : restrictions.remarks;
+    restrictions = { ...restrictions, ...added, remarks };
   }
+}
+
+/** What the next run must do otherwise, and why. Undefined if the last run stands. */
+async function findRestriction(
+  last: Attempt,
+  { withheld, awaited = [], settles = false, afterOutage }: Restrictions,
+  experiment: Experiment,
+  options: RunOptions,
+  runOnce: RunOnce,
+): Promise<(Partial<Restrictions> & { readonly remark: string }) | undefined> {
+  const late = last.lateSetUps.filter((service) => !awaited.includes(service));
+  if (late.length > 0 && last.outcome?.results.verdict !== 'valid') {
+    const remark = `In a first run (${last.directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
+    return { awaited: [...awaited, ...late], remark };
+  }
+  if (!settles && hasReason(last.outcome?.results.causes, 'unsettled')) {
+    const remark = `In a first run (${last.directory}), the system was still at work during the final operations, so this run waits before them. To spare the first run, set the workload's convergenceMs.`;
+    return { settles: true, remark };
+  }
+  const found =
+    experiment.nemesis?.isDefault === true
+      ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
+          attempt(runOnce, trial, trialOptions, {
+            withheld: [...withheld, ...without],
+            awaited,
+            settles,
+            remarks: [],
+            isTrial: true,
+          }),
+        )
+      : undefined;
+  if (found !== undefined) return { withheld: [...withheld, ...found.aids], remark: found.remark };
+  const outage =
+    afterOutage === undefined && last.outcome !== undefined ? describeOutage(last.outcome) : undefined;
+  return outage === undefined ? undefined : { afterOutage: outage, remark: outage };
 }
 
 async function attempt(

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { describeLocation, locateMoment } from './locate-violations.ts';
+import { faultOf, recordedView } from '../view/view-of.test.support.ts';
+import { describeLocation, locateMoment, locateViolations } from './locate-violations.ts';
 
 const kill = {
   id: 'f1',
@@ -16,4 +17,28 @@ const kill = {
 it('names the fault that was being injected when a node crashed, and none that came later', () => {
   expect(describeLocation(locateMoment(4.5e9, [kill]))).toContain('after: queue killed');
   expect(describeLocation(locateMoment(4.2e9, [kill]))).toBe('');
+});
+
+it('blames a lost write on no fault that had ended before it began', () => {
+  const { view, at } = recordedView({ reads: ['read'] });
+  const inject = (id: string, second: number): void => {
+    at(second).startFault(faultOf({ id }));
+    at(second + 1).stopFault(faultOf({ id }));
+  };
+  const perform = (f: string, second: number): number => {
+    const { index } = at(second).invoke(0, { f, key: '', value: 1, final: f === 'read' });
+    at(second + 1).complete(0, { type: 'ok' });
+    return index;
+  };
+  inject('earlier', 1);
+  const write = perform('add', 3);
+  inject('later', 5);
+  const read = perform('read', 7);
+  const violations = [[write, read], [write], [read]].map((operations) => ({ sentence: '', operations }));
+  const located = [...locateViolations(at(9).events, violations, view).values()];
+  expect(located.map(({ faults }) => faults.map(({ id }) => id))).toEqual([
+    ['later'],
+    [],
+    ['earlier', 'later'],
+  ]);
 });

@@ -9,6 +9,9 @@ export const ENOUGH_FAILURES = 3;
 /** A shorter outage that the system ends by itself is not kept. */
 const KEPT_NS = 1e9;
 
+/** After this time without a failed write, the clients have stopped trying. */
+const IDLE_NS = 10e9;
+
 export interface Outage {
   readonly from: number;
   readonly to: number;
@@ -31,6 +34,7 @@ export class Outages {
   #restarted = new Set<string>();
   #from = 0;
   #failures = 0;
+  #failedAt = 0;
   /** Set while the system answers with refusals, which a healthy one gives too. */
   #refusingSince: number | undefined;
 
@@ -75,14 +79,17 @@ export class Outages {
       this.#end(time, false);
       if (this.#restarted.size > stopped.length) this.#restarted = new Set(stopped);
     } else if (node === undefined || connected.includes(node) || !nodes.includes(node)) {
-      if (outcome === 'failed') this.#failures++;
+      if (outcome === 'failed') [this.#failures, this.#failedAt] = [this.#failures + 1, time];
       this.#refusingSince = outcome === 'failed' ? undefined : (this.#refusingSince ?? time);
     }
   }
 
   #end(time: number, isUnrecovered: boolean): void {
     const { nodes, connected } = this.#connectivity;
-    const [from, to] = [this.#from, this.#refusingSince ?? time];
+    const [from, to] = [
+      this.#from,
+      this.#refusingSince ?? (time - this.#failedAt > IDLE_NS ? this.#failedAt : time),
+    ];
     const isKept = this.#failures >= ENOUGH_FAILURES && (isUnrecovered || to - from >= KEPT_NS);
     if (isKept && (2 * connected.length > nodes.length || this.failedNodes !== undefined))
       this.all.push({

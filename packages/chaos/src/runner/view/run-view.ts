@@ -152,7 +152,7 @@ export class RunView {
     if (run !== this.run) this.#refusals = new Refusals(refusalsOf(run));
     [this.run, this.end, this.#finalNodes] = [run, end, nodes];
     this.phases.set(phase, time);
-    if (phase === 'main' || phase === 'final reads') this.outages.restart(time, run?.nodes ?? []);
+    if (phase !== 'quiet') this.outages.restart(time, run?.nodes ?? []);
   }
 
   #observeOutcome(invocation: OperationEvent, completion: OperationEvent): void {
@@ -163,7 +163,8 @@ export class RunView {
     else if (!isPoll(invocation)) this.succeeded++;
     this.hasFinal ||= final;
     const kind = this.isWrite(invocation) ? 'write' : 'read';
-    const outcome = this.#refusals.outcomeOf(invocation, completion);
+    const outcome =
+      type !== 'ok' ? 'failed' : kind === 'read' ? 'taken' : this.#refusals.outcomeOf(invocation, completion);
     if (this.phases.has('main')) this.service.sample(invocation, kind, outcome, this.faults.hasBegun);
     this.service.add(invocation, completion, kind, outcome);
     if (kind === 'write' && !final) this.outages.add(completion.time, invocation.node, outcome);

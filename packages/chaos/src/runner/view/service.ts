@@ -69,8 +69,7 @@ export class Service {
     // The final dequeues of a queue say nothing of whether it takes new elements.
     if (final === true) return;
     if (kind === 'read') {
-      if (node !== undefined && isOfWorkload)
-        this.through(node, kind).add(invocation, outcome === 'failed' ? outcome : 'taken', error);
+      if (node !== undefined && isOfWorkload) this.through(node, kind).add(invocation, outcome, error);
       return;
     }
     this.writes.add(invocation, outcome, error);

@@ -11,14 +11,10 @@ const NOTABLE_MS = 5000;
 
 /** Undefined if the test promises no availability. The share of operations is known only at the end of a whole run. */
 export function judgeAvailability(view: RunView, run: RunStart): CheckerResult | undefined {
-  const { tolerates = 0, recoveryMs, waived } = run;
-  const mustServe = tolerates > 0 && !waived.includes('liveness');
+  const { tolerates = 0, waived } = run;
   const share = view.phases.has('last look') ? run.availability : undefined;
-  if (!mustServe && share === undefined) return undefined;
-  // A system that tolerates failures gets as long for a failover as for any recovery.
-  const outages = longestFirst(view).filter(
-    (one) => mustServe && lengthOf(one) >= recoveryMs && isDueTo(view, one, tolerates),
-  );
+  if ((tolerates === 0 || waived.includes('liveness')) && share === undefined) return undefined;
+  const outages = longestFirst(view).filter((outage) => isViolation(view, outage));
   const violations = [
     ...outages.map((outage) => ({
       sentence: `no write succeeded for ${describe(view, outage)}, although the test says \`tolerates: ${tolerates}\`.`,
@@ -28,23 +24,29 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
   return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
 }
 
-/** An outage beyond the time for a recovery is always remarked on, whatever the test promises. */
+/** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
 export function remarkOnOutages(view: RunView): string[] {
   const { nodes = [], recoveryMs = Infinity, tolerates } = view.run ?? {};
   const isOfMinority = (outage: Outage): boolean => isDueTo(view, outage, Math.floor((nodes.length - 1) / 2));
-  const outages = longestFirst(view).filter(
-    (one) =>
-      (lengthOf(one) >= recoveryMs && 2 * one.connected.length > nodes.length) ||
-      (isOfMinority(one) && (one.isUnrecovered || lengthOf(one) >= NOTABLE_MS)),
-  );
+  const isNotable = (outage: Outage): boolean =>
+    (lengthOf(outage) >= recoveryMs && 2 * outage.connected.length > nodes.length) ||
+    (isOfMinority(outage) && (outage.isUnrecovered || lengthOf(outage) >= NOTABLE_MS));
+  const outages = longestFirst(view).filter((outage) => isNotable(outage) && !isViolation(view, outage));
   const totalMs = outages.reduce((all, one) => all + lengthOf(one), 0);
   const [longest] = outages;
   if (longest === undefined || totalMs < Math.min(NOTABLE_MS, recoveryMs)) return [];
   const hasAdvice = tolerates === undefined && isOfMinority(longest);
   const advice = hasAdvice ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
+  const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in all, and at most for `;
   return [
-    `No write succeeded for ${formatDuration(totalMs)} in all while most nodes could reach each other, at most for ${describe(view, longest)}.${advice}`,
+    `While most nodes could reach each other, no write succeeded for ${total}${describe(view, longest)}.${advice}`,
   ];
+}
+
+/** A system that tolerates failures gets as long for a failover as for any recovery. */
+function isViolation(view: RunView, outage: Outage): boolean {
+  const { tolerates = 0, recoveryMs = Infinity, waived = [] } = view.run ?? {};
+  return !waived.includes('liveness') && lengthOf(outage) >= recoveryMs && isDueTo(view, outage, tolerates);
 }
 
 /** Whether nothing was wrong but the failure of at most this many nodes. */

@@ -1,0 +1,109 @@
+import { expect, it } from 'vitest';
+
+import type { Topology } from '../history/event.ts';
+import type { Completion } from '../history/recorder.ts';
+import { judgeAvailability, remarkOnOutages } from '../verdict/rules/availability.ts';
+import { faultOf, recordedView } from './view-of.test.support.ts';
+
+const NODES = ['n1', 'n2', 'n3'];
+const [TAKEN, REFUSED, FAILED] = [
+  { type: 'ok', value: true },
+  { type: 'ok', value: false },
+  { type: 'fail' },
+] as const;
+const SEQUENCE = ['cuts-links', 'restarts', 'interrupts-recovery'] as const;
+
+const isolated = (node: string): Topology['cut'] =>
+  NODES.filter((other) => other !== node).flatMap((other) => [
+    [node, other] as const,
+    [other, node] as const,
+  ]);
+
+/** Each step lasts its seconds within one fault, and has a write through n1 each second that ends as `outcomes` do in turn. */
+function judge(
+  steps: readonly (readonly [seconds: number, topology: Partial<Topology>])[],
+  { outcomes = [FAILED] as readonly Completion[], fault = faultOf({ nodes: NODES, effects: SEQUENCE }) } = {},
+) {
+  const { view, run, at } = recordedView({ tolerates: 1, refusals: { swap: false } });
+  let second = 0;
+  const write = (outcome: Completion): void => {
+    at(second).invoke(0, { f: 'swap', key: '', value: 1 }, 'n1');
+    at(++second).complete(0, outcome);
+  };
+  write(TAKEN);
+  at(second).startFault(fault);
+  for (const [seconds, change] of steps) {
+    const topology = { nodes: NODES, stopped: [], paused: [], cut: [], ...change };
+    at(second).note({ kind: 'topology', description: '', topology });
+    for (let count = 0; count < seconds; count++)
+      write(outcomes[count] ?? outcomes[count % outcomes.length] ?? FAILED);
+  }
+  at(second).stopFault(fault);
+  write(TAKEN);
+  return { verdict: judgeAvailability(view, run)?.verdict, isRemarked: remarkOnOutages(view).length > 0 };
+}
+
+it.each([
+  ['one node is cut off', [[12, { cut: isolated('n3') }]], 'invalid', false],
+  ['one node is paused', [[12, { paused: ['n2'] }]], 'invalid', false],
+  [
+    'another node was cut off before',
+    [
+      [1, { cut: isolated('n2') }],
+      [12, { cut: isolated('n3') }],
+    ],
+    'invalid',
+    false,
+  ],
+  [
+    'each of two failovers is within its time',
+    [
+      [4, { cut: isolated('n2') }],
+      [4, { cut: isolated('n3') }],
+      [4, { cut: isolated('n2') }],
+    ],
+    'valid',
+    false,
+  ],
+  ['no majority is connected', [[12, { cut: isolated('n3'), paused: ['n2'] }]], 'valid', false],
+  ['a single link is cut', [[12, { cut: [['n2', 'n3']] }]], 'valid', true],
+  [
+    'a second node may still be starting',
+    [
+      [1, { stopped: ['n2'] }],
+      [12, { cut: isolated('n3') }],
+    ],
+    'valid',
+    true,
+  ],
+  [
+    'all nodes are back',
+    [
+      [1, { stopped: NODES }],
+      [12, {}],
+    ],
+    'valid',
+    true,
+  ],
+] as const)('judges a time without writes inside a sequence in which %s', (_, steps, verdict, isRemarked) => {
+  expect(judge(steps)).toEqual({ verdict, isRemarked });
+});
+
+it('does not take a refused write for a taken one, nor refusals alone for an outage', () => {
+  const steps = [[12, { stopped: ['n3'] }]] as const;
+  expect(judge(steps, { outcomes: [REFUSED, FAILED] }).verdict).toBe('invalid');
+  expect(
+    judge(steps, { outcomes: [FAILED, FAILED, FAILED, ...Array<Completion>(9).fill(REFUSED)] }).verdict,
+  ).toBe('valid');
+});
+
+it('believes a fault that stops its node by its own means, and does not blame one whose effect it cannot tell', () => {
+  expect(judge([[12, {}]], { fault: faultOf({ nodes: ['n3'], effects: ['stops'] }) }).verdict).toBe(
+    'invalid',
+  );
+  const clock = faultOf({ nodes: ['n3'], effects: ['cuts-links', 'moves-clocks'] });
+  expect(judge([[12, { cut: isolated('n3') }]], { fault: clock })).toEqual({
+    verdict: 'valid',
+    isRemarked: true,
+  });
+});
