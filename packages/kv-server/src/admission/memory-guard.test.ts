@@ -129,3 +129,12 @@ it.each([
   const { guard } = setUp({ resident: 500, used: 450 });
   expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
 });
+
+it('leaves most of the free memory to the store when TLS connections keep arriving', () => {
+  const residentWith = (count: number): number => 120 + (count * 56) / 1_024;
+  const admits = (count: number): boolean =>
+    setUp({ resident: residentWith(count) }).guard.admitsAnother('tlsConnection', count);
+  const most = Array.from({ length: 100 }, (_, at) => at * 50).findLast(admits) ?? 0;
+  expect(most).toBeGreaterThanOrEqual(1_500);
+  expect(residentWith(most)).toBeLessThan(220);
+});

@@ -19,10 +19,17 @@ const OVERDRAFT_BYTES = 16 * 1_048_576;
 /** Reservations leave the rest of the usable memory for other work. */
 const RESERVABLE_SHARE = 3 / 4;
 const FEW_WAITING = 16;
-/** What an idle object may come to need at once, such as a buffer of TLS, or the promises of an event over HTTP. */
-const GROWTH_BYTES = { watch: 4_096, connection: 8_192, tlsConnection: 32_768, feed: 32_768 } as const;
-/** Each kind of object may always count on this much. */
-const ASSURED_GROWTH_BYTES = 32 * 1_048_576;
+/**
+ * The free memory that each object of a kind needs, for what it may take at once, such as the promises of an event over
+ * HTTP, and how many are admitted regardless. A TLS connection needs most: the C allocator keeps its 56 KiB after it
+ * has closed, in pieces that the store cannot use, so all of them together must stay a small part of the memory.
+ */
+const KINDS = {
+  watch: { bytes: 4_096, assured: 8_192 },
+  connection: { bytes: 8_192, assured: 4_096 },
+  tlsConnection: { bytes: 163_840, assured: 1_024 },
+  feed: { bytes: 32_768, assured: 1_024 },
+} as const;
 
 export interface MemoryGuardOptions {
   readonly clock: Clock;
@@ -77,9 +84,9 @@ export class MemoryGuard {
   }
 
   /** Whether another object of a kind fits, if the `count` that exist all grow, as they do at an event for all. */
-  admitsAnother(kind: keyof typeof GROWTH_BYTES, count: number): boolean {
-    const bytes = count * GROWTH_BYTES[kind];
-    return this.#counted(bytes < ASSURED_GROWTH_BYTES || bytes < this.#headroom.sample.leftBytes);
+  admitsAnother(kind: keyof typeof KINDS, count: number): boolean {
+    const { bytes, assured } = KINDS[kind];
+    return this.#counted(count < assured || count * bytes < this.#headroom.sample.leftBytes);
   }
 
   admitsConnection(socket: object): boolean {
