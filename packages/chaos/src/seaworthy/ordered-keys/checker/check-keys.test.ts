@@ -185,11 +185,15 @@ describe('the check of locks', () => {
   ];
   const place = (lease: number, revision: number): Item =>
     item(`x/lock/a/0000000000000${lease}`, revision, { lease });
+  const sees = (revision: number): readonly [KeysRequest, KeysAnswer] => [
+    { do: 'txn', plan: {} },
+    { did: 'txn', succeeded: true, revision, results: [] },
+  ];
 
   it('lets the next one hold it when the one before has gone', () => {
     const changes = [place(1, 1), place(2, 2), gone(place(1, 1).key, 3)];
-    expect(sentences(lock(1, 1), lock(2, 2), watched(...changes))).toEqual([]);
-    expect(sentences(lock(1, 1), lock(2, 2), watched(...changes.slice(0, 2)))).toEqual([
+    expect(sentences(lock(1, 1), lock(2, 2), sees(3), watched(...changes))).toEqual([]);
+    expect(sentences(lock(1, 1), lock(2, 2), sees(2), watched(...changes.slice(0, 2)))).toEqual([
       expect.stringMatching(
         /^process 1's txn .* holds x\/lock\/a with token 2, while process 0's txn .* had not let go of it$/,
       ),
@@ -203,11 +207,9 @@ describe('the check of locks', () => {
   });
 
   it('reports no holder that may have released the lock beyond the change log', () => {
-    const later: readonly [KeysRequest, KeysAnswer] = [
-      { do: 'txn', plan: {} },
-      { did: 'txn', succeeded: true, revision: 9, results: [] },
-    ];
-    expect(sentences(lock(1, 1), lock(2, 2), later, watched(place(1, 1), place(2, 2)))).toEqual([]);
+    const changes = watched(place(1, 1), place(2, 2));
+    expect(sentences(lock(1, 1), lock(2, 2), sees(9), changes)).toEqual([]);
+    expect(sentences(lock(1, 1), changes, lock(2, 2))).toEqual([]);
   });
 
   it('lets no earlier holder write after a later one', () => {

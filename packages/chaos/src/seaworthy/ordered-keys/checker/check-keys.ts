@@ -68,7 +68,7 @@ export function checkKeysIn(
         ? []
         : checkCompaction(operations, changeLog.since - 1)),
       ...checkLeases(operations, replayed, observations, clocks, changeLog.through),
-      ...checkLocks(operations, replayed, observations, changeLog.through, GUARDED),
+      ...checkLocks(operations, replayed, changeLog.through, GUARDED),
     );
   }
   const answered = operations.filter(({ outcome }) => outcome === 'ok');

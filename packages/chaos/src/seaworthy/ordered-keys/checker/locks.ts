@@ -1,5 +1,4 @@
 import type { Item } from '../../../runner/history/keys.ts';
-import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import { LaterWrites, revisionsMade } from './order.ts';
 import type { Replayed } from './replay.ts';
@@ -21,19 +20,24 @@ interface Holder {
 export function checkLocks(
   operations: readonly KeysOperation[],
   { past, makers }: Replayed,
-  observations: ObservedRevisions,
   through: number,
   guarded: string,
 ): readonly KeysViolation[] {
-  // A holder may have released its lock at a revision beyond the change log.
-  const last = observations.first(through + 1) === null ? through : Infinity;
   const holders = operations.flatMap((operation): Holder[] => {
     const { request, answer } = operation;
     if (request.do !== 'lock' || answer?.did !== 'lock' || answer.token > through) return [];
     return [{ operation, name: request.name, key: answer.key, token: answer.token }];
   });
   const violations: KeysViolation[] = [];
-  const later = new LaterWrites(revisionsMade(makers));
+  // A release or an expiry answers with no revision, so only a later write or transaction bounds the revision of a grant.
+  const later = new LaterWrites([
+    ...revisionsMade(makers),
+    ...operations.flatMap(({ from, request, answer }) =>
+      request.do === 'txn' && answer?.did === 'txn' && answer.revision !== undefined
+        ? [{ from, revision: answer.revision + 1 }]
+        : [],
+    ),
+  ]);
   const tokens = new Map<number, Holder>();
   for (const holder of holders) {
     const other = tokens.get(holder.token);
@@ -54,7 +58,7 @@ export function checkLocks(
           early,
         ),
       );
-    const until = Math.min(last, later.limit(holder.operation.to));
+    const until = later.limit(holder.operation.to);
     const before = until > through ? null : findPredecessor(past, holder, until);
     if (before === null) continue;
     const owner = holders.find(({ key }) => key === before.key);
