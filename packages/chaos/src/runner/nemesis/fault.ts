@@ -3,6 +3,7 @@
 import type { Environment, Facility } from '../environment/environment.ts';
 import type { Random } from '../../util/random.ts';
 import type { Effect, Reach } from '../history/effects.ts';
+import type { DeprecatedFaultFields } from './deprecated-fields.ts';
 import type { Evidence } from './injection.ts';
 import type { LiveRun } from './nemesis.ts';
 
@@ -30,7 +31,7 @@ export interface ClientControl {
   holdDuring(step: () => Promise<void>): Promise<void>;
 }
 
-export interface FaultContext {
+export interface FaultContext extends DeprecatedFaultFields {
   /** Unique among the faults of a run. */
   readonly id: string;
   readonly environment: Environment;

@@ -11,6 +11,7 @@ import { EffectWatch } from './effect-watch.ts';
 import type { FaultToPlay } from './fault-plan.ts';
 import type { Fault, FaultContext, FaultState } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
+import { deprecatedFaultFields } from './deprecated-fields.ts';
 import type { LiveRun } from './nemesis.ts';
 import { chooseNode } from './nodes.ts';
 import { isOfNetwork, mayRestart } from './occupancy.ts';
@@ -193,6 +194,7 @@ export class Injector {
       begins,
       choose: (target) => chooseNode(environment, target, busy()),
       run,
+      ...(run && deprecatedFaultFields(run)),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

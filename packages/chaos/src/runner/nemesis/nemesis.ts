@@ -2,6 +2,7 @@ import type { Environment, Facility } from '../environment/environment.ts';
 import type { ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { RunView } from '../view/run-view.ts';
+import type { RunFeedback } from './deprecated-fields.ts';
 import type { ClientControl } from './fault.ts';
 import type { FaultPlan } from './fault-plan.ts';
 
@@ -26,6 +27,8 @@ export interface NemesisContext {
   readonly timeLimitMs?: number;
   /** @internal */
   readonly run?: LiveRun | undefined;
+  /** @internal @deprecated */
+  readonly feedback?: RunFeedback;
 }
 
 /** The run as the player sees it. */

@@ -86,31 +86,37 @@ export class SystemWaits {
     return false;
   }
 
-  /** A later restart or election would repair a node that is stuck, and so hide it. A run with a time limit has no time for this. */
   async awaitRecovery({ head }: ActiveFault): Promise<boolean> {
-    const { run, environment, signal } = this.#options;
-    if (run?.isOpenEnded !== true || this.#injector.active.length > 0) return true;
-    const { view } = run;
-    const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
-    const findFailing = (): string | undefined =>
-      [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
-        ([, { takenAt, failures, last }]) =>
-          takenAt >= 0 &&
-          takenAt < view.faults.healedAt &&
-          failures > 0 &&
-          run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
-      )?.[0];
-    const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
-    if (
-      view.run?.waived.includes('liveness') === true ||
-      (await run.until(() => findFailing() === undefined, timeoutMs))
-    )
-      return true;
-    if (!signal.aborted)
-      run.report(
-        'not_recovered',
-        `the faults ended early, because ${findFailing()} in the ${formatDuration(timeoutMs)} after "${head.description}"`,
-      );
-    return false;
+    return this.#injector.active.length > 0 || (await awaitRecovery(this.#options, head.description));
   }
+}
+
+/** A later restart or election would repair a node that is stuck, and so hide it. A run with a time limit has no time for this. */
+export async function awaitRecovery(
+  { run, environment, signal }: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
+  description: string,
+): Promise<boolean> {
+  if (run?.isOpenEnded !== true) return true;
+  const { view } = run;
+  const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
+  const findFailing = (): string | undefined =>
+    [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
+      ([, { takenAt, failures, last }]) =>
+        takenAt >= 0 &&
+        takenAt < view.faults.healedAt &&
+        failures > 0 &&
+        run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
+    )?.[0];
+  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
+  if (
+    view.run?.waived.includes('liveness') === true ||
+    (await run.until(() => findFailing() === undefined, timeoutMs))
+  )
+    return true;
+  if (!signal.aborted)
+    run.report(
+      'not_recovered',
+      `the faults ended early, because ${findFailing()} in the ${formatDuration(timeoutMs)} after "${description}"`,
+    );
+  return false;
 }

@@ -6,6 +6,7 @@ import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
+import { deprecatedFeedback } from '../nemesis/deprecated-feedback.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { OVERTIME_MS, type Nemesis, type NemesisContext, type LiveRun } from '../nemesis/nemesis.ts';
 import { byReason } from '../report/by-reason.ts';
@@ -87,7 +88,8 @@ export class NemesisDriver {
     const timer = setTimeout(abort, timeLimitMs + overtimeMs);
     end.addEventListener('abort', abort, { once: true });
     this.#start = recorder.now();
-    await this.#inject({
+    const run = this.#liveRun(end);
+    const context: NemesisContext = {
       ...hooks,
       environment,
       recorder,
@@ -95,8 +97,9 @@ export class NemesisDriver {
       elapsedMs: () => this.#elapsedMs,
       timeLimitMs,
       signal: faults.signal,
-      run: this.#liveRun(end),
-    });
+      run,
+    };
+    await this.#inject({ ...context, feedback: deprecatedFeedback(context, run) });
     warnOfUnprovedFaults(view.faults.installed);
     if (!hasReason(this.#problems, 'not_recovered') && !hasReason(this.#problems, 'needs_operator')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);

@@ -1,0 +1,35 @@
+// What the contexts of faults and nemeses offered in 0.3.0, in terms of the view of the run.
+import { awaitWrite } from './await-write.ts';
+import type { ClientControl } from './fault.ts';
+import type { LiveRun } from './nemesis.ts';
+
+export interface DeprecatedFaultFields {
+  /** @internal @deprecated The node that the run last saw become the leader. */
+  latestLeader?(): string | undefined;
+  /** @internal @deprecated Resolves as soon as the system answers a write, or with false after `timeoutMs`. */
+  readonly awaitWrite?: ((timeoutMs: number) => Promise<boolean>) | undefined;
+  /** @internal @deprecated */
+  readonly clients?: RunFeedback['clients'] | undefined;
+}
+
+export interface RunFeedback extends Pick<LiveRun, 'lacksOperations' | 'leaveOut'> {
+  readonly tolerates: number;
+  readonly clients: ClientControl & { noteLeader(node: string): void };
+  awaitWrite(timeoutMs: number): Promise<boolean>;
+  awaitService(): Promise<boolean>;
+  awaitRecovery(description: string): Promise<boolean>;
+  unmetGoals(): readonly string[];
+  mayNeedOperator(): boolean;
+  needsOperator(description: string): void;
+}
+
+export function deprecatedFaultFields(
+  run: LiveRun,
+): DeprecatedFaultFields & Pick<RunFeedback, 'clients' | 'awaitWrite'> {
+  return {
+    latestLeader: () => run.view.leaderTerms.at(-1)?.node,
+    awaitWrite: async (timeoutMs) => ['taken', 'refused'].includes(await awaitWrite(run, timeoutMs)),
+    // The poller of roles records every leader that it sees.
+    clients: { holdDuring: (step) => run.clients.holdDuring(step), noteLeader: () => undefined },
+  };
+}
