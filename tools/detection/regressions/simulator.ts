@@ -11,8 +11,8 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     edits: [
       {
         file: `${KEYS}/checker/locks.ts`,
-        find: 'observations.first(through + 1) === null ? through : Infinity',
-        replace: 'through',
+        find: 'later.limit(holder.operation.to)',
+        replace: 'Math.min(through, later.limit(holder.operation.to))',
       },
     ],
     testFile: `${KEYS}/checker/check-keys.test.ts`,

@@ -90,7 +90,11 @@ export function followPlan(source: PlanSource): Nemesis {
         .filter(({ startMs }) => startMs < timeLimitMs)
         .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
       await playPlan({
-        ...{ environment, elapsedMs, signal, run, beforeFault },
+        environment,
+        elapsedMs,
+        signal,
+        run,
+        beforeFault,
         plan: { faults: inTime, named },
         faults,
         sink,

@@ -8,7 +8,7 @@ import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
-import type { Caveat, Environment } from '../environment/environment.ts';
+import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { NoteRecord } from '../history/event.ts';
@@ -24,6 +24,7 @@ import { ClusterMonitor } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import { CrashMonitor } from './crash-monitor.ts';
 import { describeRun } from './describe-run.ts';
+import { doubtsAbout } from './doubts.ts';
 import type { Experiment } from './experiment.ts';
 import { formCluster } from './form-cluster.ts';
 import { LiveCheck } from './live-check.ts';
@@ -251,16 +252,9 @@ export class Run {
   }
 
   #noteEnd(): void {
-    const { caveats = [], relay } = this.#environment;
-    const casting = (...kinds: Caveat['doubts'][]): string[] =>
-      caveats.filter(({ doubts }) => kinds.includes(doubts)).map(({ text }) => text);
-    const doubts = [...(this.#environment.doubts ?? []), ...casting('a violation', 'any verdict')];
-    this.#report('altered_system', ...casting('any verdict'));
+    const { relay } = this.#environment;
+    this.runErrors.push(...doubtsAbout(this.#environment));
     this.#report('run_failed', ...this.#guard.problems);
-    this.#report(
-      'doubtful_start',
-      ...doubts.map((doubt) => `a violation may be due to the set-up: ${doubt}`),
-    );
     const { misuse } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)

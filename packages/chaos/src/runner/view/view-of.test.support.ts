@@ -4,7 +4,11 @@ import type { RunStart } from '../history/run-notes.ts';
 import { RunView } from './run-view.ts';
 
 /** A history in its main phase whose time, in seconds, the test sets, and its view. */
-export function recordedView(given: Partial<RunStart> = {}) {
+export function recordedView(given: Partial<RunStart> = {}): {
+  view: RunView;
+  run: RunStart;
+  at: (seconds: number) => Recorder;
+} {
   let nowNs = 0;
   const [recorder, view] = [new Recorder(null, () => BigInt(nowNs)), new RunView()];
   recorder.subscribe((event) => view.observe(event));
