@@ -209,7 +209,7 @@ describe('the check of locks', () => {
   it('reports no holder that may have released the lock beyond the change log', () => {
     const changes = watched(place(1, 1), place(2, 2));
     expect(sentences(lock(1, 1), lock(2, 2), sees(9), changes)).toEqual([]);
-    expect(sentences(lock(1, 1), changes, lock(2, 2))).toEqual([]);
+    expect(sentences(lock(1, 1), lock(2, 2), changes)).toEqual([]);
   });
 
   it('lets no earlier holder write after a later one', () => {
