@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 
 import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import { describeLocation, locateMoment, locateViolations } from './locate-violations.ts';
+import { remarkOnDurability } from './survival.ts';
 
 const kill = {
   id: 'f1',
@@ -42,3 +43,27 @@ it('blames a lost write on no fault that had ended before it began', () => {
     ['earlier', 'later'],
   ]);
 });
+
+it.each([
+  [0, 1],
+  [3, 0],
+])(
+  'suggests to waive durability only for a write that began before all nodes were back: at %i s',
+  (second, remarks) => {
+    const { view, at } = recordedView();
+    const killAll = faultOf({
+      kind: 'kill-all',
+      nodes: ['n1', 'n2', 'n3'],
+      effects: ['stops'],
+      reach: 'all',
+    });
+    const write = (): number => at(second).invoke(0, { f: 'add', key: '', value: 1 }).index;
+    const early = second === 0 ? write() : undefined;
+    at(1).startFault(killAll);
+    at(2).stopFault(killAll);
+    const violation = { sentence: '', operations: [early ?? write()] };
+    at(4).complete(0, { type: 'ok' });
+    const located = [...locateViolations(at(5).events, [violation], view).values()];
+    expect(remarkOnDurability(view, located)).toHaveLength(remarks);
+  },
+);

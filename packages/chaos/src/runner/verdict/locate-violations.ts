@@ -17,6 +17,8 @@ export interface Location {
    * reveal what went wrong earlier, so they count only if there is no other operation.
    */
   readonly time: number;
+  /** No fault that had ended by then is to blame. */
+  readonly since: number;
   /** When it showed, and through which node. */
   readonly seenAt: number;
   readonly node: string | undefined;
@@ -47,12 +49,11 @@ export function locateViolations(
     // A wrong answer by itself may be due to anything before it.
     const isAlone = all.length === 1 && !view.isWrite(last.invocation);
     const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
-    const before = injected.filter(
-      (fault) => hasBegun(fault, last.time) && (isAlone || (fault.to ?? Infinity) >= first.invocation.time),
-    );
-    const since = before.filter(({ to }) => (to ?? Infinity) >= time);
-    const faults = since.length >= NEAREST_FAULTS ? since : before.slice(-NEAREST_FAULTS);
-    locations.set(violation, { time, seenAt: last.time, node: last.node, faults });
+    const since = isAlone ? 0 : first.invocation.time;
+    const before = injected.filter((fault) => hasBegun(fault, last.time) && (fault.to ?? Infinity) >= since);
+    const between = before.filter(({ to }) => (to ?? Infinity) >= time);
+    const faults = between.length >= NEAREST_FAULTS ? between : before.slice(-NEAREST_FAULTS);
+    locations.set(violation, { time, since, seenAt: last.time, node: last.node, faults });
   }
   return locations;
 }
@@ -62,7 +63,7 @@ export function locateMoment(time: number, windows: Windows): Location {
   const faults = windows
     .filter((fault) => fault.status !== 'skipped' && hasBegun(fault, time))
     .slice(-NEAREST_FAULTS);
-  return { time, seenAt: time, node: undefined, faults };
+  return { time, since: 0, seenAt: time, node: undefined, faults };
 }
 
 /** A fault is recorded once it is in force, but other nodes may feel it while it is being injected. */

@@ -55,7 +55,8 @@ export function remarkOnDurability({ run, faults }: RunView, locations: readonly
       fault.status !== 'skipped' &&
       reachesMajority(fault) &&
       !hasEffect(fault, 'pauses') &&
-      locations.every(({ seenAt }) => fault.from <= seenAt),
+      locations.every(({ seenAt }) => fault.from <= seenAt) &&
+      locations.some(({ since }) => (fault.to ?? Infinity) >= since),
   );
   if (outage === undefined || locations.length === 0 || run?.waived.includes('durability') === true)
     return [];

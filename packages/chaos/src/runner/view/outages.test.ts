@@ -30,6 +30,11 @@ function judge(
     at(second).invoke(0, { f: 'swap', key: '', value: 1 }, 'n1');
     at(++second).complete(0, outcome);
   };
+  at(0).note({
+    kind: 'topology',
+    description: '',
+    topology: { nodes: NODES, stopped: [], paused: [], cut: [] },
+  });
   write(TAKEN);
   at(second).startFault(fault);
   for (const [seconds, change] of steps) {
@@ -63,7 +68,24 @@ it.each([
       [4, { cut: isolated('n2') }],
     ],
     'valid',
+    true,
+  ],
+  [
+    'one node comes and goes',
+    Array.from({ length: 12 }, (_, at) => [1, { cut: at % 2 === 0 ? isolated('n3') : [] }] as const),
+    'invalid',
     false,
+  ],
+  ['no node has failed', [[12, {}]], 'invalid', false],
+  [
+    'a majority was away before one node',
+    [
+      [1, { paused: ['n2', 'n3'] }],
+      [3, { paused: ['n3'] }],
+      [9, {}],
+    ],
+    'valid',
+    true,
   ],
   ['no majority is connected', [[12, { cut: isolated('n3'), paused: ['n2'] }]], 'valid', false],
   ['a single link is cut', [[12, { cut: [['n2', 'n3']] }]], 'valid', true],
@@ -106,4 +128,33 @@ it('believes a fault that stops its node by its own means, and does not blame on
     verdict: 'valid',
     isRemarked: true,
   });
+});
+
+/** After a write at the start, three writes begin at `from` and are not answered, while one node is paused. */
+function hang(from: number): ReturnType<typeof recordedView> {
+  const recorded = recordedView({ tolerates: 1 });
+  const { at } = recorded;
+  at(0).invoke(0, { f: 'write', key: '', value: 1 }, 'n1');
+  at(0).complete(0, TAKEN);
+  at(1).startFault(faultOf({ nodes: ['n3'], effects: ['pauses'] }));
+  for (const process of [0, 1, 2]) at(from).invoke(process, { f: 'write', key: '', value: 1 }, 'n1');
+  return recorded;
+}
+
+it.each([
+  [2, 'invalid'],
+  [11, 'valid'],
+])('counts writes that hang from second %i and then succeed', (from, verdict) => {
+  const { view, run, at } = hang(from);
+  for (const process of [0, 1, 2]) at(14).complete(process, TAKEN);
+  expect(judgeAvailability(view, run)?.verdict).toBe(verdict);
+});
+
+it('judges an outage while it lasts', () => {
+  const { view, run, at } = hang(2);
+  const verdictAt = (second: number): string | undefined => {
+    at(second).note({ kind: 'leader', description: '', node: 'n1' });
+    return judgeAvailability(view, run)?.verdict;
+  };
+  expect([verdictAt(11), verdictAt(13)]).toEqual(['valid', 'invalid']);
 });

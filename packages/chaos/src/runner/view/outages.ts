@@ -1,40 +1,51 @@
-// An outage is a time in which writes failed and none was taken, although a majority of the nodes could reach each other.
-// Each change of the faults or of the topology gives the system a new start, since it may force another failover.
-import type { FaultRecord, Topology } from '../history/event.ts';
+// An outage is a time in which writes failed or hung and none was taken, although a majority of the nodes could reach each other.
+// It consists of one period for each state of the faults and the topology, since each change may force another failover.
+import type { FaultRecord, OperationEvent, Topology } from '../history/event.ts';
 import type { WriteOutcome } from '../history/writes.ts';
 import { connectivityOf, type Connectivity } from './connectivity.ts';
 
 /** This many writes through the connected nodes must fail before the system is said not to serve. */
 export const ENOUGH_FAILURES = 3;
-/** A shorter outage that the system ends by itself is not kept. */
-const KEPT_NS = 1e9;
-
+/** A write that has waited for so long counts as failing. A shorter outage that the system ends by itself is not kept. */
+const HANGING_NS = 1e9;
 /** After this time without a failed write, the clients have stopped trying. */
 const IDLE_NS = 10e9;
 
-export interface Outage {
+export interface Period {
   readonly from: number;
   readonly to: number;
   /** The ids of the faults in force. */
   readonly faults: readonly string[];
-  readonly connected: readonly string[];
+  readonly hasMajority: boolean;
+  /** The writes that failed in it, or hung at its end. */
+  readonly failures: number;
   /** See {@link Outages.failedNodes}. */
   readonly failedNodes: number | undefined;
+  /** How many different nodes have failed since the last write was taken. Undefined if something else was wrong too. */
+  readonly failedSinceWrite: number | undefined;
   /** Whether it lasted until the faults were healed. */
   readonly isUnrecovered: boolean;
 }
 
+/** Periods without a gap. One without a majority stands alone. */
+export type Outage = readonly Period[];
+
 export class Outages {
-  /** Those that have ended. */
-  readonly all: Outage[] = [];
+  readonly #ended: Outage[] = [];
+  /** The writes under way, by process. */
+  readonly #writes = new Map<number, OperationEvent>();
   #topology: Topology | undefined;
   #connectivity: Connectivity = connectivityOf([], [], undefined);
   #faults: readonly string[] = [];
   /** The nodes that have been stopped since the last write was taken, and so may still be starting. */
   #restarted = new Set<string>();
+  #failedSinceWrite: ReadonlySet<string> | undefined;
+  /** The earlier periods of the present outage. */
+  #periods: Period[] = [];
   #from = 0;
   #failures = 0;
-  #failedAt = 0;
+  /** When the first of the outage's failed writes began, and when the last ended. */
+  #failed = { from: Infinity, to: -Infinity };
   /** Set while the system answers with refusals, which a healthy one gives too. */
   #refusingSince: number | undefined;
 
@@ -43,6 +54,11 @@ export class Outages {
     const { nodes, connected, isClean } = this.#connectivity;
     const failed = nodes.length - connected.filter((node) => !this.#restarted.has(node)).length;
     return isClean && this.#faults.length > 0 && connected.length < nodes.length ? failed : undefined;
+  }
+
+  /** All outages, with the one that may still last at `time`. */
+  until(time: number): Outage[] {
+    return [...this.#ended, ...this.#present(time, false)];
   }
 
   /** Call when a fault begins or ends, or with a new `topology`. */
@@ -57,49 +73,98 @@ export class Outages {
     if (
       JSON.stringify([connectivity.connected, faults]) !==
       JSON.stringify([this.#connectivity.connected, this.#faults])
-    )
-      this.#end(
-        time,
-        this.failedNodes !== undefined && connectivity.connected.length === connectivity.nodes.length,
-      );
+    ) {
+      const isUnrecovered =
+        this.failedNodes !== undefined && connectivity.connected.length === connectivity.nodes.length;
+      const isFailing = time - this.#failed.to <= IDLE_NS || this.#hanging(time).length > 0;
+      if (isFailing && hasMajority(connectivity) && hasMajority(this.#connectivity)) {
+        this.#periods.push(this.#period(time, isUnrecovered));
+        [this.#from, this.#failures] = [time, 0];
+      } else this.#end(time, isUnrecovered);
+    }
     [this.#connectivity, this.#faults] = [connectivity, faults];
     for (const node of connectivity.stopped) this.#restarted.add(node);
+    if (this.#failedSinceWrite !== undefined) this.#noteFailed(this.#failedSinceWrite);
   }
 
   /** Call when the clients begin or stop to write. */
   restart(time: number, nodes: readonly string[]): void {
     this.#end(time, false);
+    this.#writes.clear();
     if (this.#faults.length === 0) this.#connectivity = connectivityOf(nodes, [], this.#topology);
   }
 
-  /** A write through `node` has ended. */
-  add(time: number, node: string | undefined, outcome: WriteOutcome): void {
-    const { nodes, connected, stopped } = this.#connectivity;
+  begin(write: OperationEvent): void {
+    this.#writes.set(write.process, write);
+  }
+
+  /** The write has ended at `time`. */
+  add(write: OperationEvent, time: number, outcome: WriteOutcome): void {
     if (outcome === 'taken') {
       this.#end(time, false);
+      const { stopped } = this.#connectivity;
       if (this.#restarted.size > stopped.length) this.#restarted = new Set(stopped);
-    } else if (node === undefined || connected.includes(node) || !nodes.includes(node)) {
-      if (outcome === 'failed') [this.#failures, this.#failedAt] = [this.#failures + 1, time];
+      this.#noteFailed([]);
+    } else if (this.#isConnected(write)) {
       this.#refusingSince = outcome === 'failed' ? undefined : (this.#refusingSince ?? time);
+      if (outcome === 'failed') {
+        this.#failures++;
+        this.#failed = { from: Math.min(this.#failed.from, write.time), to: time };
+      }
     }
+    this.#writes.delete(write.process);
+  }
+
+  #noteFailed(earlier: Iterable<string>): void {
+    const { nodes, connected, isClean } = this.#connectivity;
+    const failed = nodes.filter((node) => !connected.includes(node));
+    this.#failedSinceWrite = isClean ? new Set([...earlier, ...failed]) : undefined;
+  }
+
+  #isConnected({ node }: OperationEvent): boolean {
+    const { nodes, connected } = this.#connectivity;
+    return node === undefined || connected.includes(node) || !nodes.includes(node);
+  }
+
+  #hanging(time: number): OperationEvent[] {
+    return [...this.#writes.values()].filter(
+      (one) => time - one.time >= HANGING_NS && this.#isConnected(one),
+    );
+  }
+
+  #period(to: number, isUnrecovered: boolean): Period {
+    return {
+      from: this.#from,
+      to,
+      faults: this.#faults,
+      hasMajority: hasMajority(this.#connectivity),
+      failures: this.#failures + this.#hanging(to).length,
+      failedNodes: this.failedNodes,
+      failedSinceWrite: this.#failedSinceWrite?.size,
+      isUnrecovered,
+    };
+  }
+
+  /** The present outage, if there is one, without the times at its start and end in which no write failed. */
+  #present(time: number, isUnrecovered: boolean): Outage[] {
+    if (!isUnrecovered && this.#periods.length === 0 && time - this.#from < HANGING_NS) return [];
+    const hanging = this.#hanging(time);
+    const from = Math.min(this.#failed.from, ...hanging.map((write) => write.time));
+    const isIdle = hanging.length === 0 && time - this.#failed.to > IDLE_NS;
+    const to = this.#refusingSince ?? (isIdle ? this.#failed.to : time);
+    const periods = [...this.#periods, this.#period(time, isUnrecovered)]
+      .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(to, period.to) }))
+      .filter((period) => period.from <= period.to);
+    return periods.length > 0 ? [periods] : [];
   }
 
   #end(time: number, isUnrecovered: boolean): void {
-    const { nodes, connected } = this.#connectivity;
-    const [from, to] = [
-      this.#from,
-      this.#refusingSince ?? (time - this.#failedAt > IDLE_NS ? this.#failedAt : time),
-    ];
-    const isKept = this.#failures >= ENOUGH_FAILURES && (isUnrecovered || to - from >= KEPT_NS);
-    if (isKept && (2 * connected.length > nodes.length || this.failedNodes !== undefined))
-      this.all.push({
-        from,
-        to,
-        faults: this.#faults,
-        connected,
-        failedNodes: this.failedNodes,
-        isUnrecovered,
-      });
-    [this.#from, this.#failures, this.#refusingSince] = [time, 0, undefined];
+    this.#ended.push(...this.#present(time, isUnrecovered));
+    [this.#periods, this.#from, this.#failures, this.#refusingSince] = [[], time, 0, undefined];
+    this.#failed = { from: Infinity, to: -Infinity };
   }
+}
+
+function hasMajority({ nodes, connected }: Connectivity): boolean {
+  return 2 * connected.length > nodes.length;
 }

@@ -72,6 +72,8 @@ export class RunView {
     if (event.process === 'nemesis') return this.#observeNemesis(event);
     if (event.type === 'invoke') {
       this.invocations++;
+      if (event.final !== true && event.comparison === undefined && this.isWrite(event))
+        this.outages.begin(event);
       return void this.#open.set(event.process, event);
     }
     const invocation = this.#open.get(event.process) ?? event;
@@ -167,7 +169,7 @@ export class RunView {
       type !== 'ok' ? 'failed' : kind === 'read' ? 'taken' : this.#refusals.outcomeOf(invocation, completion);
     if (this.phases.has('main')) this.service.sample(invocation, kind, outcome, this.faults.hasBegun);
     this.service.add(invocation, completion, kind, outcome);
-    if (kind === 'write' && !final) this.outages.add(completion.time, invocation.node, outcome);
+    if (kind === 'write' && !final) this.outages.add(invocation, completion.time, outcome);
     // A workload that only reads has nothing else to show a recovery by.
     const hasRecovered = outcome === 'taken' && (kind === 'write' || !this.service.hasWrites);
     this.faults.add(invocation, completion, hasRecovered);

@@ -3,7 +3,7 @@ import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult, CheckerViolation } from '../../checkers/checker.ts';
 import { displayText } from '../../history/display-text.ts';
 import type { RunStart } from '../../history/run-notes.ts';
-import type { Outage } from '../../view/outages.ts';
+import { ENOUGH_FAILURES, type Outage, type Period } from '../../view/outages.ts';
 import type { RunView } from '../../view/run-view.ts';
 
 /** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
@@ -14,7 +14,7 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
   const { tolerates = 0, waived } = run;
   const share = view.phases.has('last look') ? run.availability : undefined;
   if ((tolerates === 0 || waived.includes('liveness')) && share === undefined) return undefined;
-  const outages = longestFirst(view).filter((outage) => isViolation(view, outage));
+  const outages = longestFirst(view.outages.until(view.last.time).flatMap((one) => violationsIn(view, one)));
   const violations = [
     ...outages.map((outage) => ({
       sentence: `no write succeeded for ${describe(view, outage)}, although the test says \`tolerates: ${tolerates}\`.`,
@@ -27,15 +27,17 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
 export function remarkOnOutages(view: RunView): string[] {
   const { nodes = [], recoveryMs = Infinity, tolerates } = view.run ?? {};
-  const isOfMinority = (outage: Outage): boolean => isDueTo(view, outage, Math.floor((nodes.length - 1) / 2));
-  const isNotable = (outage: Outage): boolean =>
-    (lengthOf(outage) >= recoveryMs && 2 * outage.connected.length > nodes.length) ||
-    (isOfMinority(outage) && (outage.isUnrecovered || lengthOf(outage) >= NOTABLE_MS));
-  const outages = longestFirst(view).filter((outage) => isNotable(outage) && !isViolation(view, outage));
+  const isOfMinority = (part: Period): boolean => isDueTo(view, part, Math.floor((nodes.length - 1) / 2));
+  const notableIn = (outage: Outage): Period[] =>
+    joined(outage).some((whole) => whole.hasMajority && lengthOf(whole) >= recoveryMs)
+      ? joined(outage)
+      : outage.filter((part) => isOfMinority(part) && (part.isUnrecovered || lengthOf(part) >= NOTABLE_MS));
+  const allowed = view.outages.until(view.last.time).filter((one) => violationsIn(view, one).length === 0);
+  const outages = longestFirst(allowed.flatMap(notableIn).filter(hasEnoughFailures));
   const totalMs = outages.reduce((all, one) => all + lengthOf(one), 0);
   const [longest] = outages;
   if (longest === undefined || totalMs < Math.min(NOTABLE_MS, recoveryMs)) return [];
-  const hasAdvice = tolerates === undefined && isOfMinority(longest);
+  const hasAdvice = tolerates === undefined && longest.faults.length > 0 && isOfMinority(longest);
   const advice = hasAdvice ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
   const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in all, and at most for `;
   return [
@@ -43,30 +45,54 @@ export function remarkOnOutages(view: RunView): string[] {
   ];
 }
 
-/** A system that tolerates failures gets as long for a failover as for any recovery. */
-function isViolation(view: RunView, outage: Outage): boolean {
+/**
+ * A system that tolerates failures gets as long for a failover as for any recovery. That time begins with the outage, for as long as
+ * no more nodes have failed in all than it tolerates, and anew with each period after that.
+ */
+function violationsIn(view: RunView, outage: Outage): Period[] {
   const { tolerates = 0, recoveryMs = Infinity, waived = [] } = view.run ?? {};
-  return !waived.includes('liveness') && lengthOf(outage) >= recoveryMs && isDueTo(view, outage, tolerates);
+  if (tolerates === 0 || waived.includes('liveness')) return [];
+  const start = outage.filter(({ failedSinceWrite = Infinity }) => failedSinceWrite <= tolerates);
+  const isViolation = (part: Period): boolean =>
+    lengthOf(part) >= recoveryMs && hasEnoughFailures(part) && isDueTo(view, part, tolerates);
+  const whole = joined(start).filter(isViolation);
+  return [...whole, ...outage.slice(whole.length > 0 ? start.length : 0).filter(isViolation)];
 }
 
-/** Whether nothing was wrong but the failure of at most this many nodes. */
+/** Consecutive periods as one. */
+function joined(periods: Outage): Period[] {
+  const [first, last] = [periods[0], periods.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  const faults = [...new Set(periods.flatMap((period) => period.faults))];
+  const failures = periods.reduce((all, period) => all + period.failures, 0);
+  const failedNodes = last.failedSinceWrite ?? (first === last ? last.failedNodes : undefined);
+  return [{ ...last, from: first.from, faults, failures, failedNodes }];
+}
+
+/** Whether nothing was wrong but the failure of at most this many nodes. The evidence of a fault is taken only at its end. */
 function isDueTo(
   { faults }: RunView,
-  { faults: ids, failedNodes = Infinity }: Outage,
-  failures: number,
+  { faults: ids, failedNodes = Infinity }: Period,
+  most: number,
 ): boolean {
-  return failedNodes <= failures && ids.every((id) => faults.get(id)?.status === 'installed');
+  const hasEffect = (id: string): boolean =>
+    faults.get(id)?.status === 'installed' || faults.active.some((fault) => fault.id === id);
+  return failedNodes <= most && ids.every(hasEffect);
 }
 
-function lengthOf({ from, to }: Outage): number {
+function hasEnoughFailures({ failures }: Period): boolean {
+  return failures >= ENOUGH_FAILURES;
+}
+
+function lengthOf({ from, to }: Period): number {
   return (to - from) / 1e6;
 }
 
-function longestFirst({ outages }: RunView): Outage[] {
-  return outages.all.toSorted((a, b) => lengthOf(b) - lengthOf(a));
+function longestFirst(periods: readonly Period[]): Period[] {
+  return periods.toSorted((a, b) => lengthOf(b) - lengthOf(a));
 }
 
-function describe({ faults }: RunView, outage: Outage): string {
+function describe({ faults }: RunView, outage: Period): string {
   const causes = outage.faults.map((id) => displayText(faults.get(id)?.description ?? id));
   const cause = causes.length === 0 ? 'without a fault' : `with ${causes.join(' and ')}`;
   return `${formatDuration(lengthOf(outage))} ${cause}, from ${formatDuration(outage.from / 1e6)} on`;
