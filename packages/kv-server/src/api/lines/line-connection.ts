@@ -83,6 +83,7 @@ export class LineConnection {
   #waiting = 0;
   #lastRequestAt: number | null = null;
   #isClosing = false;
+  #hasEnded = false;
   #isStopping = false;
 
   constructor(options: LineConnectionOptions) {
@@ -356,6 +357,8 @@ export class LineConnection {
   }
 
   #end(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     const { socket, clock } = this.#options;
     socket.end();
     // Closing with unread input resets the connection, which may discard the last response.
