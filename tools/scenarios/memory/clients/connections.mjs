@@ -20,6 +20,8 @@ import { bytesField, casRequest, numberField, rangeRequest } from '../../../benc
 import { MIB } from '../../../bench/numbers.mjs';
 
 const HOST = '127.0.0.1';
+const BUSY = /^HTTP\/1.1 (429|503)/;
+const RETRY_MS = 500;
 const bytesOf = (text) => Buffer.from(text);
 const base64 = (text) => bytesOf(text).toString('base64');
 const endOf = (prefix) => prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
@@ -163,7 +165,9 @@ export class Grpc extends Connection {
 class Text extends Connection {
   constructor(socket) {
     super(socket);
-    socket.on('data', this.count);
+    socket
+      .on('data', this.count)
+      .on('data', (data) => BUSY.test(data.toString('latin1', 0, 12)) && this.onBusy?.());
     this.write = (text) => socket.write(text);
   }
 
@@ -178,6 +182,12 @@ class Text extends Connection {
     const head = `${json === undefined ? 'GET' : 'POST'} ${path} HTTP/1.1\r\nhost: ${HOST}\r\n`;
     this.write(`${head}content-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
   }
+
+  /** A node that is short of memory may refuse a long answer, and its client then asks again. */
+  insist(path, json) {
+    this.onBusy = () => setTimeout(() => this.request(path, json), RETRY_MS);
+    this.request(path, json);
+  }
 }
 
 class Http extends Text {
@@ -185,7 +195,7 @@ class Http extends Text {
   static open = async (server) => new Http(await openSocket(server, server.port)).kept();
   watch = (prefix, since) => this.request(`/v1/watch?prefix=${prefix}${since ? `&since=${since}` : ''}`);
   get = (key) => this.request(`/v1/kv/${key}`);
-  list = (prefix) => this.request(`/v1/kv?prefix=${prefix}`);
+  list = (prefix) => this.insist(`/v1/kv?prefix=${prefix}`);
   mismatch = (key) => this.request(`/v1/kv/${key}/cas`, { expected: 'x', value: 'y' });
 }
 
@@ -198,7 +208,7 @@ class Gateway extends Text {
       create_request: { ...this.#range(prefix), start_revision: etcdRevision(since) },
     });
   get = (key) => this.request('/v3/kv/range', { key: base64(key) });
-  list = (prefix) => this.request('/v3/kv/range', this.#range(prefix));
+  list = (prefix) => this.insist('/v3/kv/range', this.#range(prefix));
   mismatch = (key) =>
     this.request('/v3/kv/txn', {
       compare: [{ key: base64(key), target: 'VALUE', value: base64('x') }],
