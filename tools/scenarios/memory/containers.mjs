@@ -77,11 +77,12 @@ export class Containers extends ContainerCluster {
 
   /** Not by `fetch`, which may never settle when Docker's proxy closes a connection at once. */
   async request(node, path, method = 'GET', body = '') {
-    const options = { method, agent: false, signal: AbortSignal.timeout(30_000) };
-    const [response] = await once(
-      request(`http://${this.endpointOf(node)}${path}`, options).end(body),
-      'response',
+    // The limit is on silence, since eight lists of a million keys are 600 MB of JSON.
+    const sent = request(`http://${this.endpointOf(node)}${path}`, { method, agent: false, timeout: 30_000 });
+    sent.on('timeout', () =>
+      sent.destroy(new Error(`${node} has sent nothing for 30 s in answer to ${path}`)),
     );
+    const [response] = await once(sent.end(body), 'response');
     return { ok: response.statusCode < 300, body: await text(response) };
   }
 

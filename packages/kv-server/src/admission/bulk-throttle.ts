@@ -70,33 +70,26 @@ export class BulkThrottle implements Scheduler {
     const isRead = request.op === 'get' || request.op === 'query';
     // A serializable read is answered locally, so its latency says nothing about queues.
     const kind = !isRead ? this.#writes : request.isSerializable ? null : this.#reads;
-    return this.#timing(credit, isLightClient ? kind : null, respond);
+    const since = this.#clock.monotonicNow();
+    return (reply) => {
+      const now = this.#clock.monotonicNow();
+      if (credit.timed(now) && isLightClient && reply.ok && kind !== null)
+        this.#answered(kind, now - since, now);
+      respond(reply);
+    };
   }
 
   defer(run: () => void): void {
     if (this.#restNow() === 0) return this.#clock.defer(run);
     const since = this.#clock.monotonicNow();
-    this.#clock.defer(() => this.#afterRest(since, MAX_TICK_MS, run));
+    this.#clock.defer(() => this.afterWrite(since, run, MAX_TICK_MS));
   }
 
-  /** Bulk writes were in flight from `since` until now. Calls `run` when more may start, usually at once. */
-  afterWrite(since: number, run: () => void): void {
-    this.#afterRest(since, MAX_WRITE_MS, run);
-  }
-
-  #afterRest(since: number, maxWorkMs: number, run: () => void): void {
+  /** Bulk work, by default writes, lasted from `since` until now. Calls `run` when more may start, usually at once. */
+  afterWrite(since: number, run: () => void, maxWorkMs: number = MAX_WRITE_MS): void {
     const restMs = this.#restNow() * Math.min(maxWorkMs, this.#clock.monotonicNow() - since);
     if (restMs === 0) run();
     else this.#clock.schedule(restMs, run);
-  }
-
-  #timing(credit: ClientCredit, kind: MinLatency | null, respond: ReplyCallback): ReplyCallback {
-    const since = this.#clock.monotonicNow();
-    return (reply) => {
-      const now = this.#clock.monotonicNow();
-      if (credit.timed(now) && reply.ok && kind !== null) this.#answered(kind, now - since, now);
-      respond(reply);
-    };
   }
 
   #answered(kind: MinLatency, tookMs: number, now: number): void {

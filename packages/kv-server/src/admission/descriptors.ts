@@ -8,17 +8,14 @@ let limit: number | null = null;
 
 /** How many descriptors this process may have; Infinity where there is no limit, or none is known. */
 export function descriptorLimit(): number {
-  return (limit ??= findLimit());
-}
-
-/** Takes milliseconds, so the result is cached. */
-function findLimit(): number {
+  // A report takes milliseconds, so the result is cached.
+  if (limit !== null) return limit;
   const { report } = process;
   // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(report, { excludeNetwork: true });
   const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: unknown } } };
   const soft = userLimits?.open_files?.soft;
-  return typeof soft === 'number' ? soft : Infinity;
+  return (limit = typeof soft === 'number' ? soft : Infinity);
 }
 
 /** The number of client connections that leaves the reserve free, but at least half of a very low limit. */

@@ -7,9 +7,8 @@ export type Requester = readonly [address: string, user: string];
  */
 export class FairQueue<Item> {
   readonly #capacity: number;
-  /** The maps' insertion order is the round-robin order. No inner map or list is empty. */
-  readonly #byAddress = new Map<string, Map<string, Item[]>>();
-  #size = 0;
+  /** In the order of service. The capacity is small, so each call may go through all of them. */
+  readonly #entries: { readonly address: string; readonly user: string; readonly item: Item }[] = [];
 
   constructor(capacity: number) {
     this.#capacity = capacity;
@@ -17,38 +16,27 @@ export class FairQueue<Item> {
 
   /** Adds an item. If the queue is full, drops and returns the newest item of the requester with the most. */
   add([address, user]: Requester, item: Item): Item | undefined {
-    const byUser = this.#byAddress.get(address) ?? new Map<string, Item[]>();
-    this.#byAddress.set(address, byUser.set(user, [...(byUser.get(user) ?? []), item]));
-    return ++this.#size > this.#capacity ? this.#drop() : undefined;
+    const entries = this.#entries;
+    if (entries.push({ address, user, item }) <= this.#capacity) return undefined;
+    const dropped = largestGroup(largestGroup(entries, 'address'), 'user').at(-1);
+    return entries.splice(
+      entries.findIndex((entry) => entry === dropped),
+      1,
+    )[0]?.item;
   }
 
-  /** Removes the next item in round-robin order. */
+  /** Removes the next item. The others of its address go to the end, and those of its user to the very end. */
   take(): Item | undefined {
-    for (const [address, byUser] of this.#byAddress)
-      for (const [user, items] of byUser) {
-        const item = items.shift();
-        this.#size--;
-        byUser.delete(user);
-        if (items.length > 0) byUser.set(user, items);
-        this.#byAddress.delete(address);
-        if (byUser.size > 0) this.#byAddress.set(address, byUser);
-        return item;
-      }
-    return undefined;
-  }
-
-  #drop(): Item | undefined {
-    const [address, byUser] = largest(this.#byAddress, (lists) => [...lists.values()].flat().length);
-    const [user, items] = largest(byUser, ({ length }) => length);
-    const item = items.pop();
-    this.#size--;
-    if (items.length === 0) byUser.delete(user);
-    if (byUser.size === 0) this.#byAddress.delete(address);
-    return item;
+    const next = this.#entries.shift();
+    const rank = ({ address, user }: { address: string; user: string }): number =>
+      address !== next?.address ? 0 : user !== next.user ? 1 : 2;
+    this.#entries.sort((one, other) => rank(one) - rank(other));
+    return next?.item;
   }
 }
 
-/** The largest entry; the last one in a tie. */
-function largest<Value>(map: ReadonlyMap<string, Value>, sizeOf: (value: Value) => number): [string, Value] {
-  return [...map].reduce((best, next) => (sizeOf(next[1]) >= sizeOf(best[1]) ? next : best));
+/** The most entries that agree in `field`; the last such group in a tie. */
+function largestGroup<Entry>(entries: readonly Entry[], field: keyof Entry): Entry[] {
+  const groups = entries.map((entry) => entries.filter((other) => other[field] === entry[field]));
+  return groups.reduce((best, next) => (next.length >= best.length ? next : best));
 }

@@ -52,19 +52,16 @@ export class FrameMemory {
   }
 
   #reserveOrPause(): void {
-    if (this.#take()) return;
+    const reserve = (): boolean =>
+      (this.#reservation = this.#memory.receive(this.#maxFrameBytes, () => this.#control.giveUp())) !== null;
+    if (reserve()) return;
     this.#isWaiting = true;
     this.#control.pause();
     this.#memory.retry(() => {
-      if (this.#bytes > SMALL_BYTES && !this.#take()) return false;
+      if (this.#bytes > SMALL_BYTES && !reserve()) return false;
       this.#isWaiting = false;
       this.#control.resume();
       return true;
     });
-  }
-
-  #take(): boolean {
-    this.#reservation = this.#memory.receive(this.#maxFrameBytes, () => this.#control.giveUp());
-    return this.#reservation !== null;
   }
 }

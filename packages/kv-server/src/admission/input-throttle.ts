@@ -8,44 +8,67 @@ import type { RequestMemory } from './request-memory.ts';
 const STEP_BYTES = 262_144;
 /** The pause after each step while large requests are refused. */
 const BACKOFF_MS = 20;
+/** The longest time for which all input is postponed at once: enough for the requests in flight to finish. */
+export const MAX_POSTPONED_MS = 100;
 
 /**
- * Backpressure for a multiplexed connection, whose requests must be read even to be refused. A client that repeats large
- * ones would otherwise take the time in which the node could finish those that it has accepted.
+ * Backpressure for multiplexed connections, whose requests must be read even to be refused. Each is read in steps, so
+ * that a client that repeats large requests leaves the node time to finish the accepted ones.
+ *
+ * Node accepts one connection per tick of the event loop, so on a busy server the last of a few hundred would wait for
+ * seconds in the kernel's backlog. While each tick accepts one, all input is therefore postponed, which keeps the ticks
+ * short. Afterwards it is served for at least as long, so a flood of connections gets no more than half of the time.
  */
 export class InputThrottle {
-  readonly #clock: Clock;
-  readonly #socket: Readable;
-  readonly #memory: Pick<RequestMemory, 'refusals'>;
-  #bytes = 0;
-  #refusals: number;
-  #isWaiting = false;
+  readonly #clock: Pick<Clock, 'monotonicNow' | 'defer' | 'schedule'>;
+  /** How to resume each postponed connection. Null while input is served. */
+  #postponed: Set<() => void> | null = null;
+  #hasAccepted = false;
+  #servesUntil = -Infinity;
 
-  constructor(clock: Clock, socket: Readable, memory: Pick<RequestMemory, 'refusals'>) {
+  constructor(clock: Pick<Clock, 'monotonicNow' | 'defer' | 'schedule'>) {
     this.#clock = clock;
-    this.#socket = socket;
-    this.#memory = memory;
-    this.#refusals = memory.refusals;
   }
 
-  /** Whether `piece` must wait. If so, it is put back, and the socket emits it again later. */
-  postpones(piece: Buffer): boolean {
-    if (this.#bytes < STEP_BYTES) {
-      this.#bytes += piece.length;
-      return false;
-    }
-    this.#socket.pause().unshift(piece);
-    if (this.#isWaiting) return true;
-    this.#isWaiting = true;
-    if (this.#memory.refusals > this.#refusals) this.#clock.schedule(BACKOFF_MS, this.#resume);
-    else this.#clock.defer(this.#resume);
-    this.#refusals = this.#memory.refusals;
-    return true;
+  /** Returns the function that says whether a piece must wait. If so, it is put back, and `socket` emits it again later. */
+  follow(socket: Readable, memory: Pick<RequestMemory, 'refusals'>): (piece: Buffer) => boolean {
+    let [bytes, refusals, isWaiting] = [0, memory.refusals, false];
+    const resume = (): void => {
+      [bytes, isWaiting] = [0, false];
+      socket.resume();
+    };
+    return (piece) => {
+      if (this.#postponed === null && bytes < STEP_BYTES) {
+        bytes += piece.length;
+        return false;
+      }
+      socket.pause().unshift(piece);
+      if (isWaiting) return true;
+      isWaiting = true;
+      if (this.#postponed !== null) this.#postponed.add(resume);
+      else if (memory.refusals > refusals) this.#clock.schedule(BACKOFF_MS, resume);
+      else this.#clock.defer(resume);
+      refusals = memory.refusals;
+      return true;
+    };
   }
 
-  readonly #resume = (): void => {
-    this.#bytes = 0;
-    this.#isWaiting = false;
-    this.#socket.resume();
-  };
+  onAccept(): void {
+    this.#hasAccepted = true;
+    const now = this.#clock.monotonicNow();
+    if (this.#postponed === null && now >= this.#servesUntil)
+      this.#checkAfterTick(now, (this.#postponed = new Set()));
+  }
+
+  #checkAfterTick(since: number, postponed: Set<() => void>): void {
+    this.#clock.defer(() => {
+      const now = this.#clock.monotonicNow();
+      const goesOn = this.#hasAccepted && now - since < MAX_POSTPONED_MS;
+      this.#hasAccepted = false;
+      if (goesOn) return this.#checkAfterTick(since, postponed);
+      this.#postponed = null;
+      this.#servesUntil = now + (now - since);
+      for (const resume of postponed) resume();
+    });
+  }
 }

@@ -90,10 +90,8 @@ export class MemoryGuard {
   }
 
   admitsConnection(socket: object): boolean {
-    return this.admitsAnother(
-      'encrypted' in socket ? 'tlsConnection' : 'connection',
-      this.output.accounts.size,
-    );
+    const kind = 'encrypted' in socket ? 'tlsConnection' : 'connection';
+    return this.admitsAnother(kind, this.output.accounts.size);
   }
 
   #counted(isAdmitted: boolean): boolean {

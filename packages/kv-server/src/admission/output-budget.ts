@@ -63,10 +63,8 @@ export class OutputBudget {
   }
 
   get fairShare(): number {
-    return Math.min(
-      MAX_SHARE_BYTES,
-      Math.max(MIN_SHARE_BYTES, (this.#maxBytes * TICK_SHARE) / this.accounts.size),
-    );
+    const even = (this.#maxBytes * TICK_SHARE) / this.accounts.size;
+    return Math.min(MAX_SHARE_BYTES, Math.max(MIN_SHARE_BYTES, even));
   }
 
   get #tickBytes(): number {

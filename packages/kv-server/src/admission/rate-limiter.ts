@@ -35,7 +35,6 @@ interface Account {
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #limits: RateLimits;
-  readonly #burstMs: number;
   readonly #callers = new Map<string, Account>();
   readonly #all: Record<Unit, number> = { requests: 0, bytes: 0 };
   #forgotAt = 0;
@@ -43,7 +42,6 @@ export class RateLimiter {
   constructor(clock: Clock, limits: RateLimits) {
     this.#clock = clock;
     this.#limits = limits;
-    this.#burstMs = limits.burstMs ?? DEFAULT_BURST_MS;
   }
 
   /** Null if no limit is set, so that the request path can skip the check. */
@@ -58,7 +56,10 @@ export class RateLimiter {
     const now = this.#clock.monotonicNow();
     if (now - this.#forgotAt >= FORGET_MS) this.#forget(now);
     const account = this.#accountOf(caller, now);
-    const waitMs = Math.max(...UNITS.map((unit) => this.#waitMs(unit, account, now)));
+    const usedUntil = UNITS.map((unit) =>
+      Math.max(account.own[unit], Math.min(this.#all[unit], account.share[unit])),
+    );
+    const waitMs = Math.max(...usedUntil) - now - (this.#limits.burstMs ?? DEFAULT_BURST_MS);
     if (waitMs > 0) return Math.ceil(waitMs);
     for (const unit of UNITS) this.#pay(unit, unit === 'requests' ? 1 : bytes, account, now);
     return 0;
@@ -71,11 +72,6 @@ export class RateLimiter {
   charge(caller: string, bytes: number): void {
     const now = this.#clock.monotonicNow();
     this.#pay('bytes', bytes, this.#accountOf(caller, now), now);
-  }
-
-  #waitMs(unit: Unit, { own, share }: Account, now: number): number {
-    const all = Math.min(this.#all[unit], share[unit]);
-    return Math.max(own[unit], all) - now - this.#burstMs;
   }
 
   #pay(unit: Unit, amount: number, { own, share }: Account, now: number): void {

@@ -29,7 +29,11 @@ function setUp(count: number) {
   const begin = (at: number, length: number): EventEmitter => {
     const response = new EventEmitter();
     const request = { socket: sockets[at], headers: { 'content-length': String(length) } };
-    throttle.begins(request as unknown as IncomingMessage, response as unknown as ServerResponse);
+    throttle.take(
+      request as unknown as IncomingMessage,
+      response as unknown as ServerResponse,
+      () => undefined,
+    );
     return response;
   };
   const read = (): number => sockets.filter(({ isRead }) => isRead).length;

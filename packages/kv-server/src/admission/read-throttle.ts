@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
+import { Semaphore } from './semaphore.ts';
 import { TickBudget } from './tick-budget.ts';
 
 /**
@@ -14,16 +15,20 @@ const SHORT_BYTES = 16_384;
 const PER_TICK = 8;
 /** Connections resumed per tick; more than `PER_TICK`, because most may have nothing to send. */
 const RESUMED_PER_TICK = 32;
+/** Reading from a connection pauses when this many requests wait behind the current one. */
+const MANY_BEHIND = 64;
 
 /**
  * Throttles how many large HTTP requests begin in one tick of the event loop. When a thousand arrive
  * together, the bytes read before they are refused would stall peer traffic for a large part of a second. So
- * once a tick's quota is used, idle connections are paused, and later resumed in batches.
+ * once a tick's quota is used, idle connections are paused, and later resumed in batches. Pipelined requests begin one
+ * at a time: their responses go out in order anyway, and other clients would otherwise wait behind thousands.
  */
 export class ReadThrottle {
   readonly #clock: Clock;
   /** Connections without a request in flight. */
   readonly #idle = new Set<Socket>();
+  readonly #pipelines = new WeakMap<Socket, Semaphore>();
   readonly #resumptions: TickBudget;
   #begun = 0;
 
@@ -43,12 +48,24 @@ export class ReadThrottle {
     this.#idle.delete(socket);
   }
 
-  /** Called when the headers of a request have arrived. */
-  begins({ socket, headers }: IncomingMessage, response: ServerResponse): void {
-    this.#idle.delete(socket);
-    response.once('close', () => {
-      if (!socket.destroyed && !socket.writableEnded) this.#idle.add(socket);
-    });
+  /** Takes a request whose headers have arrived, and calls `handle` when its response is the connection's next. */
+  take({ socket, headers }: IncomingMessage, response: ServerResponse, handle: () => void): void {
+    const pipeline = this.#pipelines.get(socket) ?? Semaphore.of(() => 1);
+    this.#pipelines.set(socket, pipeline);
+    const isHandled = pipeline.take(() => {
+      if (pipeline.waiting === MANY_BEHIND - 1) socket.off('resume', pauseAgain).resume();
+      this.#idle.delete(socket);
+      response.once('close', () => {
+        if (!socket.destroyed && !socket.writableEnded) this.#idle.add(socket);
+        if (!socket.destroyed) pipeline.release(1);
+      });
+      this.#count(headers);
+      handle();
+    }, 1);
+    if (!isHandled && pipeline.waiting === MANY_BEHIND) socket.on('resume', pauseAgain).pause();
+  }
+
+  #count(headers: IncomingMessage['headers']): void {
     const isShort =
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= SHORT_BYTES;
     if (isShort) return;
@@ -66,4 +83,9 @@ export class ReadThrottle {
       socket.resume();
     });
   }
+}
+
+/** Node resumes the socket after each request. */
+function pauseAgain(this: Socket): void {
+  this.pause();
 }

@@ -1,4 +1,5 @@
-import type { Clock } from '@seaworthy/core';
+import type { Cancel, Clock } from '@seaworthy/core';
+import { every } from '@seaworthy/replica/internal';
 
 import type { Scheduler } from './bulk-throttle.ts';
 import { TickBudget } from './tick-budget.ts';
@@ -24,6 +25,16 @@ export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
 /** Why a body is refused before it is read. */
 export const NO_MEMORY = 'the memory for request bodies is used up';
 
+/** The memory reserved for one request. */
+export interface MemoryReservation {
+  /** Reserves more, for a request that does not announce its size. */
+  grow(bytes: number): boolean;
+  /** Marks the request as complete: the memory stays reserved and can no longer be revoked. */
+  arrived(): void;
+  /** Gives the memory back. Safe to call twice. */
+  free(): void;
+}
+
 /**
  * The memory budget for the requests of all clients and APIs, both arriving and waiting for their answers, so
  * that a flood cannot exhaust the process's memory. A request that does not fit is refused unread, or read
@@ -36,14 +47,14 @@ export class RequestMemory {
   readonly #budget: TickBudget;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
-  /** Reservations of requests that are still arriving, with their start times; oldest first. */
-  readonly #arriving = new Map<MemoryReservation, number>();
+  /** How to revoke the reservation of each request that is still arriving, with their start times; oldest first. */
+  readonly #arriving = new Map<() => void, number>();
   /** Callbacks of {@link retry}, in FIFO order. */
   #waiting: (() => boolean)[] = [];
   #taken = 0;
   /** See {@link hold}. */
   #held = 0;
-  #isCheckScheduled = false;
+  #cancelRetries: Cancel | null = null;
 
   constructor(clock: Clock, total: number, scheduler: Scheduler = clock) {
     this.#clock = clock;
@@ -115,9 +126,24 @@ export class RequestMemory {
       this.refusals++;
       return null;
     }
-    const reservation = new MemoryReservation(this, bytes, onRevoked);
-    this.#arriving.set(reservation, this.#clock.monotonicNow());
-    return reservation;
+    const arrived = (): void => void this.#arriving.delete(revoke);
+    const free = (): void => {
+      const freed = bytes;
+      bytes = 0;
+      arrived();
+      if (freed > 0) this.give(freed);
+    };
+    const revoke = (): void => {
+      free();
+      onRevoked();
+    };
+    const grow = (more: number): boolean => {
+      const fits = this.take(more, bytes);
+      if (fits) bytes += more;
+      return fits;
+    };
+    this.#arriving.set(revoke, this.#clock.monotonicNow());
+    return { grow, arrived, free };
   }
 
   /**
@@ -141,18 +167,14 @@ export class RequestMemory {
   /** Calls `attempt` whenever memory may have become free, until it returns true. */
   retry(attempt: () => boolean): void {
     this.#waiting.push(attempt);
-    this.#scheduleCheck();
-  }
-
-  /** @internal */
-  arrived(reservation: MemoryReservation): void {
-    this.#arriving.delete(reservation);
+    // If the arriving requests stall, no `give` ever triggers a retry.
+    this.#cancelRetries ??= every(this.#clock, CHECK_MS, () => this.#serveWaiting());
   }
 
   #revokeOldest(): boolean {
-    for (const [reservation, since] of this.#arriving) {
+    for (const [revoke, since] of this.#arriving) {
       if (this.#clock.monotonicNow() - since < ARRIVAL_MS) return false;
-      reservation.revoke();
+      revoke();
       return true;
     }
     return false;
@@ -163,56 +185,8 @@ export class RequestMemory {
     this.#waiting = [];
     const stillWaiting = waiting.findIndex((attempt) => !attempt());
     if (stillWaiting >= 0) this.#waiting = [...waiting.slice(stillWaiting), ...this.#waiting];
-  }
-
-  /** Retries on a timer too: if the arriving requests stall, no `give` would ever trigger a retry. */
-  #scheduleCheck(): void {
-    if (this.#isCheckScheduled) return;
-    this.#isCheckScheduled = true;
-    this.#clock.schedule(CHECK_MS, () => {
-      this.#isCheckScheduled = false;
-      this.#serveWaiting();
-      if (this.#waiting.length > 0) this.#scheduleCheck();
-    });
-  }
-}
-
-/** The memory reserved for one request. */
-export class MemoryReservation {
-  readonly #memory: RequestMemory;
-  readonly #onRevoked: () => void;
-  #bytes: number;
-
-  /** @internal */
-  constructor(memory: RequestMemory, bytes: number, onRevoked: () => void) {
-    this.#memory = memory;
-    this.#bytes = bytes;
-    this.#onRevoked = onRevoked;
-  }
-
-  /** Reserves more, for a request that does not announce its size. */
-  grow(bytes: number): boolean {
-    if (!this.#memory.take(bytes, this.#bytes)) return false;
-    this.#bytes += bytes;
-    return true;
-  }
-
-  /** Marks the request as complete: the memory stays reserved and can no longer be revoked. */
-  arrived(): void {
-    this.#memory.arrived(this);
-  }
-
-  /** Gives the memory back. Safe to call twice. */
-  free(): void {
-    const bytes = this.#bytes;
-    this.#bytes = 0;
-    this.#memory.arrived(this);
-    if (bytes > 0) this.#memory.give(bytes);
-  }
-
-  /** @internal */
-  revoke(): void {
-    this.free();
-    this.#onRevoked();
+    if (this.#waiting.length > 0) return;
+    this.#cancelRetries?.();
+    this.#cancelRetries = null;
   }
 }

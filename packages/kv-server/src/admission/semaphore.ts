@@ -8,10 +8,7 @@ export const alwaysWritable: WhenWritable = (run) => run(true);
 
 const DONE = { amount: 0, run: (): void => undefined };
 
-/**
- * A weighted FIFO semaphore whose capacity may change. It limits the writes on their way into the log, and the queries of a
- * client that has not read its earlier answers.
- */
+/** A weighted FIFO semaphore whose capacity may change. */
 export class Semaphore {
   /** The amount that is taken and not released. */
   taken = 0;
@@ -41,6 +38,12 @@ export class Semaphore {
     if (!this.#isClosed && (this.#queue.length > 0 || !this.#hasCapacity(this.taken, amount))) return false;
     this.taken += amount;
     return true;
+  }
+
+  /** Takes 1, and returns the idempotent function that releases it. Null if there is no capacity. */
+  enter(): (() => void) | null {
+    let held = 1;
+    return this.tryTake(held) ? () => void (held > 0 && this.release(held--)) : null;
   }
 
   /** Calls `run` once `amount` is taken, and returns whether that was at once. */

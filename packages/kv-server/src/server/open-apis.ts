@@ -4,7 +4,7 @@ import type { Address, Certificates } from '@seaworthy/replica/internal';
 
 import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
-import { WatchLimiter } from '../admission/watch-limiter.ts';
+import { watchSlots } from '../api/shared/watch-feed.ts';
 import { createEtcdApi } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
@@ -49,7 +49,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const { service, machine, native, monitor } = dependencies;
   const { readMetrics, changeMembers, accounts, backups, certificates } = dependencies;
   if (open !== undefined) return await open(native);
-  const watchers = new WatchLimiter();
+  const watchers = watchSlots();
   const onInternal = (error: unknown): void =>
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
   const message =

@@ -5,7 +5,8 @@ import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 
-import { WatchLimiter } from '../admission/watch-limiter.ts';
+import { watchSlots } from '../api/shared/watch-feed.ts';
+import type { Semaphore } from '../admission/semaphore.ts';
 import { whyUnread } from '../api/http/why-unread.ts';
 import {
   listenForClients,
@@ -29,7 +30,7 @@ export async function closeApis(): Promise<void> {
 
 /** Serves the HTTP and native APIs on a loopback port, backed by a `FakeNode`. */
 export async function openApis(
-  options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: WatchLimiter } = {},
+  options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: Semaphore } = {},
 ): Promise<OpenApis> {
   const realTime = testClock();
   const machine = new KvStateMachine();
@@ -56,7 +57,7 @@ export async function openApis(
     metrics: () => Promise.resolve(''),
   };
   const internal: unknown[] = [];
-  const { clock: time = realTime, watchers = new WatchLimiter() } = options;
+  const { clock: time = realTime, watchers = watchSlots() } = options;
   const onInternal = (error: unknown): void => void internal.push(error);
   const app = createHttpApi({ service, operations, onInternal, watchers, clock: time });
   const clock = { ...realTime, monotonicNow: () => idle.monotonicNow() };

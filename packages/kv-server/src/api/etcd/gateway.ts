@@ -2,7 +2,6 @@ import type { HttpBindings } from '@hono/node-server';
 import type { Context, Hono } from 'hono';
 
 import { alwaysWritable, Semaphore } from '../../admission/semaphore.ts';
-import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
@@ -108,7 +107,7 @@ export interface GatewayOptions {
 /** The routes of etcd's JSON gateway, which serves the gRPC methods as JSON over HTTP. */
 export function addEtcdRoutes(app: Pick<Hono, 'post' | 'all'>, options: GatewayOptions): void {
   const { methods } = options;
-  const streams = new WatchLimiter(Infinity);
+  const streams = Semaphore.of(() => Infinity);
   for (const [path, name] of Object.entries(GATEWAY_PATHS)) {
     const method = methods.get(`/${name}`);
     if (method === undefined) throw new RangeError(`there is no method ${name}`);
@@ -127,7 +126,7 @@ async function answer(
   context: Context,
   method: Method,
   options: GatewayOptions,
-  streams: WatchLimiter,
+  streams: Semaphore,
 ): Promise<Response> {
   const { memory, memoryGuard } = options.service;
   // Base64 takes a third more.
@@ -137,7 +136,7 @@ async function answer(
   if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
   try {
     if (method.kind === 'stream' || method.isLongRunning) {
-      if (!memoryGuard.admitsAnother('feed', streams.count)) throw noMemoryForStream();
+      if (!memoryGuard.admitsAnother('feed', streams.taken)) throw noMemoryForStream();
       onClose(context, streams.enter());
     }
     const values = await jsonIn(body, method, options.service);
@@ -158,7 +157,9 @@ async function answer(
     const response = await method.answer(requests[0], call, onGone);
     if (isLong(response))
       return answerInSteps(longJson(method.response, response as Record<string, unknown>), context, options);
-    return Response.json(toJson(method.response, response as object));
+    return new Response(toJson(method.response, response as object), {
+      headers: { 'content-type': 'application/json' },
+    });
   } catch (error) {
     if (error instanceof ApiError) throw error;
     return errorResponse(asGrpcError(error, options.onInternal));
@@ -267,8 +268,8 @@ function answerInLines(
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
       hasCapacity = () => (controller.desiredSize ?? 0) > 0;
-      const write = (line: unknown): void => {
-        const bytes = encoder.encode(`${JSON.stringify(line)}\n`);
+      const write = (line: string): void => {
+        const bytes = encoder.encode(`${line}\n`);
         holdForResponse(context, (queuedBytes += bytes.length));
         controller.enqueue(bytes);
       };
@@ -281,7 +282,7 @@ function answerInLines(
       const outgoing: Outgoing = {
         send: (response) => {
           try {
-            if (!isOver) write({ result: toJson(method.response, response as object) });
+            if (!isOver) write(`{"result":${toJson(method.response, response as object)}}`);
           } catch (error) {
             outgoing.fail(error);
           }
@@ -291,7 +292,8 @@ function answerInLines(
         fail: (error) => {
           if (isOver) return;
           const { code, message } = asGrpcError(error, onInternal);
-          write({ error: { code: GRPC[code], grpc_code: GRPC[code], http_code: STATUS[code], message } });
+          const status = { code: GRPC[code], grpc_code: GRPC[code], http_code: STATUS[code], message };
+          write(JSON.stringify({ error: status }));
           end();
           incoming?.onGone();
         },

@@ -3,7 +3,6 @@ import { TLSSocket } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { InputThrottle } from '../../admission/input-throttle.ts';
 import { outputOf } from '../../admission/output-account.ts';
@@ -47,7 +46,10 @@ export class GrpcApi {
    * the server recovers, closes it and returns null: gRPC clients then try another server, whereas most give
    * up if only their calls are refused.
    */
-  take(socket: Socket, priority?: AcceptPriority): TrackedConnection | null {
+  take(
+    socket: Socket,
+    throttle: InputThrottle = new InputThrottle(this.#options.clock),
+  ): TrackedConnection | null {
     const { clock, service, onViolation, onInternal } = this.#options;
     if (!service.hasRecovered) {
       socket.destroy();
@@ -58,13 +60,12 @@ export class GrpcApi {
     const remote = remoteOf(socket);
     const connection = new GrpcConnection(this.#options, socket, this.#streams);
     this.#connections.add(connection);
-    const throttle = new InputThrottle(clock, socket, service.memory);
     const session = new Http2Session({
       socket,
       clock,
       output: outputOf(socket) ?? { hold: () => undefined, isBlocked: false },
       maxStreams: service.limits.inFlight,
-      postpones: (piece) => priority?.postpones(socket, piece) === true || throttle.postpones(piece),
+      postpones: throttle.follow(socket, service.memory),
       together: (read) => service.togetherUnordered(read),
       onRequest: (stream, headers) => connection.begin(stream, headers),
       onWritable: () => connection.onWritable(),

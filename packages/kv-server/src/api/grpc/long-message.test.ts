@@ -32,7 +32,7 @@ it('encodes a long response in steps, to the same bytes', () => {
 it('writes it in pieces, as the same JSON', () => {
   const pieces = [...longJson(txnResponse, draft)];
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(1_610_000);
-  expect(JSON.parse(pieces.join(''))).toEqual(toJson(txnResponse, draft));
+  expect(JSON.parse(pieces.join(''))).toEqual(JSON.parse(toJson(txnResponse, draft)));
 });
 
 it('encodes a lazy list like an array, with numbers of any size', () => {
@@ -46,6 +46,6 @@ it('encodes a lazy list like an array, with numbers of any size', () => {
     Buffer.concat(step.value.map(({ encode }) => encode())).equals(rangeResponse.encodeFramed(whole)),
   ).toBe(true);
   expect(JSON.parse([...longJson(rangeResponse, { ...whole, kvs: lazy })].join(''))).toEqual(
-    toJson(rangeResponse, whole),
+    JSON.parse(toJson(rangeResponse, whole)),
   );
 });

@@ -117,7 +117,7 @@ export function* longJson(type: MessageType, draft: AnyDraft): Generator<string,
     ([name, field]) => field.type !== undefined && isLong(draft[name]),
   );
   const without = Object.fromEntries(long.map(([name]) => [name, undefined]));
-  const start = JSON.stringify(toJson(type, { ...draft, ...without })).slice(0, -1);
+  const start = toJson(type, { ...draft, ...without }).slice(0, -1);
   yield start;
   for (const [at, [name, field]] of long.entries()) {
     const inner = field.type?.() as MessageType;
@@ -126,7 +126,7 @@ export function* longJson(type: MessageType, draft: AnyDraft): Generator<string,
       yield before;
       before = ',';
       if ('long' in group) yield* longJson(inner, group.long);
-      else yield JSON.stringify(group.short.map((item) => toJson(inner, item))).slice(1, -1);
+      else yield group.short.map((item) => toJson(inner, item)).join(',');
     }
     if (field.isList) yield ']';
   }

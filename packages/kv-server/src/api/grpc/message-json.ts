@@ -6,6 +6,7 @@ import {
   type Fields,
   type Message,
   type MessageType,
+  type NamedField,
 } from './message-type.ts';
 import { GrpcError } from './status.ts';
 import type { Int } from './proto-writer.ts';
@@ -106,40 +107,37 @@ function invalid(message: string): GrpcError {
   return new GrpcError('invalidArgument', message);
 }
 
-/** Encodes a message as JSON, omitting fields that have their default value. */
-export function toJson<All extends Fields>(type: MessageType<All>, draft: Draft<All>): unknown {
-  return writeMessage(type, draft);
-}
-
-function writeMessage(type: MessageType, draft: Readonly<Record<string, unknown>>): unknown {
-  const written: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(type.fields)) {
-    const value = draft[name];
+/** The JSON text of a message, without the fields that have their default value. */
+export function toJson<All extends Fields>(type: MessageType<All>, draft: Draft<All>): string {
+  let text = '';
+  for (const field of type.named) {
+    const value = draft[field.name] as unknown;
     if (value === undefined) continue;
-    if (field.isList) {
-      const items = value as readonly unknown[];
-      if (items.length > 0) written[name] = items.map((item) => writeValue(field, item));
-    } else if (field.isOptional || !isDefault(value)) written[name] = writeValue(field, value);
+    if (field.isList ? (value as unknown[]).length === 0 : !field.isOptional && isDefault(value)) continue;
+    const json = field.isList
+      ? `[${(value as unknown[]).map((item) => writeValue(field, item)).join(',')}]`
+      : writeValue(field, value);
+    text += `${text === '' ? '' : ','}"${field.name}":${json}`;
   }
-  return written;
+  return `{${text}}`;
 }
 
-function writeValue(field: Field, value: unknown): unknown {
+function writeValue(field: NamedField, value: unknown): string {
   switch (field.kind) {
     case 'bytes': {
       const { buffer, byteOffset, length } = value as Uint8Array;
-      return Buffer.from(buffer, byteOffset, length).toString('base64');
+      return `"${Buffer.from(buffer, byteOffset, length).toString('base64')}"`;
     }
     case 'int64':
     case 'uint64':
-      return String(value);
+      return `"${value as Int}"`;
     case 'enum':
-      return field.names?.[value as number] ?? value;
+      return JSON.stringify(field.names?.[value as number] ?? value);
     case 'message':
-      return writeMessage(field.type?.() as MessageType, value as Readonly<Record<string, unknown>>);
+      return toJson(field.type?.() as MessageType, value as Draft<Fields>);
     case 'string':
     case 'uint32':
     case 'bool':
-      return value;
+      return JSON.stringify(value);
   }
 }

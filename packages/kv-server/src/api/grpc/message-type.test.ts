@@ -53,7 +53,7 @@ describe('messages', () => {
       fc.property(value, (draft) => {
         const read = type.decode(type.encode(draft));
         expect({ ...read, data: Buffer.from(read.data) }).toEqual(draft);
-        const fromText = fromJson(type, JSON.parse(JSON.stringify(toJson(type, draft))));
+        const fromText = fromJson(type, JSON.parse(toJson(type, draft)));
         expect({ ...fromText, data: Buffer.from(fromText.data) }).toEqual(draft);
       }),
       { numRuns: 300 },

@@ -118,18 +118,20 @@ interface FieldBudget {
 }
 
 /** A field as the codec uses it. All have the same properties, so that V8 reads them without a lookup. */
-interface NamedField extends Pick<Field, 'number' | 'kind' | 'isList' | 'isOptional'> {
+export interface NamedField extends Pick<Field, 'number' | 'kind' | 'isList' | 'isOptional'> {
   readonly name: string;
   readonly type: Field['type'];
+  readonly names: Field['names'];
 }
 
-function nameField(name: string, { number, kind, isList, isOptional, type }: Field): NamedField {
-  return { name, number, kind, isList, isOptional, type };
+function nameField(name: string, { number, kind, isList, isOptional, type, names }: Field): NamedField {
+  return { name, number, kind, isList, isOptional, type, names };
 }
 
 /** A protobuf message type with its codec. Fields have their JSON names. */
 export class MessageType<All extends Fields = Fields> {
   readonly fields: All;
+  readonly named: readonly NamedField[];
   readonly #byNumber = new Map<number, NamedField>();
   /** From the last field to the first, as messages are written. */
   readonly #backwards: readonly NamedField[];
@@ -143,9 +145,9 @@ export class MessageType<All extends Fields = Fields> {
   constructor(fields: All, tooManyFields = '') {
     this.fields = fields;
     this.#tooManyFields = tooManyFields;
-    const named = Object.entries(fields).map(([name, field]) => nameField(name, field));
-    for (const field of named) this.#byNumber.set(field.number, field);
-    this.#backwards = named.sort((a, b) => b.number - a.number);
+    this.named = Object.entries(fields).map(([name, field]) => nameField(name, field));
+    for (const field of this.named) this.#byNumber.set(field.number, field);
+    this.#backwards = this.named.toSorted((a, b) => b.number - a.number);
     this.#defaults = Object.fromEntries(
       Object.entries(fields).map(([name, field]) => [name, defaultOf(field)]),
     );

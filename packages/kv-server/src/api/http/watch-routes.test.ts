@@ -7,7 +7,7 @@ import {
 import { until } from '@seaworthy/test-support';
 import { afterEach, expect, it } from 'vitest';
 
-import { WatchLimiter } from '../../admission/watch-limiter.ts';
+import { watchSlots } from '../shared/watch-feed.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { closeApis, openApis, Peer, type OpenApis } from '../../testing/apis.ts';
@@ -120,7 +120,7 @@ it('names the oldest available revision when a watch cannot start or continue', 
 });
 
 it('limits open watches, and frees a slot as soon as a connection ends', async () => {
-  const apis = await open({ watchers: new WatchLimiter(1) });
+  const apis = await open({ watchers: watchSlots(1) });
   const first = await watch(apis, '').received('id: ');
   expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
   expect(

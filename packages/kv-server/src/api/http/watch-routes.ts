@@ -4,7 +4,7 @@ import type { KeyRange } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { Context } from 'hono';
 
-import type { WatchLimiter } from '../../admission/watch-limiter.ts';
+import type { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { checked } from '../shared/input.ts';
@@ -24,12 +24,7 @@ const EVENTS = 'text/event-stream';
 export const SLOW_READER_MS = 30_000;
 
 /** The watch route, which streams changes as server-sent events. */
-export function addWatchRoutes(
-  router: Router,
-  service: KvService,
-  watchers: WatchLimiter,
-  clock: Clock,
-): void {
+export function addWatchRoutes(router: Router, service: KvService, watchers: Semaphore, clock: Clock): void {
   router.add(
     {
       method: 'get',
@@ -47,7 +42,7 @@ export function addWatchRoutes(
   );
 }
 
-function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock): Handler {
+function watchHandler(service: KvService, watchers: Semaphore, clock: Clock): Handler {
   return async (context) => {
     const { previous, only, encoding, since } = checked(watchQuery, context.req.query(), 'query');
     const last = lastSeen(context);

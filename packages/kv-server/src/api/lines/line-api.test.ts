@@ -6,7 +6,8 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { ConnectionLimiter } from '../../admission/connection-limiter.ts';
-import { WatchLimiter } from '../../admission/watch-limiter.ts';
+import { watchSlots } from '../shared/watch-feed.ts';
+import type { Semaphore } from '../../admission/semaphore.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -68,9 +69,9 @@ class Client {
   }
 }
 
-async function open(options: Partial<KvServiceOptions> & { limiter?: number; watchers?: WatchLimiter } = {}) {
+async function open(options: Partial<KvServiceOptions> & { limiter?: number; watchers?: Semaphore } = {}) {
   const machine = new KvStateMachine();
-  const { clock = testClock(), watchers = new WatchLimiter(4) } = options;
+  const { clock = testClock(), watchers = watchSlots(4) } = options;
   const node = new FakeNode(machine, clock);
   const service = new KvService({
     stateMachine: machine,
@@ -394,7 +395,7 @@ describe('a watch', () => {
 });
 
 it('frees the slot of a watch whose client disconnected while it was starting', async () => {
-  const watchers = new WatchLimiter();
+  const watchers = watchSlots();
   const leave = vi.fn();
   const enter = vi.spyOn(watchers, 'enter').mockReturnValue(leave);
   const { client, node, limiter } = await open({ watchers });

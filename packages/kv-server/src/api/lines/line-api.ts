@@ -8,7 +8,7 @@ import { acceptPlainToo } from '@seaworthy/transport-ws';
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
 import { openAccount } from '../../admission/output-account.ts';
 import { TickBudget } from '../../admission/tick-budget.ts';
-import type { WatchLimiter } from '../../admission/watch-limiter.ts';
+import type { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import {
   followCertificates,
@@ -31,7 +31,7 @@ export interface LineApiOptions {
   readonly clock: Clock;
   /** The limiter shared by all client connections. */
   readonly limiter: ConnectionLimiter;
-  readonly watchers: WatchLimiter;
+  readonly watchers: Semaphore;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
   /** Default: no encryption. */

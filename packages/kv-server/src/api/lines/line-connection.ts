@@ -4,7 +4,7 @@ import { type Answer, commandBytes, encodeCommand, NO_SESSION } from '@seaworthy
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { TickBudget } from '../../admission/tick-budget.ts';
-import type { WatchLimiter } from '../../admission/watch-limiter.ts';
+import type { Semaphore } from '../../admission/semaphore.ts';
 import { callerAt, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { tooFast } from '../../service/refusals.ts';
@@ -44,7 +44,7 @@ export interface LineConnectionOptions {
   readonly clock: Clock;
   /** The per-tick line budget shared by all connections. */
   readonly budget: TickBudget;
-  readonly watchers: WatchLimiter;
+  readonly watchers: Semaphore;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
 }

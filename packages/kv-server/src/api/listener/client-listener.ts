@@ -14,11 +14,10 @@ import { type Clock, systemClock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
-import { AcceptPriority } from '../../admission/accept-priority.ts';
 import type { Scheduler } from '../../admission/bulk-throttle.ts';
 import { creditOf } from '../../admission/client-credit.ts';
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
-import { Pipelines } from '../../admission/pipelines.ts';
+import { InputThrottle } from '../../admission/input-throttle.ts';
 import { ReadThrottle } from '../../admission/read-throttle.ts';
 import { TickQueue } from '../../admission/tick-queue.ts';
 import { continueOnceRead, UnreadBodies } from '../../admission/unread-bodies.ts';
@@ -199,18 +198,16 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const acceptor = new Acceptor(clock, maxConnections, native.memoryGuard);
   const listen = requestListener((request, bindings) => options.fetch(request, bindings));
   const unreadBodies = new UnreadBodies(clock, scheduler);
-  const priority = new AcceptPriority(clock);
+  const inputThrottle = new InputThrottle(clock);
   const readThrottle = new ReadThrottle(clock);
   const bulkQueue = new TickQueue(clock, scheduler);
   const lightQueue = new TickQueue(clock);
   const enqueue = (work: () => void): void => bulkQueue.take(work);
-  const pipelines = new Pipelines();
   const answer = (request: IncomingMessage, response: ServerResponse): void =>
-    pipelines.take(request.socket, response, () => handle(request, response));
+    readThrottle.take(request, response, () => handle(request, response));
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
     acceptor.onRequest(request.socket, response);
     if (!server.listening || options.isDraining?.() === true) response.setHeader('connection', 'close');
-    readThrottle.begins(request, response);
     unreadBodies.expect(request, response);
     if (options.origins?.answerPreflight(request, response) === true) return;
     const refused = options.refuse?.(request) ?? null;
@@ -236,10 +233,10 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     continueOnceRead(request, response);
     answer(request, response);
   });
-  acceptAt(server, options, { clock, acceptor, priority, readThrottle, enqueue });
+  acceptAt(server, options, { clock, acceptor, inputThrottle, readThrottle, enqueue });
   if (options.tls !== undefined) followCertificates(server as Server & TlsServer, options.tls);
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
-  server.on('connection', () => priority.onAccept());
+  server.on('connection', () => inputThrottle.onAccept());
   server.maxConnections = maxConnections + MAX_REJECTING;
   // By default Node silently drops headers after the thousandth, even the session of a write. Their total
   // size is still limited.
@@ -278,7 +275,7 @@ function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): 
 interface AcceptOptions {
   readonly clock: Clock;
   readonly acceptor: Acceptor;
-  readonly priority: AcceptPriority;
+  readonly inputThrottle: InputThrottle;
   readonly readThrottle: ReadThrottle;
   readonly enqueue: (work: () => void) => void;
 }
@@ -287,7 +284,7 @@ interface AcceptOptions {
 function acceptAt(
   server: Server,
   { tls, grpc }: ClientListenerOptions,
-  { clock, acceptor, priority, readThrottle, enqueue }: AcceptOptions,
+  { clock, acceptor, inputThrottle, readThrottle, enqueue }: AcceptOptions,
 ): void {
   const isEncrypted = tls !== undefined;
   const event = isEncrypted ? 'secureConnection' : 'connection';
@@ -303,7 +300,7 @@ function acceptAt(
     readThrottle.join(socket);
   };
   const serveGrpc = (socket: Socket, api: GrpcApi): void => {
-    const tracked = api.take(socket, priority);
+    const tracked = api.take(socket, inputThrottle);
     if (tracked !== null) acceptor.connectionAt(socket)?.upgradeTo(tracked);
   };
   server.on(event, (socket: Socket | TLSSocket) => {

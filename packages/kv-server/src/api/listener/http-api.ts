@@ -2,7 +2,8 @@ import type { OpenAPIHono } from '@hono/zod-openapi';
 import { type Clock, systemClock } from '@seaworthy/core';
 import { runInSlices } from '@seaworthy/replica/internal';
 
-import { WatchLimiter } from '../../admission/watch-limiter.ts';
+import { watchSlots } from '../shared/watch-feed.ts';
+import type { Semaphore } from '../../admission/semaphore.ts';
 import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
@@ -47,7 +48,7 @@ export interface HttpApiOptions {
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
   /** Limits open watches. Default: a limiter for this API alone. */
-  readonly watchers?: WatchLimiter;
+  readonly watchers?: Semaphore;
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
 }
@@ -68,7 +69,7 @@ export function createHttpApi({
   etcdHealth,
   live,
   onInternal,
-  watchers = new WatchLimiter(),
+  watchers = watchSlots(),
   clock = systemClock,
 }: HttpApiOptions): OpenAPIHono {
   const router = new Router();

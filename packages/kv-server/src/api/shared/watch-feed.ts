@@ -6,7 +6,7 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
-import type { WatchLimiter } from '../../admission/watch-limiter.ts';
+import { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from './api-error.ts';
 import { only, query, type Execute } from './store-calls.ts';
@@ -14,13 +14,20 @@ import { only, query, type Execute } from './store-calls.ts';
 /** A long poll returns an empty page after this long without a change. */
 const WAIT_MS = 15_000;
 
+/** The most concurrent watches of all clients that do not use the native protocol. */
+export const MAX_WATCHERS = 5_000;
+
+export function watchSlots(count: number = MAX_WATCHERS): Semaphore {
+  return Semaphore.of(() => count);
+}
+
 /**
  * Takes a slot for a watch and returns the function that releases it. Throws {@link ApiError} at the limit.
  */
-export function admitWatch(limiter: WatchLimiter, { memoryGuard }: KvService): () => void {
-  const leave = memoryGuard.admitsAnother('feed', limiter.count) ? limiter.enter() : null;
+export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService): () => void {
+  const leave = memoryGuard.admitsAnother('feed', limiter.taken) ? limiter.enter() : null;
   if (leave === null)
-    throw new ApiError('busy', `too many watches are open on this server: ${limiter.count}`);
+    throw new ApiError('busy', `too many watches are open on this server: ${limiter.taken}`);
   return leave;
 }
 

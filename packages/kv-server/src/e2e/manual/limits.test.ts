@@ -3,7 +3,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { UNREAD_MS } from '../../admission/output-account.ts';
-import { MAX_WATCHERS } from '../../admission/watch-limiter.ts';
+import { MAX_WATCHERS } from '../../api/shared/watch-feed.ts';
 import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
 import { MAX_NESTED_OPERATIONS, MAX_OPERATIONS } from '../../api/etcd/txn.ts';
 import * as http2 from '../../api/grpc/http2/session.ts';

@@ -1,10 +1,10 @@
 import { EventEmitter } from 'node:events';
-import type { ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 
+import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { Pipelines } from './pipelines.ts';
+import { ReadThrottle } from './read-throttle.ts';
 
 /** Like a socket of Node's server, which is resumed after each request. */
 class FakeSocket extends EventEmitter {
@@ -22,13 +22,15 @@ class FakeSocket extends EventEmitter {
 }
 
 function setUp() {
-  const pipelines = new Pipelines();
+  const throttle = new ReadThrottle(new VirtualClock());
   const socket = new FakeSocket();
   const handled: EventEmitter[] = [];
   const ask = (): void => {
     const response = new EventEmitter();
-    pipelines.take(socket as unknown as Socket, response as unknown as ServerResponse, () =>
-      handled.push(response),
+    throttle.take(
+      { socket, headers: {} } as unknown as IncomingMessage,
+      response as unknown as ServerResponse,
+      () => handled.push(response),
     );
   };
   const answer = (): void => {
