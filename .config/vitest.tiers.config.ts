@@ -5,6 +5,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 import { compiledCode } from './compiled-code.ts';
+import { HEAVY } from './heavy-tests.ts';
 import { ProgressReporter } from './progress-reporter.ts';
 import { alias, longTimeouts, setupFiles, timeouts } from './vitest.ts';
 
@@ -95,9 +96,10 @@ export default defineConfig({
         name: 'quick',
         ...firstTier,
         include: named('*'),
-        exclude: ['**/node_modules/**', ...named('*.*')],
+        exclude: ['**/node_modules/**', ...named('*.*'), ...HEAVY],
         sequence: { groupOrder: 2 },
       }),
+      project({ name: 'heavy', ...firstTier, include: HEAVY, sequence: { groupOrder: 2 } }),
       project({
         name: 'integration',
         ...secondTier,

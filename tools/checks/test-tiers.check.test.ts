@@ -28,17 +28,19 @@ function testFilesIn(directory: string, isSource = false): string[] {
   });
 }
 
+const isFirstTier = (project: string | undefined): boolean => project === 'quick' || project === 'heavy';
+
 it('every test file is in exactly one tier', () => {
   expect(listed.map(({ file }) => resolve(file)).sort()).toEqual(testFilesIn(root).sort());
 });
 
 it('a test file is in the first tier unless its name has a kind', () => {
   const hasKind = (file: string): boolean => basename(file).split('.').length > 3;
-  expect(listed.filter(({ file, projectName }) => hasKind(file) === (projectName === 'quick'))).toEqual([]);
+  expect(listed.filter(({ file, projectName }) => hasKind(file) === isFirstTier(projectName))).toEqual([]);
 });
 
 it('no test of the first tier needs a browser or containers', () => {
-  const quick = listed.filter(({ projectName }) => projectName === 'quick');
+  const quick = listed.filter(({ projectName }) => isFirstTier(projectName));
   const needsMore = /from 'playwright[-]core'|SEAWORTHY_TEST_[D]OCKER/;
   expect(quick.filter(({ file }) => needsMore.test(readFileSync(file, 'utf8')))).toEqual([]);
 });
