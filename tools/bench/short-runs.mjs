@@ -15,6 +15,7 @@ export const SHORT_RUNS = {
   'bench-page': '--seconds 1 --loads 1',
   'bench-profile': '--seconds 0.5',
   'bench-results': '--keys 2000 --rounds 1',
+  'bench-run': '--nodes 3 --time-limit 12s --nemesis kill',
   // Stores of equal size, because this benchmark fails if the second one is much slower.
   'bench-scaling': '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5',
   'bench-security': '--rounds 1 --seconds 0.2',
