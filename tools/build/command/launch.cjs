@@ -12,6 +12,7 @@ const { crc32 } = require('node:zlib');
 
 const PROGRAM = join(__dirname, 'program.cjs');
 const CACHE_NAME = /^[0-9a-f]+-[0-9a-f]+\.v8/;
+const PRELOAD = /(?:^|\s)(?:--require|--import|-r)[ =](?:"[^"]*"|\S+)/g;
 const MAX_CACHE_FILES = 32;
 const CHECKSUM_BYTES = 4;
 /** Node's exit code for a top-level `await` that never settles. */
@@ -90,7 +91,9 @@ function cacheFileOf(source) {
   const directory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : cacheDirectory();
   if (directory === undefined) return undefined;
   const subcommand = /^[a-z]+$/.exec(process.argv[2] ?? '')?.[0];
-  const variant = [process.version, process.arch, process.execArgv, process.env.NODE_OPTIONS, subcommand];
+  // A preloaded module changes none of V8's flags.
+  const options = process.env.NODE_OPTIONS?.replace(PRELOAD, '').trim() || undefined;
+  const variant = [process.version, process.arch, process.execArgv, options, subcommand];
   return join(directory, `${crc32(source).toString(16)}-${crc32(JSON.stringify(variant)).toString(16)}.v8`);
 }
 

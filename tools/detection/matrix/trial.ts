@@ -1,5 +1,5 @@
 import type { Verdict } from '../../../packages/chaos/src/runner/verdict/results.ts';
-import { DEFECTS, type DefectName, type WorkloadName } from './defects.ts';
+import { DEFECTS, type Defect, type DefectName, type WorkloadName } from './defects.ts';
 import type { ClusterSettings, Failover } from './server/settings.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;
@@ -26,16 +26,13 @@ export interface Trial {
   readonly hasStatus: boolean;
 }
 
-export interface TrialResult {
-  /** `error` if the run ended without a verdict. */
-  readonly verdict: Verdict | 'error';
-  readonly reasons: readonly string[];
-  /** The folder of the run, which is kept only if the verdict is not the expected one. */
-  readonly folder?: string;
-}
-
 export function isDefect(variant: Variant): variant is DefectName {
   return variant in DEFECTS;
+}
+
+/** Whether the matrix runs this workload against this variant. */
+export function isInMatrix(variant: Variant, workload: WorkloadName): boolean {
+  return !isDefect(variant) || (DEFECTS[variant] as Defect).breaks.includes(workload);
 }
 
 export function expectedOf({ variant }: Pick<Trial, 'variant'>): Verdict {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
-import { runTrials } from './run-trials.ts';
+import { withWorkers } from './subjects.ts';
 import { expectedOf, type Trial } from './trial.ts';
 
 const TRIALS: readonly Trial[] = [
@@ -19,7 +19,11 @@ const TRIALS: readonly Trial[] = [
 it('a sample of the matrix has the expected verdicts in virtual time, and a seed repeats its run', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-matrix-'));
   onTestFinished(() => rm(store, { recursive: true, force: true }));
-  const finished = await runTrials([...TRIALS, ...TRIALS.slice(-1)], { workers: 1, store });
+  const finished = await withWorkers(store, async (run) => {
+    const outcomes = [];
+    for (const trial of [...TRIALS, ...TRIALS.slice(-1)]) outcomes.push({ trial, ...(await run(trial, 0)) });
+    return outcomes;
+  });
   expect(finished.slice(0, -1)).toMatchObject(TRIALS.map((trial) => ({ trial, verdict: expectedOf(trial) })));
   expect(finished.at(-1)).toEqual(finished.at(-2));
 });

@@ -4,7 +4,7 @@ import { codeSpans } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { DEFECTS, WORKLOADS, type DefectName } from '../../detection/matrix/defects.ts';
-import { isInMatrix } from '../../detection/matrix/plan-trials.ts';
+import { isInMatrix } from '../../detection/matrix/trial.ts';
 import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
 import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
 

@@ -60,7 +60,7 @@ export function addRun(program: Command): Command {
     .option('--client-service <service>', 'with --compose: service in which the client program runs')
     .option(
       '--concurrency <number>',
-      `number of client processes (default: ${DEFAULTS.clientsPerNode} per node; up to ${DEFAULTS.storeClients.most} for a test file with kv or register)`,
+      `number of client processes (default: ${DEFAULTS.clientsPerNode} per node; up to ${DEFAULTS.storeClients.most} for a test file with kv or register, at least ${DEFAULTS.transactionClients} with transactions)`,
     )
     .option(
       '--rate <number>',

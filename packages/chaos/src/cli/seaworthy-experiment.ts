@@ -41,6 +41,8 @@ const TIME_LIMIT = 120;
 const ORDERED_KEYS_LIMIT = DEFAULTS.seaworthy.orderedKeysSeconds;
 /** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
 const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
+/** With the server's defaults, no node would take or get a snapshot within a run. */
+const FREQUENT_SNAPSHOTS = ['--snapshot-every-entries', '1500', '--keep-entries', '300'];
 /** With `--operators`, a request that is retried for this long must succeed. */
 const OPERATION_TIMEOUT_MS = 60_000;
 
@@ -207,9 +209,11 @@ function seaworthyOf(
 ): SystemUnderTest {
   if (server !== undefined && !existsSync(server))
     throw new ChaosError('bad_arguments', `--server: file not found: ${resolve(server)}`);
+  const isOwnRelease = server === undefined && image === undefined;
   const system = seaworthyServer({
+    usesCompileCache: isOwnRelease,
     ...(server === undefined ? {} : { program: resolve(server) }),
-    ...(sync === undefined ? {} : { flags: ['--sync', sync] }),
+    flags: [...(sync === undefined ? [] : ['--sync', sync]), ...(isOwnRelease ? FREQUENT_SNAPSHOTS : [])],
     ...(operators === true ? { reach: connector, ...TIMING_WITH_OPERATORS } : {}),
   });
   if (image === undefined) return system;

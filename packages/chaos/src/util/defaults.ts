@@ -4,6 +4,8 @@ export const DEFAULTS = {
   rate: 100,
   clientsPerNode: 3,
   storeClients: { perNode: 5, most: 15 },
+  /** Below the ten connections to which most drivers limit a pool. */
+  transactionClients: 8,
   intervalMs: 3000,
   diskMegabytes: 4096,
   shrinkRuns: 40,

@@ -17,18 +17,24 @@ import { virtualEnvironment } from './environment.ts';
 import type { VirtualTime } from '../../../../packages/chaos/src/util/virtual-time/virtual-time.test.support.ts';
 
 /** Runs the plain test with the real runner; only the environment, `fetch` and time are replaced. */
-export function runTrial(trial: Trial, time: VirtualTime, store: string): Promise<RunOutcome> {
-  return time.run(() => {
+export function runTrial(
+  trial: Trial,
+  time: VirtualTime,
+  store: string,
+): Promise<RunOutcome & { readonly seconds: number }> {
+  return time.run(async () => {
+    const begin = performance.now();
     const random = new SeededRandom(trial.seed);
     const cluster = new Cluster(clusterOf(trial), time.timeline, () => random.fraction());
     const definition = plainTest(trial, 'never-started', cluster.fetch).definition as TestDefinition;
     const system = defineSystem(definition.system as SystemDefinition);
-    return executeExperiment(
+    const outcome = await executeExperiment(
       {
         ...toExperiment(definition, trial.seed),
         makeEnvironment: async ({ directory }) => virtualEnvironment(cluster, system, directory),
       },
       { store, stopAtFirstViolation: isDefect(trial.variant) },
     );
+    return { ...outcome, seconds: Math.round((performance.now() - begin) / 1000) };
   });
 }

@@ -1,6 +1,6 @@
 import { toPlay, type Plan } from '../nemesis/fault-plan.ts';
 import { FAULTS, faultsNamed } from '../nemesis/faults/index.ts';
-import { fitPlan } from '../nemesis/fit-plan.ts';
+import { fitPlan, scheduleBy } from '../nemesis/fit-plan.ts';
 import { followPlan, requiredKinds } from '../nemesis/follow-plan.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import { planByRank } from './ranked-planner.ts';
@@ -38,10 +38,10 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
       if (planner === undefined) return asGiven();
       const drifts = environment.capability('clock-monotonic').available;
       const kinds = FAULT_KINDS.filter((kind) => drifts || kind !== 'clock-drift');
-      const fitted = await fitPlan(planByRank, faultsNamed(kinds), environment, {
-        ...planner,
-        callTimeoutMs: run?.callTimeoutMs,
-      });
+      const options = { ...planner, callTimeoutMs: run?.callTimeoutMs };
+      const fitted = await fitPlan(faultsNamed(kinds), environment, options, (fitting) =>
+        scheduleBy(planByRank, fitting, options),
+      );
       return { faults: fitted.faults.map(toPlay), leftOut: fitted.leftOut, named: [] };
     },
   });

@@ -58,17 +58,29 @@ export interface HistorySink {
   end(): Promise<void>;
 }
 
+/** A write for each line would take a tenth of the runner's time. */
+const BATCH = { ms: 50, characters: 65_536 };
+
 /** Appends to a file. Lines are buffered while the disk is slow, so that recording never blocks a client. */
 export function fileSink(path: string): HistorySink {
   const stream: WriteStream = createWriteStream(path, { flags: 'wx', highWaterMark: 1 << 20 });
   const done = finished(stream);
   // `end()` reports the failure; until then it must not be an unhandled rejection.
   done.catch(() => undefined);
+  let [text, timer] = ['', undefined as NodeJS.Timeout | undefined];
+  const flush = (): void => {
+    clearTimeout(timer);
+    stream.write(text);
+    [text, timer] = ['', undefined];
+  };
   return {
     write: (line) => {
-      stream.write(`${line}\n`);
+      text += `${line}\n`;
+      if (text.length > BATCH.characters) flush();
+      else timer ??= setTimeout(flush, BATCH.ms);
     },
     end: async () => {
+      if (text !== '') flush();
       stream.end();
       await done;
     },

@@ -1,5 +1,7 @@
 import type { WriteOutcome } from '../history/writes.ts';
+import type { FaultContext } from './fault.ts';
 import type { LiveRun } from './nemesis.ts';
+import { idsOf } from './nodes.ts';
 
 /**
  * The one wait for a write: until the system takes one that begins from now on. Otherwise `failed` if writes still failed towards
@@ -15,4 +17,19 @@ export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<Write
   const hasTimedOut = run.now() - since >= timeoutMs * 1e6;
   if (hasTimedOut && endedAt.failed > (since + run.now()) / 2) return 'failed';
   return endedAt.refused > since ? 'refused' : 'none';
+}
+
+/**
+ * Whether, within `timeoutMs`, a write is taken through every node that took writes at first. That shows nothing of a system
+ * whose data is only in memory, since a restarted node may forward writes while it still copies that data.
+ */
+export async function awaitService(
+  { run, environment }: Pick<FaultContext, 'run' | 'environment'>,
+  timeoutMs: number,
+): Promise<boolean> {
+  if (run === undefined || run.view.run?.waived.includes('durability') === true) return false;
+  const writers = run.view.writers().filter((node) => idsOf(environment).includes(node));
+  const streaks = [...run.view.service.subjects(writers, []).values()];
+  const since = run.now();
+  return await run.until(() => streaks.every(({ takenAt }) => takenAt >= since), timeoutMs);
 }

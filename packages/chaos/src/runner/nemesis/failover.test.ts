@@ -52,13 +52,13 @@ function cluster(
     signal: new AbortController().signal,
     wait: async (ms: number) => void (clock.nowMs += ms),
   };
-  /** Plays a fault that is planned for 3 s; returns how long it lasted. */
-  return async (kind: string, node: string) => {
+  /** Plays a fault that is planned for `plannedMs`; returns how long it lasted. */
+  return async (kind: string, node: string, plannedMs = 3000) => {
     const begin = clock.nowMs;
     const { effects = [], reach = 'node' } = faultsNamed([kind])[0] ?? {};
     const hold = watch.expect({ kind, reach, nodes: [node] });
-    clock.nowMs += 3000;
-    const measured = await hold?.(context as unknown as FaultContext, effects);
+    clock.nowMs += plannedMs;
+    const measured = await hold?.(context as unknown as FaultContext, effects, plannedMs);
     return { lastedMs: clock.nowMs - begin, ...measured };
   };
 }
@@ -69,6 +69,10 @@ describe.each(['elected', 'none'] as const)('a fault in a system whose leadershi
       lastedMs: 12_000,
       ...(leadership === 'elected' && { failoverMs: 10_000 }),
     });
+  });
+
+  it('is held for a quick failover if it is planned to be brief', async () => {
+    expect(await cluster(leadership, 1800)('kill', 'n1', 1200)).toEqual({ lastedMs: 2100 });
   });
 
   it('is not held if it spares the leader', async () => {

@@ -65,6 +65,8 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   readonly reach?: Reach;
   /** @internal How much longer than a usual fault it is planned for. */
   readonly extraMs?: number;
+  /** @internal Set if it finds so much that a default run has it a second time, for this long. */
+  readonly repeatMs?: number;
   /** Its colour in the report, such as `#c8401f`. */
   readonly colour?: string;
   /** Default 1. */

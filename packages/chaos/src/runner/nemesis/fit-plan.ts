@@ -14,22 +14,29 @@ export interface FittedPlan {
   readonly leftOut: readonly LeftOutFault[];
 }
 
-/**
- * Schedules those of the faults that the environment and its system support; they get the time of the others. `durationFor`
- * may replace the duration once those faults are known.
- */
+/** A plan of the faults that can be injected. */
+export interface Schedule extends FittedPlan {
+  readonly durationMs: number;
+}
+
+/** The schedule that a planner makes for a duration. */
+export function scheduleBy(planner: Planner, faults: readonly Fault[], options: TimetableOptions): Schedule {
+  const { durationMs } = options;
+  return { faults: planner(faults, options), leftOut: findUnplanned(planner, faults, options), durationMs };
+}
+
+/** Schedules those of the faults that the environment and its system support; they get the time of the others. */
 export async function fitPlan(
-  planner: Planner,
   among: readonly Fault[],
   environment: Environment,
   given: TimetableOptions & { readonly callTimeoutMs?: number | undefined },
-  durationFor: (faults: readonly Fault[]) => number = () => given.durationMs,
-): Promise<FittedPlan & { readonly durationMs: number }> {
+  schedule: (fitting: readonly Fault[]) => Schedule,
+): Promise<Schedule> {
   const possible = among.filter((fault) => hasNodesFor(fault, given));
   const unfit = await findUnsupported(possible, environment, given.callTimeoutMs);
   const fitting = among.filter(({ name }) => !unfit.has(name));
-  const options = { ...given, durationMs: durationFor(fitting) };
-  const faults = planner(fitting, options).map((fault) => {
+  const { faults: planned, leftOut, durationMs } = schedule(fitting);
+  const faults = planned.map((fault) => {
     const { action } = fault;
     const adapted = fitting.find(({ name }) => name === action.kind)?.adapt?.(action, environment);
     return { ...fault, action: { ...(adapted ?? action), kind: action.kind } };
@@ -37,12 +44,12 @@ export async function fitPlan(
   const unsupported = [...unfit].map(([kind, reason]) => ({ kind, reason }));
   return {
     faults,
-    leftOut: [...unsupported, ...findUnplanned(planner, fitting, options)].map((one) =>
+    leftOut: [...unsupported, ...leftOut].map((one) =>
       among.some((fault) => fault.name === one.kind && neverApplies(fault, environment))
         ? { ...one, neverApplies: true }
         : one,
     ),
-    durationMs: options.durationMs,
+    durationMs,
   };
 }
 
@@ -71,11 +78,21 @@ export function findUnplanned(
   options: TimetableOptions,
 ): LeftOutFault[] {
   const late = lackingTime(planner, faults, options);
+  const reason = `the time limit is too short; use ${Math.ceil(late.neededMs / 1000)} s`;
+  return listLeftOut(faults, options, late.kinds, reason);
+}
+
+/** The `faults` that lack nodes, and the `kinds` that a longer run would have. */
+export function listLeftOut(
+  faults: readonly Fault[],
+  options: TimetableOptions,
+  kinds: readonly string[],
+  reason: string,
+): LeftOutFault[] {
   const nodes = options.hasOtherNodes === true ? 'nodes that suffer faults' : 'nodes';
   return faults.flatMap(({ name: kind, minNodes = 1 }): LeftOutFault[] => {
     if (!hasNodesFor({ minNodes }, options))
       return [{ kind, reason: `it needs at least ${minNodes} ${nodes}` }];
-    const reason = `the time limit is too short; use ${Math.ceil(late.neededMs / 1000)} s`;
-    return late.kinds.includes(kind) ? [{ kind, reason, lacksTime: true }] : [];
+    return kinds.includes(kind) ? [{ kind, reason, lacksTime: true }] : [];
   });
 }

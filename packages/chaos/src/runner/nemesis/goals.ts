@@ -13,6 +13,8 @@ export interface Goal {
   readonly leastMs?: number;
   /** Set if the fault must come as soon as the replicas have caught up. */
   readonly isEarly?: boolean;
+  /** Set if it stands for its class in the first round of a default run. */
+  readonly isFirst?: boolean;
   /** The plan has one fault for each of these. */
   readonly presets?: readonly PlanContext['preset'][];
 }
@@ -36,18 +38,23 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
   const longIsolation = { ...isolation, what: 'long isolation', leastMs: SLOW_ELECTION_MS };
   const powerLoss = { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' } as const;
   const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
+  const first = (...goals: Goal[]): Goal[] => goals.map((goal) => ({ ...goal, isFirst: true }));
   return [
-    { ...isolation, on: leader, isEarly },
-    { ...kill, on: leader },
-    ...(leadership === 'none' ? [{ ...longIsolation, on: leader, isEarly }] : []),
-    powerLoss,
-    { ...kill, on: 'all nodes' },
-    // A plan needs a first fault that leaves the guessed primary in place.
-    ...(isEarly && nodes.length > 1 ? each.slice(-1).map((on) => ({ ...kill, on })) : []),
-    { effect: 'pauses', what: 'pause', on: leader },
+    ...first(
+      { ...isolation, on: leader, isEarly },
+      { ...kill, on: leader },
+      ...(leadership === 'none' ? [{ ...longIsolation, on: leader, isEarly }] : []),
+      powerLoss,
+      { ...kill, on: 'all nodes' },
+      // A plan needs a first fault that leaves the guessed primary in place.
+      ...(isEarly && nodes.length > 1 ? each.slice(-1).map((on) => ({ ...kill, on })) : []),
+      { effect: 'pauses', what: 'pause', on: leader },
+    ),
     { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
-    { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },
-    { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
+    ...first(
+      { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },
+      { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
+    ),
     ...each.flatMap((on) => [
       { ...kill, on },
       { ...isolation, on },
@@ -55,10 +62,10 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
     // Only a second recovery shows what the first has left on the disk.
     { ...powerLoss, presets: [{ isSecond: true }] },
     { ...kill, on: 'a majority' },
-    { effect: 'shuts-down', what: 'graceful stop', on: leader },
+    { effect: 'shuts-down', what: 'graceful stop', on: leader, isFirst: true },
     ...each.slice(leadership === 'none' ? 1 : -1).map((on) => ({ ...longIsolation, on })),
     { effect: 'changes-members', what: 'change of members', on: 'any node' },
-    { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node' },
+    { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node', isFirst: true },
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node' },
   ];
 }

@@ -88,12 +88,22 @@ describe('nemesis()', () => {
     }
   });
 
-  it('goes from mild to harsh, and needs less than three minutes for three nodes', async () => {
+  it('has every class of fault in the first minute, from mild to harsh, and then repeats what finds most', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
-      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-majority kill-all$/,
+      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority$/,
     );
-    expect(timeLimitSeconds).toBeLessThan(180);
+    expect(faults.find(({ action }) => action.kind === 'kill-all')?.stopMs).toBeLessThan(40_000);
+    expect(timeLimitSeconds).toBeLessThan(90);
+  });
+
+  it.each<[string, NemesisOptions, Partial<RunParameters>]>([
+    ['that sets an interval', { intervalMs: 3000 }, {}],
+    ['whose system needs a running majority', {}, { keepsMajority: 'the test waives durability' }],
+  ])('leaves a second between the faults of a test %s', async (_, options, run) => {
+    const { faults } = await planOf(options, threeNodes('elected'), 30, 1, { ...OPEN, ...run });
+    const gaps = faults.slice(1).map(({ startMs }, at) => startMs - (faults[at]?.stopMs ?? 0));
+    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(1000);
   });
 
   it('plans a fault by its effects, whatever its name', async () => {
@@ -133,8 +143,8 @@ describe('nemesis()', () => {
     const plan = await planOf({}, threeNodes('none'), 90, seed, OPEN);
     expect(victims(plan, 'partition-one', 12_000).sort()).toEqual(plan.nodes);
     expect(victims(plan, 'kill').slice(0, 3).sort()).toEqual(plan.nodes);
-    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(
-      1000 * plan.timeLimitSeconds - 2000,
+    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThanOrEqual(
+      1000 * plan.timeLimitSeconds,
     );
   });
 

@@ -8,10 +8,11 @@ import type { ListedFault } from './define-fault.ts';
 import { parseFaultPlan, toPlay, type FaultPlan } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 import { faultsNamed } from './faults/index.ts';
-import { fitPlan, type FittedPlan } from './fit-plan.ts';
+import { fitPlan, scheduleBy, type FittedPlan, type Planner } from './fit-plan.ts';
 import { followPlan } from './follow-plan.ts';
 import type { Nemesis } from './nemesis.ts';
 import { peersOf, targetsOf } from './nodes.ts';
+import { NOT_CHOSEN, schedulePaced } from './paced-plan.ts';
 import { durationOfOpenRun, planFromGoals } from './planner.ts';
 import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
@@ -103,17 +104,17 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
           : undefined;
         return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
       });
-      const fitted = await fitPlan(
-        (some, times) => planFromGoals(some, { ...planner, ...times }),
-        allowed,
-        environment,
-        planner,
-        isOpenEnded && given.timeLimitSeconds === undefined
-          ? (some) =>
-              durationOfOpenRun(some, planner, { goals: isDefault, everyKind: isStrict || !isDefault })
-          : undefined,
-      );
       const isChosenBySeed = isOpenEnded && given.timeLimitSeconds === undefined;
+      const needs = { goals: isDefault, everyKind: isStrict || !isDefault };
+      // A system that needs a running majority may take time to copy its data to a restarted node, which the runner cannot see.
+      const isPaced =
+        isChosenBySeed && isDefault && given.intervalMs === undefined && keepsMajority === undefined;
+      const fitted = await fitPlan(allowed, environment, planner, (fitting) => {
+        if (isPaced) return schedulePaced(fitting, planner, needs.everyKind);
+        const durationMs = isChosenBySeed ? durationOfOpenRun(fitting, planner, needs) : planner.durationMs;
+        const byGoals: Planner = (some, times) => planFromGoals(some, { ...planner, ...times });
+        return scheduleBy(byGoals, fitting, { ...planner, durationMs });
+      });
       const optional = isDefault
         ? optionalKinds(selection, fitted, environment, { isStrict, isOpenEnded })
         : [];
@@ -123,9 +124,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
           need: optional.includes(fault.action.kind) ? 'optional' : 'required',
         })),
         leftOut: fitted.leftOut.map((one) =>
-          isChosenBySeed && one.lacksTime === true
-            ? { ...one, reason: 'no goal needs it, and the seed has chosen others' }
-            : one,
+          isChosenBySeed && one.lacksTime === true ? { ...one, reason: NOT_CHOSEN } : one,
         ),
         named: namedKinds(selection, fitted),
         durationMs: fitted.durationMs,

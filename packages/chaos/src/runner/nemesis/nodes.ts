@@ -6,7 +6,8 @@ import { ChaosError } from '../../errors.ts';
 import type { FaultContext, Target } from './fault.ts';
 
 const LEADER_POLLS = 20;
-const RESTART_POLLS = 60;
+/** Restarted nodes are asked for about 15 s if they refuse at once, and for longer if they keep a request waiting. */
+const RESTART = { pollMs: 75, polls: 200, mostMs: 40_000 };
 const POLL_MS = 250;
 
 /** What descriptions call the node that leads. */
@@ -64,12 +65,18 @@ export async function awaitAnswers(
   nodes?: readonly string[],
 ): Promise<string | undefined> {
   const { environment, signal } = context;
+  const end = performance.now() + RESTART.mostMs;
+  let silent = nodes ?? idsOf(environment);
   for (let attempt = 1; !signal.aborted; attempt++) {
-    const { answering } = await pollRoles(environment);
-    const silent = (nodes ?? idsOf(environment)).filter((node) => !answering.includes(node));
+    const { answering } = await pollRoles(
+      environment,
+      environment.nodes.filter(({ id }) => silent.includes(id)),
+    );
+    silent = silent.filter((node) => !answering.includes(node));
     if (silent.length === 0) break;
-    if (attempt === RESTART_POLLS) return `no answer yet from ${silent.join(', ')}`;
-    await context.wait(POLL_MS);
+    if (attempt === RESTART.polls || performance.now() > end)
+      return `no answer yet from ${silent.join(', ')}`;
+    await context.wait(RESTART.pollMs);
   }
   return undefined;
 }

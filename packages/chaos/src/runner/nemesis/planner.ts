@@ -33,7 +33,7 @@ export interface GoalOptions {
   readonly isOpenEnded?: boolean;
 }
 
-type PlannerOptions = TimetableOptions & GoalOptions;
+export type PlannerOptions = TimetableOptions & GoalOptions;
 
 /** A run without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
 const FURTHER_KINDS = 2;
@@ -78,10 +78,9 @@ export function durationOfOpenRun(
   needs: { readonly goals: boolean; readonly everyKind: boolean },
 ): number {
   const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const furtherKinds = needs.everyKind ? 0 : FURTHER_KINDS;
   const durationMs = Math.max(
     options.durationMs,
-    needs.goals ? timeForGoals(faults, options, furtherKinds) : 0,
+    needs.goals ? timeForGoals(faults, options, needs.everyKind) : 0,
   );
   if (!needs.everyKind) return durationMs;
   // Some kinds need no time of their own, because they can overlap others.
@@ -89,12 +88,22 @@ export function durationOfOpenRun(
   return lackingTime(planner, faults, { ...options, durationMs }).neededMs;
 }
 
-function timeForGoals(faults: readonly Fault[], options: PlannerOptions, furtherKinds: number): number {
-  const drafts = draftsByPriority(faults, options, new SeededRandom(options.seed));
-  const cost = (draft: Draft): number => costOf(draft, options);
+function timeForGoals(faults: readonly Fault[], options: PlannerOptions, everyKind: boolean): number {
+  const needed = draftsOfOpenRun(faults, options, everyKind, new SeededRandom(options.seed));
+  return 1000 * Math.ceil((LEAD_MS + sum(needed.map((draft) => costOf(draft, options))) + TAIL_MS) / 1000);
+}
+
+/** What serves the goals, and of the other kinds a few or all. */
+export function draftsOfOpenRun(
+  faults: readonly Fault[],
+  options: PlannerOptions,
+  everyKind: boolean,
+  random: Random,
+): Draft[] {
+  const drafts = draftsByPriority(faults, options, random);
   const last = drafts.findLastIndex(({ goal }) => goal !== undefined);
-  const needed = choose(drafts.slice(0, last + 1 + furtherKinds), Infinity, cost);
-  return 1000 * Math.ceil((LEAD_MS + sum(needed.map(cost)) + TAIL_MS) / 1000);
+  const needed = everyKind ? drafts : drafts.slice(0, last + 1 + FURTHER_KINDS);
+  return choose(needed, Infinity, (draft) => costOf(draft, options));
 }
 
 /** The first drafts that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
@@ -136,7 +145,7 @@ function draftOf(fault: Fault): Draft {
   return { fault, extraMs: fault.extraMs ?? 0 };
 }
 
-function isSequence({ effects = [] }: Fault): boolean {
+export function isSequence({ effects = [] }: Fault): boolean {
   return effects.includes('interrupts-recovery');
 }
 
@@ -157,14 +166,14 @@ function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, ran
 }
 
 function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[] {
-  const { on, effect, isEarly = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
+  const { on, effect, isEarly = false, isFirst = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
   const extraMs = leastMs - SHORTEST_MS;
   const able = faults.filter(({ effects = [] }) => effects.includes(effect));
   const single = able.filter((fault) => !isSequence(fault));
   if (on === 'any node') {
     // Sequences have little in common, so none stands for another.
     const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
-    return kinds.map((fault) => ({ ...draftOf(fault), goal: nameOfGoal(goal) }));
+    return kinds.map((fault) => ({ ...draftOf(fault), isFirst, goal: nameOfGoal(goal) }));
   }
   const [fault] = REACHES[typeof on === 'string' ? on : 'one node'].flatMap((wanted) =>
     single.filter(({ reach = 'node' }) => reach === wanted),
@@ -172,7 +181,15 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   if (fault === undefined) return [];
   const target: Target =
     typeof on === 'string' ? { prefer: 'leader', draw: 0 } : { prefer: 'anybody', draw: 0, ...on };
-  return presets.map((preset) => ({ fault, preset, target, extraMs, isEarly, goal: nameOfGoal(goal) }));
+  return presets.map((preset) => ({
+    fault,
+    preset,
+    target,
+    extraMs,
+    isEarly,
+    isFirst,
+    goal: nameOfGoal(goal),
+  }));
 }
 
 /** The first drafts that fit into the time. Of two that differ only in their length, the longer one stays. */
@@ -192,7 +209,7 @@ function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft)
  * The least telling fault comes first, since replicas may not have caught up by then, and no failover can be expected. The early
  * faults follow it.
  */
-function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
+export function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
     // A goal may name a node that a change of members removes.

@@ -26,8 +26,8 @@ describe('a nemesis', () => {
   });
 
   it.each([
-    ['until a killed node answers again', 10_000, [1000, 11_250, 15_250]],
-    ['only once for a node that stays down', Infinity, [1000, 19_750, 23_750]],
+    ['until a killed node answers again', 10_000, [1000, 11_075, 15_075]],
+    ['only once for a node that stays down', Infinity, [1000, 19_925, 23_925]],
   ])('waits %s', async (_, upAtMs, starts) => {
     const environment = new ScriptedEnvironment();
     let isSlow = true;

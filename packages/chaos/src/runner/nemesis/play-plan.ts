@@ -16,6 +16,8 @@ export interface PlayerOptions extends InjectorOptions, WaitOptions {
 
 /** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
 const QUIET_MS = 1000;
+/** It is this short if the system serves again by then. */
+const QUIET_IN_SERVICE_MS = 300;
 
 /**
  * A fault that cannot be injected is recorded and does not end the run. All faults are undone before this settles; it
@@ -46,7 +48,8 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
         } else {
           await injector.stop(active, await system.awaitReaction(active));
           if (!(await system.awaitRestart(active))) return;
-          quietUntilMs = elapsedMs() + QUIET_MS;
+          const healedMs = elapsedMs();
+          quietUntilMs = healedMs + ((await system.awaitService(QUIET_MS)) ? QUIET_IN_SERVICE_MS : QUIET_MS);
           if (!(await system.awaitRecovery(active))) return;
         }
       }

@@ -1,4 +1,5 @@
 import { ChaosError } from '../../errors.ts';
+import { isSwitchedOff } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
 import { findUnsupported } from './call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
@@ -25,7 +26,8 @@ export function selectFaults(
   const isAllowed = (fault: Fault): boolean => !excepted.includes(fault);
   if (given === undefined) {
     const listed = FAULTS.filter(
-      ({ fault, isSingle, builtOn }) => isAllowed(fault) && (isSingle ?? builtOn?.every(isAllowed)),
+      ({ fault, isSingle, builtOn }) =>
+        isAllowed(fault) && !isSwitchedOff(fault.name) && (isSingle ?? builtOn?.every(isAllowed)),
     );
     const harsh = listed.filter(
       ({ fault, isSingle }) => isSingle !== true || fault.effects?.includes('moves-clocks'),

@@ -14,6 +14,8 @@ export interface Round {
 
 interface SequencePlan extends TargetPlan {
   readonly rounds: readonly Round[];
+  /** Set if the run has had this sequence, so that it needs no least number of rounds. */
+  readonly isRepeat?: boolean;
 }
 
 interface SequenceState extends FaultState, SequencePlan {
@@ -24,14 +26,14 @@ interface SequenceState extends FaultState, SequencePlan {
 
 interface Sequence extends Pick<
   Fault,
-  'name' | 'reach' | 'extraMs' | 'minNodes' | 'facilities' | 'unsupported'
+  'name' | 'reach' | 'extraMs' | 'repeatMs' | 'minNodes' | 'facilities' | 'unsupported'
 > {
   readonly description: string;
   readonly effects: readonly Effect[];
   /** The fault is held until so many are done. Default 1. */
   readonly leastRounds?: number;
   /** `rounds` ends when the fault is due to. */
-  play(steps: SequenceSteps, rounds: Iterable<Round>): Promise<void>;
+  play(steps: SequenceSteps, rounds: Iterable<Round>, isRepeat: boolean): Promise<void>;
 }
 
 /** The drawn rounds repeat while the fault lasts. */
@@ -49,6 +51,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     isSlow: true,
     timeoutMs: 300_000,
     plan: (context) => ({
+      ...(context.preset?.['isRepeat'] === true && { isRepeat: true }),
       target: context.target(1),
       rounds: Array.from({ length: DRAWN_ROUNDS }, (_, round) => ({
         draw: context.random.fraction(),
@@ -79,7 +82,8 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     start: async (state, context) => {
       context.begins();
       await state.steps.awaitLeader();
-      state.playing = sequence.play(state.steps, roundsOf(state, leastRounds));
+      const { isRepeat = false } = state;
+      state.playing = sequence.play(state.steps, roundsOf(state, isRepeat ? 1 : leastRounds), isRepeat);
       // `evidence` reports the failure.
       state.playing.catch(() => undefined);
     },

@@ -1,7 +1,7 @@
 // The system's speed sets the pace of the player. Each of these waits is given up for good once it has been in vain.
 import { formatDuration } from '../../util/temporal.ts';
 import { reachesMajority } from '../history/effects.ts';
-import { awaitWrite } from './await-write.ts';
+import { awaitService, awaitWrite } from './await-write.ts';
 import type { FailoverWatch, Hold } from './failover.ts';
 import type { FaultToPlay } from './fault-plan.ts';
 import type { ActiveFault, FaultHead, Injector, InjectorOptions } from './injector.ts';
@@ -59,11 +59,14 @@ export class SystemWaits {
   /** Holds a fault until its steps are over, a failover was seen, and a system that tolerates it has taken a write. */
   async awaitReaction(active: ActiveFault): Promise<Measured> {
     const { run } = this.#options;
-    const { head, context, effects } = active;
+    const { head, context, effects, planned } = active;
     await this.#injector.finishSteps(active);
     if (active.failure !== undefined) return {};
     // Another fault in force may have left the other nodes without a majority, so that no failover can come.
-    const held = this.#injector.active.length > 1 ? {} : await this.#holds.get(head.id)?.(context, effects);
+    const held =
+      this.#injector.active.length > 1
+        ? {}
+        : await this.#holds.get(head.id)?.(context, effects, planned.stopMs - planned.startMs);
     const isTolerated = (run?.view.outages.failedNodes ?? Infinity) <= (run?.view.run?.tolerates ?? 0);
     if (run !== undefined && isTolerated && this.#awaits.service)
       this.#awaits.service = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
@@ -84,6 +87,11 @@ export class SystemWaits {
       `the system took no write in the ${formatDuration(run.recoveryMs)} after "${head.description}"`,
     );
     return false;
+  }
+
+  /** Whether the system serves again within `timeoutMs`, with no fault in force. */
+  async awaitService(timeoutMs: number): Promise<boolean> {
+    return this.#injector.active.length === 0 && (await awaitService(this.#options, timeoutMs));
   }
 
   async awaitRecovery({ head }: ActiveFault): Promise<boolean> {

@@ -35,6 +35,7 @@ export interface Draft {
   readonly goal?: string;
   /** As its goal says. */
   readonly isEarly?: boolean;
+  readonly isFirst?: boolean;
   /** The faults that overlap it because they have no time of their own. */
   readonly joined?: readonly Fault[];
 }

@@ -124,7 +124,7 @@ it('meets its goals, and says what the system survived', async () => {
   expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual(['not tried: power loss, slow or lossy link, disk fault']);
   expect(results.survival?.slice(-2)).toMatchObject([
-    { name: 'quick sequences', faults: 6, data: 'safe' },
+    { name: 'quick sequences', faults: 9, data: 'safe' },
     { name: 'kills of a majority', faults: 2, data: 'safe' },
   ]);
 });
@@ -567,6 +567,6 @@ it('dates a loss by the earliest lost write, and blames no fault if any may have
     { workload: 'set', client: clientOf((_, operation) => store.apply(operation)) },
   );
   expect(results.firstViolationSeconds).toBeLessThan(2);
-  expect(results.reasons[0]).toMatch(/; \d+ more faults; all nodes killed at once/);
+  expect(results.reasons[0]).toMatch(/; \d+ more faults; /);
   expect(results.survival?.[0]?.data).toBe('undecided');
 });

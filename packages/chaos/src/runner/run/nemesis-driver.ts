@@ -64,6 +64,7 @@ export class NemesisDriver {
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
     if (isOpenEnded) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
+    progress.plan = plan?.faults ?? [];
     this.leftOut = plan?.leftOut ?? [];
     this.#announceUnsupported(
       this.leftOut.filter(({ lacksTime, neverApplies }) => lacksTime !== true && neverApplies !== true),

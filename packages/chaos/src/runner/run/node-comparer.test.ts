@@ -13,8 +13,8 @@ async function compare(answer: (process: number, elapsedMs: number) => number | 
   let lastReads = 0;
   const comparer = new NodeComparer({
     processes: new Map([
-      ['n1', 0],
-      ['n2', 1],
+      ['n1', [0]],
+      ['n2', [1]],
     ]),
     required: ['n1', 'n2'],
     convergenceMs: 15_000,

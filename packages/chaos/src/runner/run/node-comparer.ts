@@ -6,8 +6,8 @@ import type { Operation } from '../history/operation.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 
 export interface NodeComparerOptions {
-  /** By node: the client process that reads from it alone. */
-  readonly processes: ReadonlyMap<string, number>;
+  /** By node: the client processes that read from it alone. */
+  readonly processes: ReadonlyMap<string, readonly number[]>;
   /** The nodes that must answer; the others may serve no reads, as a standby does. */
   readonly required: readonly string[];
   /** How long the nodes may differ, from the first comparison of each read on. */
@@ -21,10 +21,9 @@ export interface NodeComparerOptions {
 }
 
 interface Reader {
-  readonly process: number;
-  readonly isRequired: boolean;
   /** A process has one open operation at a time. */
-  turn: Promise<unknown>;
+  readonly lanes: readonly { readonly process: number; turn: Promise<unknown>; open: number }[];
+  readonly isRequired: boolean;
   /** Of its latest reads, how many failed in a row, and since when. */
   failures: number;
   failsSince: number;
@@ -48,10 +47,9 @@ export class NodeComparer {
 
   constructor(options: NodeComparerOptions) {
     this.#options = options;
-    this.#readers = [...options.processes].map(([node, process]) => ({
-      process,
+    this.#readers = [...options.processes].map(([node, processes]) => ({
+      lanes: processes.map((process) => ({ process, turn: Promise.resolve(), open: 0 })),
       isRequired: options.required.includes(node),
-      turn: Promise.resolve(),
       failures: 0,
       failsSince: 0,
       isGivenUp: false,
@@ -86,9 +84,11 @@ export class NodeComparer {
 
   /** Undefined if the node gave no answer. */
   #ask(reader: Reader, operation: Operation, isLast: boolean): Promise<string | undefined> {
-    const asked = reader.turn.then(async () => {
+    const lane = reader.lanes.reduce((best, next) => (next.open < best.open ? next : best));
+    lane.open++;
+    const asked = lane.turn.then(async () => {
       if (reader.isGivenUp || this.#options.signal.aborted) return undefined;
-      const { type, result } = await this.#options.read(reader.process, operation, isLast ? 'last' : 'early');
+      const { type, result } = await this.#options.read(lane.process, operation, isLast ? 'last' : 'early');
       if (type === 'ok') {
         reader.failures = 0;
         return canonical(result);
@@ -100,7 +100,7 @@ export class NodeComparer {
       reader.isGivenUp = reader.isRequired ? isLast : isSilent;
       return undefined;
     });
-    reader.turn = asked;
-    return asked;
+    lane.turn = asked;
+    return asked.finally(() => lane.open--);
   }
 }

@@ -46,6 +46,28 @@ describe('Progress', () => {
     expect(progress.line()).toContain('| 0/s | leader n2, term 3 | no fault');
   });
 
+  it('prints a line for each fault of a plan, with its position and the time left', async () => {
+    const { progress, recorder, written, advance } = setUp();
+    const action = { kind: 'kill' };
+    progress.plan = [0, 30_000, 60_000].map((startMs, at) => ({
+      id: `f${at}`,
+      startMs,
+      stopMs: startMs + 5000,
+      action,
+    }));
+    progress.phase('main');
+    advance(40);
+    recorder.startFault({
+      id: 'f1',
+      kind: 'kill',
+      nodes: ['n1'],
+      description: 'n1 killed',
+      status: 'indeterminate',
+    });
+    await Promise.resolve();
+    expect(written).toEqual([expect.stringMatching(/^fault 2 of 3, about 45 s left \|.*n1 killed\n$/)]);
+  });
+
   it('shows the standard name of a stored phase', () => {
     const { progress } = setUp();
     progress.phase('last look');

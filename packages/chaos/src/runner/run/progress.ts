@@ -1,11 +1,16 @@
 import type { Leader } from '../environment/role-poller.ts';
 import { displayText } from '../history/display-text.ts';
+import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { ScheduledFault } from '../nemesis/fault-plan.ts';
 import type { RunView } from '../view/run-view.ts';
 import { formatMegabytes } from './memory-monitor.ts';
 
 /** From this time limit on, a run shows the runner's memory, and tells of a violation at once. */
 export const LONG_RUN_SECONDS = 600;
+
+/** Without a terminal, a plan gets a line for each fault, and a further one after this long. */
+const SILENCE_MS = 15_000;
 
 /** Where progress goes. */
 export interface Output {
@@ -22,7 +27,7 @@ export interface ProgressOptions {
   /** Missing for a system without a leader. */
   readonly leader?: (() => Leader | undefined) | undefined;
   readonly timeLimitSeconds: number;
-  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or so much that there are 300 lines. */
+  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or so much that there are 300 lines. During a plan, see {@link SILENCE_MS}. */
   readonly intervalMs?: number;
 }
 
@@ -30,6 +35,8 @@ export interface ProgressOptions {
 export class Progress {
   /** The plan of an open-ended run may raise it. */
   timeLimitSeconds: number;
+  /** The faults of the run, if its nemesis has a plan. */
+  plan: readonly ScheduledFault[] = [];
   readonly #options: ProgressOptions;
   #timer: NodeJS.Timeout | undefined;
   #phase = 'set-up';
@@ -37,17 +44,24 @@ export class Progress {
   #last = { time: 0, done: 0 };
   #drawn = false;
   #awaited: string | undefined;
+  /** The latest fault of the plan that has begun: its position, and when that was. */
+  #position: { readonly at: number; readonly time: number } | undefined;
+  #printedAt = -Infinity;
 
   constructor(options: ProgressOptions) {
     this.#options = options;
     this.timeLimitSeconds = options.timeLimitSeconds;
+    options.recorder.subscribe((event) => this.#follow(event));
   }
 
   start(): void {
     const { output, timeLimitSeconds } = this.#options;
     const { intervalMs = output.isTerminal ? 500 : Math.max(2000, (timeLimitSeconds * 1000) / 300) } =
       this.#options;
-    this.#timer = setInterval(() => this.#draw(), intervalMs);
+    this.#timer = setInterval(() => {
+      const isByFault = !output.isTerminal && this.#phase === 'main' && this.plan.length > 0;
+      if (!isByFault || (this.#options.recorder.now() - this.#printedAt) / 1e6 >= SILENCE_MS) this.#draw();
+    }, intervalMs);
   }
 
   /** Sets the phase that is shown; elapsed time counts from the start of `main`. */
@@ -92,7 +106,7 @@ export class Progress {
       elapsed > timeLimitSeconds
         ? `overtime ${elapsed - timeLimitSeconds} s`
         : `${elapsed}/${timeLimitSeconds} s`;
-    const time = this.#phase === 'main' ? inMain : displayText(this.#phase);
+    const time = this.#phase === 'main' ? (this.#describePosition(now) ?? inMain) : displayText(this.#phase);
     if (this.#mainStart === undefined && this.#awaited !== undefined)
       return `${elapsed} s: waiting for ${this.#awaited}`;
     const leader = this.#options.leader?.();
@@ -111,8 +125,35 @@ export class Progress {
     ].join(' | ');
   }
 
+  #follow({ process, f, value, time }: HistoryEvent): void {
+    if (process !== 'nemesis' || f !== 'start') return;
+    const { id, status } = value as FaultRecord;
+    const at = this.plan.findIndex((fault) => fault.id === id);
+    if (at >= 0) this.#position = { at, time };
+    // The view learns of the fault after this listener.
+    if (!this.#options.output.isTerminal && this.plan.length > 0 && status !== 'skipped')
+      queueMicrotask(() => this.#draw());
+  }
+
+  /** Each remaining fault is expected to take as much longer than planned as those so far have. */
+  #describePosition(now: number): string | undefined {
+    if (this.#position === undefined || this.#mainStart === undefined) return undefined;
+    const { at, time } = this.#position;
+    const plannedMs = this.plan[at]?.startMs ?? 0;
+    const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs) / (at + 1);
+    const restMs = Math.max(0, ...this.plan.map(({ stopMs }) => stopMs)) - plannedMs;
+    const untilLimitMs = this.timeLimitSeconds * 1000 - (now - this.#mainStart) / 1e6;
+    const leftMs = Math.max(
+      1000,
+      untilLimitMs,
+      restMs + delayMs * (this.plan.length - at) - (now - time) / 1e6,
+    );
+    return `fault ${at + 1} of ${this.plan.length}, about ${Math.round(leftMs / 1000)} s left`;
+  }
+
   #draw(): void {
-    const { output } = this.#options;
+    const { output, recorder } = this.#options;
+    this.#printedAt = recorder.now();
     const line = this.line();
     if (!output.isTerminal) {
       output.write(`${line}\n`);

@@ -16,6 +16,7 @@ import type { FaultRecord, NoteRecord, OperationEvent } from '../history/event.t
 import type { Operation } from '../history/operation.ts';
 import type { Completion, Recorder } from '../history/recorder.ts';
 import { DEFAULT_READS, isReadOnlyTransaction } from '../history/writes.ts';
+import { isSwitchedOff } from '../../util/heuristics.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import type { ClientControl } from '../nemesis/fault.ts';
@@ -80,6 +81,8 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 const DRAIN_MS = 25_000;
 /** The final operations may take as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
+/** So many processes compare the final reads on each node. */
+const READERS_PER_NODE = 4;
 /** A failover takes up to so many election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
 
@@ -168,7 +171,8 @@ export class WorkloadRunner implements ClientControl {
   /** Runs all processes until `stopGenerating` is aborted, then waits for pending operations. */
   async mainPhase(signals: MainPhaseSignals): Promise<void> {
     setMaxListeners(0, signals.stopGenerating, signals.abortPending);
-    await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals)));
+    const burstsFrom = isSwitchedOff('bursts') ? undefined : performance.now();
+    await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals, burstsFrom)));
     if (!signals.abortPending.aborted) this.#expectValues();
   }
 
@@ -286,19 +290,22 @@ export class WorkloadRunner implements ClientControl {
     return reads.includes(operation.f) || isReadOnlyTransaction(operation);
   }
 
-  /** Each node gets a further process, whose number leads to that node as those of the others do. They open on first use. */
+  /** Each node gets further processes, whose numbers lead to that node as those of the others do. They open on first use. */
   #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): (read: Operation) => Promise<void> {
     const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
+    const readersOf = (at: number): number[] =>
+      Array.from({ length: READERS_PER_NODE }, (_, lane) => first + lane * nodes.length + at);
     const comparer = new NodeComparer({
-      processes: new Map(nodes.map(({ id }, at) => [id, first + at])),
+      processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
       required,
       convergenceMs,
       read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, signal),
       signal,
     });
     for (const at of nodes.keys())
-      this.#clients.addReader(first + at, [...nodes.slice(at), ...nodes.slice(0, at)]);
+      for (const process of readersOf(at))
+        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
     return (read) => comparer.compare(read);
   }
 
@@ -307,12 +314,17 @@ export class WorkloadRunner implements ClientControl {
     return this.#groups.find(({ processes }) => processes.includes(process)) ?? this.#main;
   }
 
-  async #runProcess(process: number, { stopGenerating, abortPending }: MainPhaseSignals): Promise<void> {
+  async #runProcess(
+    process: number,
+    { stopGenerating, abortPending }: MainPhaseSignals,
+    burstsFrom: number | undefined,
+  ): Promise<void> {
     const { running, processes, ratePerSecond } = this.#groupOf(process);
     const pace = new Stagger(
       this.#options.seed + process,
       ratePerSecond / processes.length,
       performance.now(),
+      burstsFrom,
     );
     let waitMs: number | undefined;
     while (!stopGenerating.aborted) {

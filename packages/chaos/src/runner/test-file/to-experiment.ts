@@ -71,12 +71,15 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
  * The entries that a leader is left with, and the requests that a sequence interrupts, are as many as the clients. So `kv` and
  * `register` get more under the default faults, unless each would be a program, and only as many as their check is quick for.
  */
-function defaultConcurrency(test: ParsedTest, roles: Roles, { storeModel }: Workload): number {
+function defaultConcurrency(test: ParsedTest, roles: Roles, { storeModel, isolation }: Workload): number {
   const nodes = Math.max(roles.withClients.length, roles.withFaults.length);
   const { perNode, most } = DEFAULTS.storeClients;
   const getsMore =
     storeModel !== undefined && test.nemesis === undefined && typeof test.client === 'function';
-  return Math.max(DEFAULTS.clientsPerNode * nodes, getsMore ? Math.min(perNode * nodes, most) : 0);
+  // A cycle needs transactions that overlap, also on a single node.
+  const least =
+    isolation !== undefined && typeof test.client === 'function' ? DEFAULTS.transactionClients : 0;
+  return Math.max(least, DEFAULTS.clientsPerNode * nodes, getsMore ? Math.min(perNode * nodes, most) : 0);
 }
 
 export function workloadOf({

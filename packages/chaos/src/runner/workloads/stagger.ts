@@ -3,18 +3,24 @@ import { SeededRandom } from '@seaworthy/core';
 /** A process with shorter gaps than this makes up for such delays, or late timers alone would lower its rate. */
 const SLACK_MS = 20;
 
+/** For `ms` of every period, all processes begin their operations at the same moments. */
+const BURSTS = { ms: 1000, periodMs: 4000 };
+
 /**
  * Schedules the operations of one process: open loop, with gaps from zero to twice the mean (Jepsen's
  * `stagger`). Operations that fall due while one is pending are skipped, not queued: a burst after every
- * stall would test the burst.
+ * stall would test the burst. Operations of a quick system seldom overlap that way, so with `burstsFrom`, a time that all
+ * processes share, they begin together in a part of each period, at the same rate.
  */
 export class Stagger {
   readonly #random: SeededRandom;
   readonly #meanMs: number;
   readonly #slackMs: number;
+  readonly #burstsFrom: number | undefined;
   #due: number;
 
-  constructor(seed: number, operationsPerSecond: number, nowMs: number) {
+  constructor(seed: number, operationsPerSecond: number, nowMs: number, burstsFrom?: number) {
+    this.#burstsFrom = burstsFrom;
     this.#random = new SeededRandom(seed);
     this.#meanMs = 1000 / operationsPerSecond;
     this.#slackMs = this.#meanMs < SLACK_MS ? SLACK_MS : 0;
@@ -26,7 +32,16 @@ export class Stagger {
   next(nowMs: number): number {
     const wait = Math.max(0, this.#due - nowMs);
     const gap = this.#random.fraction() * 2 * this.#meanMs;
-    this.#due = Math.max(this.#due, nowMs - this.#slackMs) + gap;
+    const begin = Math.max(this.#due, nowMs - this.#slackMs);
+    this.#due = this.#nextBurst(begin) ?? begin + gap;
     return wait;
+  }
+
+  /** Undefined outside the part of the period that has bursts, and at a rate at which processes hardly wait, or seldom act. */
+  #nextBurst(afterMs: number): number | undefined {
+    if (this.#burstsFrom === undefined || this.#slackMs > 0 || this.#meanMs > BURSTS.ms / 2) return undefined;
+    const sinceMs = afterMs - this.#burstsFrom;
+    if (sinceMs % BURSTS.periodMs < BURSTS.periodMs - BURSTS.ms) return undefined;
+    return this.#burstsFrom + (Math.round(sinceMs / this.#meanMs) + 1) * this.#meanMs;
   }
 }

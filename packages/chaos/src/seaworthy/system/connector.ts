@@ -1,4 +1,8 @@
+import { Agent } from 'node:http';
+
 import { createClient, type Client } from '@seaworthy/client';
+
+import { sendHttp } from '../../runner/clients/json-http-client.ts';
 
 /** How the runner's monitor and nemesis connect to the servers of a Seaworthy cluster. */
 export interface ServerConnector {
@@ -7,12 +11,15 @@ export interface ServerConnector {
   openClient(clientUrls: readonly string[]): Client;
 }
 
+/** The runner polls each node ten times a second, for which `fetch` takes several times as much processor time. */
+const agent = new Agent({ keepAlive: true });
+
 /** Without TLS or credentials. */
 export const PLAIN_CONNECTOR: ServerConnector = {
   async getJson(url, signal) {
-    const response = await fetch(url, { signal });
-    if (!response.ok) throw new Error(`it answers with status ${response.status}`);
-    return await response.json();
+    const { status, body } = await sendHttp({ agent }, { method: 'GET', url }, signal);
+    if (status !== 200) throw new Error(`it answers with status ${status}`);
+    return body;
   },
   openClient: (clientUrls) => createClient({ endpoints: clientUrls }),
 };

@@ -26,6 +26,10 @@ declare module '../../runner/environment/system.ts' {
 }
 
 const BUNDLE_MS = 600_000;
+const IN_IMAGE = {
+  bundle: '/opt/seaworthy/seaworthy-server.mjs',
+  launcher: '/usr/local/bin/seaworthy-server',
+};
 
 export interface SeaworthyServerOptions {
   /** Default 500. */
@@ -40,6 +44,8 @@ export interface SeaworthyServerOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** How the runner connects to the servers. Default: without TLS. */
   readonly reach?: ServerConnector;
+  /** @internal Set if a container may start from its image's compile cache, which images before 0.3.0 lack. */
+  readonly usesCompileCache?: boolean;
 }
 
 /** The daemon of `@seaworthy/kv-server`. */
@@ -81,7 +87,11 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
             peerPort: 7500,
             dataDir: '/data',
             command: (context) => ({
-              argv: ['node', '/opt/seaworthy/seaworthy-server.mjs', ...flags(context)],
+              argv: [
+                'node',
+                options.usesCompileCache === true ? IN_IMAGE.launcher : IN_IMAGE.bundle,
+                ...flags(context),
+              ],
               env,
             }),
           },

@@ -1,13 +1,14 @@
 // What a deployment does to a node: it gets its stop signal, and its grace period in which to finish its work.
 import { ChaosError } from '../../../errors.ts';
 import { formatDuration } from '../../../util/temporal.ts';
+import { awaitService } from '../await-write.ts';
 import type { Fault, FaultContext, FaultState, TargetPlan } from '../fault.ts';
 import type { Evidence } from '../injection.ts';
 import { awaitAnswers, awaitHealth, orderNodes, refuseIfEnded } from '../nodes.ts';
 import { ProcessWatch } from '../process-fault.ts';
 import { shuffle } from '../shuffle.ts';
 
-/** Between the first answer of a restarted node and the stop of the next. */
+/** Between the first answer of a restarted node and the stop of the next, unless all nodes take writes sooner. */
 const READY_MS = 1000;
 
 interface DeploymentState extends FaultState {
@@ -70,7 +71,9 @@ export const rollingRestart: Fault<{ readonly order: readonly string[] }, Deploy
       const silence = await awaitAnswers(context, [node]);
       if (silence !== undefined) throw new ChaosError('environment_failed', `it was halted: ${silence}`);
       await awaitHealth(context.environment, node, context.signal);
-      await context.wait(READY_MS);
+      const readyAt = performance.now() + READY_MS;
+      if (!(await awaitService(context, READY_MS)))
+        await context.wait(Math.max(0, readyAt - performance.now()));
       if (context.signal.aborted) return;
     }
   },

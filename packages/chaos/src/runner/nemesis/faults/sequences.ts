@@ -10,6 +10,8 @@ import { latency } from './latency.ts';
 
 /** Clients get this long to write, and to read what was lost. */
 const WORK_MS = 700;
+/** When the power losses are repeated, only one round in so many has more than a crash, so that there are many crashes. */
+const CRASHES_PER_ROUND = 5;
 /** A longer delay would only break the connections. */
 const MAX_DELAY_MS = 3000;
 
@@ -24,6 +26,7 @@ export const sequenceLeaders: Fault = sequenceFault({
   description: 'each new leader cut off as it appears',
   leastRounds: 5,
   extraMs: 10_000,
+  repeatMs: 7000,
   effects: ['cuts-links'],
   reach: 'minority',
   minNodes: 3,
@@ -63,6 +66,7 @@ export const sequenceLagging: Fault = sequenceFault({
   name: 'sequence-lagging',
   description: 'a node falls behind, another restarts, and the leader is cut off',
   leastRounds: 2,
+  repeatMs: 5000,
   effects: ['cuts-links', 'restarts'],
   reach: 'majority',
   minNodes: 3,
@@ -104,6 +108,7 @@ async function restartWhileOthersLag(
 export const sequenceRestarts: Fault = sequenceFault({
   name: 'sequence-restarts',
   description: 'the leader and other nodes restarted at once, again and again',
+  repeatMs: 6000,
   effects: ['restarts'],
   reach: 'majority',
   unsupported: (environment) => lacking(environment, 'kill'),
@@ -125,16 +130,22 @@ export const sequencePowerLosses: Fault = sequenceFault({
   effects: ['restarts', 'loses-unsynced-data'],
   reach: 'majority',
   extraMs: 13_000,
+  repeatMs: 10_000,
   facilities: ['disk'],
   unsupported: (environment) => POWER_CUT.unsupported?.(environment),
-  async play(steps, rounds) {
+  async play(steps, rounds, isRepeat) {
     // A kill keeps the half-done change that a power loss undoes, so the leader suffers both in turn.
-    let losesPower = true;
+    let losesPower = !isRepeat;
+    let crashCount = 0;
     for (const round of rounds) {
-      await steps.stopAt(steps.leader, losesPower ? 'append' : 'write');
-      await steps.restart(steps.leader, losesPower);
+      const isShort = isRepeat && ++crashCount % CRASHES_PER_ROUND !== 0;
+      const victim =
+        (isShort && round.draw > 2 / 3 ? steps.followers(round.draw)[0] : undefined) ?? steps.leader;
+      await steps.stopAt(victim, losesPower ? 'append' : 'write');
+      await steps.restart(victim, losesPower);
       losesPower = !losesPower;
       await steps.awaitLeader();
+      if (isShort) continue;
       const former = steps.leader;
       if (steps.canIsolateMinority)
         await restartWhileOthersLag(steps, round, { losesPower: true, lagMs: WORK_MS + round.delayMs });
@@ -243,6 +254,7 @@ export const sequenceDelays: Fault = sequenceFault({
   reach: 'minority',
   minNodes: 3,
   extraMs: 6000,
+  repeatMs: 3000,
   unsupported: (environment) => latency().unsupported?.(environment),
   async play(steps, rounds) {
     for (const { draw } of rounds) {

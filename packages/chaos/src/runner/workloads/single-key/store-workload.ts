@@ -1,6 +1,7 @@
 import { kv, register } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
+import { isSwitchedOff } from '../../../util/heuristics.ts';
 import { linearizable } from '../../checkers/linearizable.ts';
 import { isWait, type OperationSource } from '../../generators/generator.ts';
 import type { Json } from '../../history/operation.ts';
@@ -57,8 +58,14 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
         const choosesKeys = (keys ?? options.keys ?? options.operationsPerKey) === undefined;
         const all = storeSource(name, settings, choosesKeys);
         const allowed = options.cas === false ? withoutCas(all, name) : all;
-        const source = choosesKeys ? keepEvidence(allowed, name, settings.keys) : allowed;
-        return probeFailovers(reserveReaders(source, processes.length, read), source, read);
+        const source =
+          choosesKeys && !isSwitchedOff('keep-evidence')
+            ? keepEvidence(allowed, name, settings.keys)
+            : allowed;
+        const shared = isSwitchedOff('reserve-readers')
+          ? source
+          : reserveReaders(source, processes.length, read);
+        return isSwitchedOff('probe-failovers') ? shared : probeFailovers(shared, source, read);
       },
     },
     final: ({ keys }) => keys.map((key) => ({ f: read, key })),
@@ -90,7 +97,7 @@ export function storeSource(
         { ...operation, value: operation.result } as Completion,
       ),
   };
-  if (!choosesKeys) return source;
+  if (!choosesKeys || isSwitchedOff('keep-stalled-keys')) return source;
   return keepStalledKeys(source, (key) => generator.retire?.(key), name === 'kv' ? 'get' : 'read');
 }
 

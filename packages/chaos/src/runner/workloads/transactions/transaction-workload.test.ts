@@ -135,6 +135,21 @@ it('the generator writes each value to a key once, retires keys, and prefers som
   expect(Math.max(...writes.map(([, , value]) => value as number))).toBe(5);
 });
 
+it('the generator also uses few keys that it replaces soon, and many, unless the test names their number', () => {
+  const random = new SeededRandom(1);
+  const keysByPhase = (shape: { keys?: number }): number[] => {
+    const generator = new TransactionGenerator('list-append', shape, true);
+    const phases = [200, 150, 50].map((length) =>
+      Array.from({ length }, () => generator.next(random)).flat(),
+    );
+    const writes = phases.flat().filter(([f]) => f === 'append');
+    expect(new Set(writes.map(String)).size).toBe(writes.length);
+    return phases.map((steps) => new Set(steps.map(([, key]) => key)).size);
+  };
+  expect(keysByPhase({}).map((keys) => keys > 30)).toEqual([false, true, true]);
+  expect(keysByPhase({ keys: 10 }).map((keys) => keys > 30)).toEqual([false, false, false]);
+});
+
 it('a stored run knows the level, unless the test has changed the checker or borrowed the name', () => {
   const builtIn = workloads['list-append']({ isolation: 'causal' });
   expect(recordOfWorkload(builtIn).workloadOptions).toEqual({ isolation: 'causal' });

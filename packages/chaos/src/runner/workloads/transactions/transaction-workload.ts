@@ -12,6 +12,7 @@ import type { GeneratorSetting, OperationSource } from '../../generators/generat
 import { TransactionGenerator, type TransactionShape } from '../../generators/transaction-generator.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 import { definedOf } from '../../../util/defined-of.ts';
+import { isSwitchedOff } from '../../../util/heuristics.ts';
 import { untilSettled } from '../converging.ts';
 import {
   CONVERGENCE_MS,
@@ -55,7 +56,11 @@ export function transactionWorkload(
   const options = parseOptions(model, schema, given);
   const { isolation: level = 'strict-serializable', convergenceMs = CONVERGENCE_MS, ...shape } = options;
   const start = ({ keys }: GeneratorSetting): OperationSource => {
-    const generator = new TransactionGenerator(model, { ...definedOf({ keys }), ...shape });
+    const generator = new TransactionGenerator(
+      model,
+      { ...definedOf({ keys }), ...shape },
+      !isSwitchedOff('vary-keys'),
+    );
     return { next: ({ random }) => ({ f: 'txn', value: generator.next(random) }) };
   };
   // Only strict serializability forbids a stale final read.

@@ -6,41 +6,66 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import type { Results } from '../../../packages/chaos/src/runner/verdict/results.ts';
-import { FOLDER } from './findings.ts';
-import { type Run, shows, type Trial } from './judge.ts';
+import type { Anomaly } from '../jepsen/findings.ts';
+import { shows } from '../jepsen/shows.ts';
+import type { Outcome } from './subject.ts';
 
 const CLI = fileURLToPath(new URL('../../../packages/chaos/dist/cli.js', import.meta.url));
 /** A runner that takes this long hangs. Its watchdog removes the nodes once it is killed. */
 const DEADLINE_MS = 15 * 60_000;
 
-/** Runs the command that a user would type. Its output and results go to a folder of their own in `store`. */
-export async function runTrial(trial: Trial, store: string): Promise<Run> {
-  const { finding, seed, isTwin } = trial;
-  const folder = join(store, `${finding.name}-${isTwin ? 'twin' : seed}`);
+interface TestRun {
+  readonly file: string;
+  readonly seed: number;
+  /** What counts as the bug. */
+  readonly anomaly: Anomaly;
+  /** Gets the command's output and results. */
+  readonly folder: string;
+  readonly flags?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** Runs the command that a user would type. */
+export async function runTestFile({
+  file,
+  seed,
+  anomaly,
+  folder,
+  flags = [],
+  env,
+}: TestRun): Promise<Outcome> {
   const [logPath, resultsPath] = [join(folder, 'output.log'), join(folder, 'latest', 'results.json')];
   const args = [
-    ...[CLI, 'run', join(FOLDER, `${finding.name}.mjs`), '--seed', String(seed), '--store', folder],
-    ...['--stop-at-first-violation', ...(isTwin ? ['--variant', 'safe'] : [])],
+    CLI,
+    'run',
+    file,
+    '--seed',
+    String(seed),
+    '--store',
+    folder,
+    '--stop-at-first-violation',
+    ...flags,
   ];
   await mkdir(folder, { recursive: true });
   const log = await open(logPath, 'w');
   const start = performance.now();
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', log.fd, log.fd],
+    env: { ...process.env, ...env },
     timeout: DEADLINE_MS,
     killSignal: 'SIGKILL',
   });
   await once(child, 'exit').finally(() => log.close());
-  const ended = { ...trial, folder, seconds: (performance.now() - start) / 1000 };
+  const ended = { folder, seconds: (performance.now() - start) / 1000 };
 
   // Only the exit codes up to 2 are verdicts.
   if (child.exitCode === null || child.exitCode > 2 || !existsSync(resultsPath)) {
     const lines = (await readFile(logPath, 'utf8')).trimEnd().split('\n');
     const message = lines.find((line) => /^error\b/i.test(line)) ?? lines.at(-1);
     const reason = child.signalCode === null ? message : `the command was ended by ${child.signalCode}`;
-    return { ...ended, verdict: 'error', hasAnomaly: false, reason };
+    return { ...ended, verdict: 'error', isCaught: false, reason };
   }
   const results = JSON.parse(await readFile(resultsPath, 'utf8')) as Results;
   const { verdict, reasons } = results;
-  return { ...ended, verdict, hasAnomaly: shows(results, finding.anomaly), reason: reasons[0] };
+  return { ...ended, verdict, isCaught: shows(results, anomaly), reason: reasons[0] };
 }

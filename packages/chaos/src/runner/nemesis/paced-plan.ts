@@ -1,0 +1,139 @@
+// The plan of a default run without a time limit: every class of fault once, from mild to harsh, and then what finds most
+// again, with the remaining goals. Its times are the least that a fault needs, since the player waits for the system's
+// reaction and recovery.
+import { SeededRandom } from '@seaworthy/core';
+
+import { definedOf } from '../../util/defined-of.ts';
+import type { Random } from '../../util/random.ts';
+import { reachesMajority, type Effect } from '../history/effects.ts';
+import type { ScheduledFault } from './fault-plan.ts';
+import type { Fault } from './fault.ts';
+import { listLeftOut, type Schedule } from './fit-plan.ts';
+import { mayOverlap, nestingDepth } from './occupancy.ts';
+import { draftsOfOpenRun, fromMildToHarsh, isSequence, type PlannerOptions } from './planner.ts';
+import { shuffle } from './shuffle.ts';
+import { decide, hasNodesFor, LEAD_MS, type Draft } from './timetable.ts';
+import { takeTurns } from './turns.ts';
+
+/**
+ * How long a fault lasts. While most nodes are down, nothing happens that a longer `outage` would show. A fault that aims at a goal is
+ * `brief`, since the player holds it until a failover. The `usual` ones outlast timeouts and leases, or find more with time.
+ */
+const LENGTH_MS = { outage: 300, brief: 1200, usual: 2200, sequence: 3000 } as const;
+/** Each length varies by up to this share, so that faults do not keep step with the timers of the system. */
+const SPREAD = 0.25;
+const GAP_MS = 300;
+/** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
+const NESTING_MS = { before: 600, after: 200 };
+/** A goal's `leastMs` includes this much of a usual fault. */
+const USUAL_OF_GOAL_MS = 2000;
+
+export const NOT_CHOSEN = 'no goal needs it, and the seed has chosen others';
+
+/** `everyKind`: whether the kinds that no goal needs all come once. The same options give the same schedule. */
+export function schedulePaced(
+  among: readonly Fault[],
+  options: PlannerOptions,
+  everyKind: boolean,
+): Schedule {
+  const faults = planPaced(among, options, everyKind);
+  const unplanned = among
+    .map(({ name }) => name)
+    .filter((name) => faults.every(({ action }) => action.kind !== name));
+  const endMs = Math.max(0, ...faults.map(({ stopMs }) => stopMs));
+  return {
+    faults,
+    leftOut: listLeftOut(among, options, unplanned, NOT_CHOSEN),
+    durationMs: 1000 * Math.ceil(endMs / 1000),
+  };
+}
+
+function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: boolean): ScheduledFault[] {
+  const random = new SeededRandom(options.seed);
+  const faults = among.filter((fault) => hasNodesFor(fault, options));
+  const drafts = draftsOfOpenRun(faults, options, everyKind, random);
+  const first = fromMildToHarsh(
+    drafts.filter(({ isFirst }) => isFirst),
+    random,
+  );
+  const others = shuffle(
+    drafts.filter(({ isFirst }) => !isFirst),
+    random,
+  ).sort((a, b) => stageOf(a) - stageOf(b));
+  // A node that has fallen far behind shows what it made of its snapshot when it leads, which the sequences bring about.
+  const long = others.filter(({ extraMs = 0 }) => extraMs > 0).slice(0, 1);
+  const alone = [
+    ...first.map((draft) => (isSequence(draft.fault) ? { ...draft, extraMs: 0 } : draft)),
+    ...long,
+    ...first.flatMap(repeatOf),
+  ];
+  const rest = others.filter((draft) => !long.includes(draft));
+  const windows = [...alone.map((draft) => [draft]), ...overlapping(rest, options.overlap ?? 1)];
+  return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
+}
+
+function repeatOf({ fault }: Draft): Draft[] {
+  const { repeatMs } = fault;
+  if (repeatMs === undefined) return [];
+  return [{ fault, preset: { isRepeat: true }, extraMs: repeatMs - LENGTH_MS.sequence }];
+}
+
+function has({ fault }: Draft, effect: Effect): boolean {
+  return fault.effects?.includes(effect) === true;
+}
+
+/** A goal may name a node that a change of members removes. The last fault shows what all others have left on the disks. */
+function stageOf(draft: Draft): number {
+  const { fault } = draft;
+  return [fault.isSlow === true, has(draft, 'changes-members'), fault.reach === 'all'].lastIndexOf(true);
+}
+
+/** Joins each draft to the first window that it may overlap. The first round of faults has each alone. */
+function overlapping(drafts: readonly Draft[], most: number): Draft[][] {
+  const windows: Draft[][] = [];
+  for (const draft of drafts) {
+    const window = windows.find(
+      (together) => together.length < most && together.every(({ fault }) => mayOverlap(fault, draft.fault)),
+    );
+    if (window === undefined) windows.push([draft]);
+    else window.push(draft);
+  }
+  return windows.map((together) => together.sort((a, b) => nestingDepth(a.fault) - nestingDepth(b.fault)));
+}
+
+function lengthOf(draft: Draft, stretch: number): number {
+  const { fault, goal, extraMs = 0 } = draft;
+  if (isSequence(fault)) return stretch * LENGTH_MS.sequence + extraMs;
+  if (extraMs > 0) return USUAL_OF_GOAL_MS + extraMs;
+  // The other slow faults do all their work as they start.
+  if (reachesMajority(fault) || fault.isSlow === true) return LENGTH_MS.outage;
+  const isBrief = goal !== undefined && !has(draft, 'pauses') && !has(draft, 'degrades-links');
+  return stretch * LENGTH_MS[isBrief ? 'brief' : 'usual'];
+}
+
+function timed(
+  windows: readonly (readonly Draft[])[],
+  options: PlannerOptions,
+  random: Random,
+): ScheduledFault[] {
+  const { stretch = 1 } = options;
+  const nestingMs = NESTING_MS.before + NESTING_MS.after;
+  const plan: ScheduledFault[] = [];
+  let atMs = LEAD_MS;
+  for (const together of windows) {
+    const leastMs = Math.max(...together.map((draft, depth) => lengthOf(draft, stretch) + depth * nestingMs));
+    const endMs = Math.round(
+      atMs + leastMs + SPREAD * Math.min(leastMs, LENGTH_MS.usual) * random.fraction(),
+    );
+    for (const [depth, draft] of together.entries())
+      plan.push({
+        id: `f${plan.length + 1}`,
+        startMs: atMs + depth * NESTING_MS.before,
+        stopMs: endMs - depth * NESTING_MS.after,
+        action: decide(draft, options, random),
+        ...definedOf({ goal: draft.goal }),
+      });
+    atMs = endMs + GAP_MS;
+  }
+  return plan;
+}

@@ -1,0 +1,16 @@
+// Makes what `chaos:test` runs, and nothing else: the JavaScript of the packages, and the bundle of the server. A later
+// `tsc -b` still checks the types of what was compiled here.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+
+const cwd = fileURLToPath(new URL('../..', import.meta.url));
+const PAGES = ['porcupine/build-picture.mjs', 'kv-server/build-page.mjs', 'chaos/build-report.mjs'];
+
+async function run(command) {
+  const [status] = await once(spawn(command, { cwd, shell: true, stdio: 'inherit' }), 'exit');
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+for (const page of PAGES) await import(`../../packages/${page}`);
+await Promise.all([run('tsc -b packages/chaos --noCheck'), run('node packages/kv-server/bundle.mjs')]);
