@@ -26,7 +26,7 @@ const BUGS: readonly ReleasedBug[] = [
     source: 'https://jepsen.io/analyses/postgresql-12.3',
     anomaly: 'isolation',
     faulty: 'postgresql=12.3',
-    mended: 'postgresql=12.3',
+    mended: 'postgresql=13',
   },
   {
     name: 'etcd',

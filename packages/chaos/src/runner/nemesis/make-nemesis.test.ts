@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { WITHOUT } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { FaultPlan } from './fault-plan.ts';
 import type { Target } from './fault.ts';
@@ -104,6 +105,13 @@ describe('nemesis()', () => {
     const { faults } = await planOf(options, threeNodes('elected'), 30, 1, { ...OPEN, ...run });
     const gaps = faults.slice(1).map(({ startMs }, at) => startMs - (faults[at]?.stopMs ?? 0));
     expect(Math.min(...gaps)).toBeGreaterThanOrEqual(1000);
+  });
+
+  it('leaves out a sequence that a self-test switches off', async () => {
+    vi.stubEnv(WITHOUT, 'sequence-clock');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const kinds = kindsOf(await planOf({}, threeNodes('elected'), 30, 1, OPEN));
+    expect([kinds.has('sequence-clock'), kinds.has('sequence-leaders')]).toEqual([false, true]);
   });
 
   it('plans a fault by its effects, whatever its name', async () => {
