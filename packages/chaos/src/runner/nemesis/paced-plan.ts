@@ -10,7 +10,7 @@ import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 import { listLeftOut, type Schedule } from './fit-plan.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
-import { draftsOfOpenRun, fromMildToHarsh, isSequence, type PlannerOptions } from './planner.ts';
+import { draftsOfOpenRun, fromMildToHarsh, isSequence, SHORTEST_MS, type PlannerOptions } from './planner.ts';
 import { shuffle } from './shuffle.ts';
 import { decide, hasNodesFor, LEAD_MS, type Draft } from './timetable.ts';
 import { takeTurns } from './turns.ts';
@@ -25,8 +25,6 @@ const SPREAD = 0.25;
 const GAP_MS = 300;
 /** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
 const NESTING_MS = { before: 600, after: 200 };
-/** A goal's `leastMs` includes this much of a usual fault. */
-const USUAL_OF_GOAL_MS = 2000;
 
 export const NOT_CHOSEN = 'no goal needs it, and the seed has chosen others';
 
@@ -104,7 +102,7 @@ function overlapping(drafts: readonly Draft[], most: number): Draft[][] {
 function lengthOf(draft: Draft, stretch: number): number {
   const { fault, goal, extraMs = 0 } = draft;
   if (isSequence(fault)) return stretch * LENGTH_MS.sequence + extraMs;
-  if (extraMs > 0) return USUAL_OF_GOAL_MS + extraMs;
+  if (extraMs > 0) return SHORTEST_MS + extraMs;
   // The other slow faults do all their work as they start.
   if (reachesMajority(fault) || fault.isSlow === true) return LENGTH_MS.outage;
   const isBrief = goal !== undefined && !has(draft, 'pauses') && !has(draft, 'degrades-links');

@@ -39,7 +39,7 @@ export type PlannerOptions = TimetableOptions & GoalOptions;
 const FURTHER_KINDS = 2;
 
 /** A usual fault lasts at least this long. */
-const SHORTEST_MS = 2000;
+export const SHORTEST_MS = 2000;
 
 /** The faults that can hit the nodes of a goal, the most exact first. */
 const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one node', readonly Reach[]>> = {
