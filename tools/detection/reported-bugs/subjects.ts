@@ -6,6 +6,7 @@ import { build } from 'esbuild';
 import { defineTest } from '../../../packages/chaos/src/runner/index.ts';
 import type { TestDefinition } from '../../../packages/chaos/src/runner/test-file/test-definition.ts';
 import type { Subject } from '../driver/subject.ts';
+import { BLIND_BUGS } from './blind/bugs.ts';
 import { HELD_OUT_BUGS } from './held-out/bugs.ts';
 import * as heldOut from './held-out/test-of.ts';
 import { SERVERS, type ReportedBug } from './reported-bug.ts';
@@ -19,17 +20,27 @@ interface Servers {
   readonly folder: string;
   readonly servers: readonly string[];
   readonly bugs: readonly ReportedBug[];
+  /** The bugs of the set `blind` that are switches in these servers. */
+  readonly blind?: readonly ReportedBug[];
   readonly testOf: (program: string, server: string, bug: string | undefined) => TestDefinition;
 }
 
 const ALL: readonly Servers[] = [
   { set: 'tuning', folder: '', servers: SERVERS, bugs: TUNING_BUGS, testOf },
-  { set: 'tuning', folder: 'second/', servers: second.SERVERS, bugs: SECOND_BUGS, testOf: second.testOf },
+  {
+    set: 'tuning',
+    folder: 'second/',
+    servers: second.SERVERS,
+    bugs: SECOND_BUGS,
+    blind: BLIND_BUGS.second,
+    testOf: second.testOf,
+  },
   {
     set: 'held-out',
     folder: 'held-out/',
     servers: heldOut.SERVERS,
     bugs: HELD_OUT_BUGS,
+    blind: BLIND_BUGS['held-out'],
     testOf: heldOut.testOf,
   },
 ];
@@ -40,7 +51,7 @@ export async function reportedSubjects(seeds: number, store: string): Promise<Su
 }
 
 async function subjectsOf(
-  { set, folder, servers, bugs, testOf: define }: Servers,
+  { set, folder, servers, bugs, blind = [], testOf: define }: Servers,
   seeds: number,
   store: string,
 ): Promise<Subject[]> {
@@ -52,8 +63,7 @@ async function subjectsOf(
     bundle: true,
     platform: 'node',
   });
-  const subjectOf = (server: string, id?: string): Subject => {
-    const name = `${prefix}${id ?? server}`;
+  const subjectOf = (server: string, id?: string, name = `${prefix}${id ?? server}`): Subject => {
     const run: Subject['run'] = async (seed) => {
       const begin = performance.now();
       const test = defineTest({ ...define(program, server, id), name, seed });
@@ -69,6 +79,7 @@ async function subjectsOf(
   };
   return [
     ...bugs.map(({ server, id }) => subjectOf(server, id)),
+    ...blind.map(({ server, id }) => ({ ...subjectOf(server, id, `blind-${id}`), set: 'blind' })),
     ...servers.map((server) => subjectOf(server)),
   ];
 }

@@ -45,5 +45,6 @@ export function lease(settings: Settings): Methods {
 
   // The downtime is unknown, so every recovered lock gets a full lease again.
   journal.replay(apply);
+  if (bug === 'lease-table-empty-after-restart') locks.clear();
   return { invoke };
 }

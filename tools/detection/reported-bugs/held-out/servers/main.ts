@@ -20,4 +20,4 @@ const start = SERVERS[name];
 const address = settings.addresses[settings.self];
 if (!start || !address)
   throw new Error('The arguments must be the name of a server and its settings as JSON.');
-serve(address, { ...start(settings), ping: () => true });
+serve(address, { ...start(settings), ping: () => true }, settings.bug);

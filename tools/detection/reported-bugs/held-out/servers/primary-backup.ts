@@ -182,6 +182,8 @@ export function primaryBackup(settings: Settings): Methods {
     if ('promised' in item) promised = item.promised;
     else apply(item);
   });
+  if (bug === 'pb-truncates-to-commit-point-at-start')
+    store({ epoch: logEpoch, start: committed, entries: [], committed });
   postponeFailover();
   setInterval(() => {
     if (primary !== self && performance.now() >= failoverAt) takeOver();

@@ -1,9 +1,21 @@
+import fs from 'node:fs';
+import { join } from 'node:path';
 import { Journal } from './journal.ts';
 import type { Methods, Operation, Outcome, Settings } from './types.ts';
 
 type Change =
   { kind: 'add'; key: string; id: number; value: unknown } | { kind: 'remove'; key: string; id: number };
 type Queue = { nextId: number; messages: Map<number, unknown> };
+
+/** Throws if the lock file exists. Only a graceful shutdown removes it. */
+function lockDirectory(dataDir: string): void {
+  const path = join(dataDir, 'lock');
+  fs.writeFileSync(path, '', { flag: 'wx' });
+  process.once('SIGTERM', () => {
+    fs.rmSync(path);
+    process.kill(process.pid, 'SIGTERM');
+  });
+}
 
 export function queue(settings: Settings): Methods {
   const journal = new Journal<Change>(settings);
@@ -52,6 +64,7 @@ export function queue(settings: Settings): Methods {
     return outcome;
   }
 
+  if (settings.bug === 'queue-stale-lock-file') lockDirectory(settings.dataDir);
   journal.replay(apply);
   if (settings.bug === 'queue-next-id-from-count') {
     for (const restored of queues.values()) restored.nextId = restored.messages.size;

@@ -30,7 +30,9 @@ function majority<Reply>(calls: readonly Promise<Reply | undefined>[]): Promise<
 /** Leaderless registers that follow the multi-writer algorithm of Attiya, Bar-Noy and Dolev. */
 export function quorum(settings: Settings): Methods {
   const { self, bug } = settings;
-  const others = settings.addresses.filter((_, index) => index !== self).map((address) => new Peer(address));
+  const others = settings.addresses
+    .filter((_, index) => index !== self)
+    .map((address) => new Peer(address, bug));
   const journal = new Journal<Version>(settings);
   const versions = new Map<string, Version>();
   const versionOf = (key: string): Version => versions.get(key) ?? { key, counter: 0, id: '', value: null };
@@ -80,6 +82,8 @@ export function quorum(settings: Settings): Methods {
     return { type: 'ok', value: latest.value };
   }
 
-  journal.replay((version) => versions.set(version.key, version));
+  journal.replay((version) =>
+    versions.set(version.key, bug === 'quorum-counter-not-restored' ? { ...version, counter: 0 } : version),
+  );
   return { invoke, get, put };
 }

@@ -188,7 +188,7 @@ export function raft(settings: Settings): Methods {
     while (leads(ownTerm)) {
       const round = readRound;
       // The leader counts itself towards the majority, so its own copy must be durable first.
-      journal.flush();
+      if (bug !== 'raft-leader-counts-unwritten-entries') journal.flush();
       const reply: AppendReply | undefined = await sendAfter(peer, previous, probing ? 0 : BATCH);
       if (reply) observe(reply.term);
       if (!leads(ownTerm)) return;
@@ -274,8 +274,10 @@ export function raft(settings: Settings): Methods {
     else {
       ({ base, log, applied } = item);
       data = new Map(item.pairs);
+      if (bug === 'raft-applied-index-not-restored') applied = base.index;
     }
   });
+  if (bug === 'raft-leader-counts-unwritten-entries') setInterval(() => journal.flush(), 1000);
   postponeElection();
   setInterval(() => {
     const now = performance.now();

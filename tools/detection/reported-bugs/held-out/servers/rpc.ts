@@ -35,13 +35,14 @@ function receive(socket: Socket, onFrame: (frame: Frame) => void): void {
   });
 }
 
-export function serve({ host, port }: Address, methods: Methods): void {
+export function serve({ host, port }: Address, methods: Methods, bug?: string): void {
   const server = createServer((socket) => {
     receive(socket, ({ id, method, body }) => {
       const handler = methods[method ?? ''];
       if (handler)
         void Promise.resolve(handler(body as never)).then((reply) => send(socket, { id, body: reply }));
     });
+    if (bug === 'pb-connection-reset-fatal') socket.removeAllListeners('error');
   });
   // The previous process may still hold the port just after a restart.
   server.on('error', () => {
@@ -55,18 +56,23 @@ export function serve({ host, port }: Address, methods: Methods): void {
 /** A connection that reopens on demand and never sends a request twice. */
 export class Peer {
   readonly #address: Address;
+  readonly #bug: string | undefined;
   readonly #pending = new Map<number, (reply: unknown) => void>();
   #socket: Socket | undefined;
+  #closedSocket: Socket | undefined;
   #lastId = 0;
   #replies = 0;
 
-  constructor(address: Address) {
+  constructor(address: Address, bug?: string) {
     this.#address = address;
+    this.#bug = bug;
   }
 
   /** Resolves to undefined if no reply came, in which case the request may still take effect. */
   call<Reply>(method: string, body: unknown, timeoutMs: number): Promise<Reply | undefined> {
-    const id = ++this.#lastId;
+    const reusesIds = this.#bug === 'quorum-request-id-reused';
+    let id = reusesIds ? 1 : ++this.#lastId;
+    while (this.#pending.has(id)) id++;
     const repliesBefore = this.#replies;
     return new Promise((resolve) => {
       const finish = (reply: unknown): void => {
@@ -77,10 +83,10 @@ export class Peer {
       const timer = setTimeout(() => {
         finish(undefined);
         // A silent connection is replaced, because TCP backoff would delay recovery after a partition.
-        if (this.#replies === repliesBefore) this.close();
+        if (this.#replies === repliesBefore && !reusesIds) this.close();
       }, timeoutMs);
       this.#pending.set(id, finish);
-      send(this.#socket ?? this.#open(), { id, method, body });
+      send(this.#closedSocket ?? this.#socket ?? this.#open(), { id, method, body });
     });
   }
 
@@ -98,7 +104,9 @@ export class Peer {
       this.#pending.get(id)?.(body);
     });
     socket.on('close', () => {
-      if (this.#socket === socket) this.close();
+      if (this.#socket !== socket) return;
+      if (this.#bug === 'quorum-closed-connection-kept' && socket.bytesRead > 0) this.#closedSocket = socket;
+      this.close();
     });
     return socket;
   }

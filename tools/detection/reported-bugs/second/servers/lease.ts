@@ -5,7 +5,7 @@ import { fail, LEASE_MS, ok } from './types.ts';
 import type { Methods, Operation, Outcome, Settings } from './types.ts';
 
 /** The owner is `null` after a release. */
-type Change = { key: string; owner: unknown };
+type Change = { key: string; owner: unknown; deadline?: number };
 
 /** A lock server on one node. A lock is free once it is released or its lease has ended. */
 export function lease({ dataDir, bug }: Settings): Methods {
@@ -13,13 +13,16 @@ export function lease({ dataDir, bug }: Settings): Methods {
   const file = new Journal<Change>(join(dataDir, 'locks'));
   const locks = new Map<string, { owner: unknown; endsAt: number }>();
 
-  function apply({ key, owner }: Change): void {
+  function apply({ key, owner, deadline }: Change): void {
     if (owner === null) locks.delete(key);
-    else locks.set(key, { owner, endsAt: now() + LEASE_MS });
+    else
+      locks.set(key, { owner, endsAt: now() + (deadline === undefined ? LEASE_MS : deadline - Date.now()) });
   }
 
   function record(change: Change): void {
-    file.append([change]);
+    file.append([
+      bug === 'lease-not-refreshed-at-recovery' ? { ...change, deadline: Date.now() + LEASE_MS } : change,
+    ]);
     apply(change);
   }
 

@@ -100,7 +100,11 @@ export function linksOf({ self, addresses }: Settings): Map<number, Link> {
 }
 
 /** Passes an operation to the method `execute` of the leader, which does not pass it on again. */
-export async function forward(leader: Link | undefined, operation: Operation): Promise<Outcome> {
+export async function forward(
+  leader: Link | undefined,
+  operation: Operation,
+  noReply = unknown,
+): Promise<Outcome> {
   if (!leader) return fail('no leader is known');
-  return (await leader.call<Outcome>('execute', operation, FORWARD_TIMEOUT_MS)) ?? unknown('no reply');
+  return (await leader.call<Outcome>('execute', operation, FORWARD_TIMEOUT_MS)) ?? noReply('no reply');
 }

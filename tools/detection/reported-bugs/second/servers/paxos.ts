@@ -48,6 +48,8 @@ export function registers(settings: Settings): Registers {
     if (state && bug === 'promise-pruned') slot.promised = 0;
     file.append([slot]);
     slots.set(key, slot);
+    if (!state && bug === 'quorum-promise-reports-last-seen-ballot')
+      return { granted: true, slot: { ...slot, accepted: old.promised } };
     return { granted: true, slot };
   }
 
@@ -83,7 +85,7 @@ export function registers(settings: Settings): Registers {
   }
 
   async function run<Value>(key: string, update: Update<Value>, deadline: number) {
-    const id = randomUUID();
+    let id = randomUUID();
     const attempts: Attempts = { waitMs: FIRST_PHASE_MS, highest: 0 };
     for (let attempt = 0; performance.now() < deadline; attempt++) {
       if (attempt > 0) await sleep(Math.random() * Math.min(10 * attempt, 100));
@@ -94,9 +96,11 @@ export function registers(settings: Settings): Registers {
       let { state } = promises.reduce((a, b) => (b.accepted > a.accepted ? b : a));
       const value = state.changes[self] === id ? undefined : update(state.value as Value | null);
       if (value !== undefined) state = { value, changes: { ...state.changes, [self]: id } };
+      const { waitMs } = attempts;
       if (await phase({ key, ballot, state }, attempts)) {
         return { changed: state.changes[self] === id, value: state.value as Value | null };
       }
+      if (bug === 'quorum-timed-out-change-repeated' && attempts.waitMs > waitMs) id = randomUUID();
     }
     return undefined;
   }

@@ -70,7 +70,7 @@ export function primaryBackup(settings: Settings): Methods {
 
   function replicate({ offset, previousEpoch, entries, ...sender }: Shipment): Receipt {
     observeEpoch(sender.epoch);
-    if (sender.epoch < epoch) return { epoch, stored: false, next: 0 };
+    if (sender.epoch < epoch && bug !== 'pb-old-primary-not-fenced') return { epoch, stored: false, next: 0 };
     primaryNode = sender.primary;
     postponeTakeover();
     const receipt = { epoch, stored: true, next: offset + entries.length };
@@ -80,10 +80,13 @@ export function primaryBackup(settings: Settings): Methods {
     }
     if (offset > log.length) return { epoch, stored: false, next: log.length };
     const ownEpoch = log[offset - 1]?.epoch ?? 0;
-    if (ownEpoch !== previousEpoch) {
+    const byOffset = bug === 'pb-divergent-tail-kept';
+    if (ownEpoch !== previousEpoch && !byOffset) {
       return { epoch, stored: false, next: log.findIndex((entry) => entry.epoch === ownEpoch) };
     }
-    const firstNew = entries.findIndex((entry, i) => log[offset + i]?.epoch !== entry.epoch);
+    const firstNew = entries.findIndex((entry, i) =>
+      byOffset ? offset + i >= log.length : log[offset + i]?.epoch !== entry.epoch,
+    );
     if (firstNew >= 0) {
       truncate(offset + firstNew);
       store(entries.slice(firstNew));

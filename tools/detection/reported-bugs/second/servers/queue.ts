@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { Journal } from './disk.ts';
@@ -14,6 +15,7 @@ type Queue = { nextId: number; messages: Map<number, Change> };
 /** Durable queues on one node, with a journal and with checkpoints that shorten the recovery. */
 export function queue({ dataDir, bug }: Settings): Methods {
   const journal = new Journal<Change>(join(dataDir, 'journal'));
+  const hadCheckpoint = existsSync(join(dataDir, 'checkpoint'));
   const checkpointFile = new Journal<Checkpoint>(join(dataDir, 'checkpoint'));
   const queues = new Map<string, Queue>();
 
@@ -38,11 +40,22 @@ export function queue({ dataDir, bug }: Settings): Methods {
   function checkpoint(): void {
     journal.sync();
     const messages = [...queues.values()].flatMap((each) => [...each.messages.values()]);
-    checkpointFile.replace([{ position: journal.bytes, messages }]);
+    if (bug === 'queue-checkpoint-skips-concurrent-changes') setTimeout(() => save(messages), 20);
+    else save(messages);
+  }
+
+  function save(messages: Change[]): void {
+    const records = [{ position: journal.bytes, messages }];
+    if (bug !== 'queue-empty-checkpoint-fatal') return checkpointFile.replace(records);
+    checkpointFile.truncate(0);
+    checkpointFile.write(records);
   }
 
   function recover(): void {
-    const { position, messages } = checkpointFile.recover()[0] ?? { position: 0, messages: [] };
+    const [stored] = checkpointFile.recover();
+    if (bug === 'queue-empty-checkpoint-fatal' && hadCheckpoint && !stored)
+      throw new Error('The checkpoint is invalid.');
+    const { position, messages } = stored ?? { position: 0, messages: [] };
     if (bug === 'stale-write-position') journal.truncate(position);
     [...messages, ...journal.recover(position)].forEach(apply);
     for (const each of queues.values()) {

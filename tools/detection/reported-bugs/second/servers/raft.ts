@@ -87,6 +87,7 @@ export function raft(settings: Settings): Methods {
   }
 
   function commitUpTo(index: number): void {
+    if (bug === 'raft-log-synced-at-commit' && commit < index) logFile.sync();
     while (commit < Math.min(index, lastIndex())) {
       const entry = entryAt(++commit) as Entry;
       const outcome = entry.operation ? apply(entry.operation) : ok();
@@ -107,12 +108,13 @@ export function raft(settings: Settings): Methods {
   }
 
   function store(entries: Entry[]): void {
-    logFile.append(entries);
+    if (bug === 'raft-log-synced-at-commit') logFile.write(entries);
+    else logFile.append(entries);
     log = log.concat(entries);
   }
 
   function campaign(): void {
-    saveVote(term + 1, self);
+    saveVote(term + 1, bug === 'raft-own-vote-not-recorded' ? null : self);
     role = 'candidate';
     leader = -1;
     postponeElection();
@@ -147,7 +149,8 @@ export function raft(settings: Settings): Methods {
     const sentIn = term;
     const previous = follower.next - 1;
     follower.busy = true;
-    const answer = await (previous < snapshot.index
+    const needsSnapshot = previous < snapshot.index;
+    const answer = await (needsSnapshot
       ? call(follower.link, 'install', { snapshot })
       : call(follower.link, 'append', {
           previous,
@@ -155,7 +158,7 @@ export function raft(settings: Settings): Methods {
           entries: log.slice(previous - snapshot.index),
           commit,
         }));
-    follower.busy = false;
+    follower.busy = bug === 'raft-failed-snapshot-stops-replication' && needsSnapshot && !answer;
     if (!answer || !leadsIn(sentIn)) return;
     follower.next = answer.index + 1;
     if (!answer.success) return;
@@ -246,6 +249,7 @@ export function raft(settings: Settings): Methods {
     });
   }
 
+  const noReply = bug === 'raft-unanswered-forward-reported-failed' ? fail : unknown;
   postponeElection();
   setInterval(tick, HEARTBEAT_MS);
   return {
@@ -258,7 +262,7 @@ export function raft(settings: Settings): Methods {
     }),
     execute,
     invoke: (operation: Operation) =>
-      role === 'leader' ? execute(operation) : forward(links.get(leader), operation),
+      role === 'leader' ? execute(operation) : forward(links.get(leader), operation, noReply),
     status: (): Status => ({ isLeader: role === 'leader', term }),
   };
 }
