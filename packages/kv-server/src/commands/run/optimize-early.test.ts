@@ -16,12 +16,11 @@ function flagsAfter(v8Version: string, indices: readonly number[]): string[] {
 }
 
 it('leaves V8 alone while the server is idle, however long its log is', () => {
-  expect(flagsAfter('11.3.244.8-node.38', [5_000, 5_001, 5_010])).toEqual([]);
+  expect(flagsAfter('13.6.233.17-node.66', [5_000, 5_001, 5_010])).toEqual([]);
 });
 
 it('lowers the thresholds once, when the log grows', () => {
-  expect(flagsAfter('11.3.244.8-node.38', [5_000, 5_100, 5_200])).toEqual(['--interrupt-budget=4000']);
-  expect(flagsAfter('13.6.233.17-node.66', [0, 100, 200])).toHaveLength(2);
+  expect(flagsAfter('13.6.233.17-node.66', [5_000, 5_100, 5_200])).toHaveLength(2);
 });
 
 it('sets no flag that an unknown version of V8 might reject', () => {

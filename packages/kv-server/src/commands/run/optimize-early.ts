@@ -10,9 +10,7 @@ const IN_USE_ENTRIES = 32;
  * change with V8's version, and an unknown one prints an error, so a version that was not measured gets none.
  */
 function flagsFor(v8Version: string): readonly string[] {
-  // Node.js 20
-  if (v8Version.startsWith('11.3.')) return ['--interrupt-budget=4000'];
-  // Node.js 24. Only for its quick compiler: starting the slow one early too costs more than it gains.
+  // Node.js 24, and only its quick compiler. Starting the slow one early, which is all that Node.js 20 has, costs more than it gains.
   if (v8Version.startsWith('13.6.'))
     return ['--invocation-count-for-maglev=40', '--minimum-invocations-after-ic-update=40'];
   return [];
