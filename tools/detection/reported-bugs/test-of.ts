@@ -32,7 +32,7 @@ async function status(node: Address, signal: AbortSignal): Promise<Status> {
 export function testOf(program: string, server: string, bug: string | undefined): TestDefinition {
   return {
     nodes: server === 'lock' ? 1 : 3,
-    workload: WORKLOADS[server] ?? workloads.lock({ leaseMs: LEASE_MS }),
+    workload: WORKLOADS[server] ?? workloads.lock({ leaseMs: LEASE_MS, maxLeaseMs: 4 * LEASE_MS }),
     system: {
       name: server,
       runtime: 'node',

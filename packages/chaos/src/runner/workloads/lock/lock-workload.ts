@@ -1,5 +1,7 @@
 import { z } from 'zod';
 
+import { ExpiryCheck } from './expiry-check.ts';
+import { ExpiryGenerator } from './expiry-generator.ts';
 import { LockCheck } from './lock-check.ts';
 import { LockExposureCheck } from './lock-exposure.ts';
 import { KeyPool } from '../../generators/key-pool.ts';
@@ -11,9 +13,23 @@ import type { Workload } from '../workload.ts';
 export interface LockOptions extends KeyOptions {
   /** A lock may expire this long after its `acquire` was invoked. Default: it is held until it is released. */
   readonly leaseMs?: number;
+  /** A lock that is not released must be free after this long without faults. From `leaseMs` to 100,000. Default: it need not. */
+  readonly maxLeaseMs?: number;
 }
 
-const schema = z.strictObject({ ...KEY_OPTIONS, leaseMs: z.number().positive().optional() });
+/** The final operations wait for this long, and have two minutes. */
+const MAX_LEASE_MS = 100_000;
+
+const schema = z
+  .strictObject({
+    ...KEY_OPTIONS,
+    leaseMs: z.number().positive().optional(),
+    maxLeaseMs: z.number().max(MAX_LEASE_MS).optional(),
+  })
+  .refine(({ leaseMs = Infinity, maxLeaseMs = Infinity }) => leaseMs <= maxLeaseMs, {
+    path: ['maxLeaseMs'],
+    message: 'needs a leaseMs that is no longer',
+  });
 
 /**
  * `acquire` of a lock by a new owner, and then its `release`, at once or after a fault. A lock is retired once its holder
@@ -21,7 +37,8 @@ const schema = z.strictObject({ ...KEY_OPTIONS, leaseMs: z.number().positive().o
  */
 export function lockWorkload(given?: LockOptions): Workload {
   const options = parseOptions('lock', schema, given);
-  const { operationsPerKey = 100, leaseMs = Infinity } = options;
+  const { operationsPerKey = 100, leaseMs = Infinity, maxLeaseMs } = options;
+  const checker = { name: 'lock', start: () => new LockCheck(leaseMs) };
   return {
     name: 'lock',
     options,
@@ -37,7 +54,11 @@ export function lockWorkload(given?: LockOptions): Workload {
         return new LockGenerator(pool, processes, leaseMs);
       },
     },
-    checker: { name: 'lock', start: () => new LockCheck(leaseMs) },
+    checker,
+    ...(maxLeaseMs !== undefined && {
+      final: { start: () => new ExpiryGenerator(leaseMs, maxLeaseMs) },
+      checker: [checker, { name: 'expiry', start: () => new ExpiryCheck(maxLeaseMs) }],
+    }),
     rules: [{ name: 'exposure', start: () => new LockExposureCheck(leaseMs) }],
     results: { acquire: yesOrNo, release: argument },
   };
