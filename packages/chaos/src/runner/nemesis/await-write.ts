@@ -20,14 +20,14 @@ export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<Write
 }
 
 /**
- * Whether, within `timeoutMs`, a write is taken through every node that took writes at first. That shows nothing of a system
- * whose data is only in memory, since a restarted node may forward writes while it still copies that data.
+ * Whether, within `timeoutMs`, a write is taken through every node that took writes at first. Only a paced plan may rely on that: in a
+ * system whose data is only in memory, a restarted node may forward writes while it still copies that data.
  */
 export async function awaitService(
   { run, environment }: Pick<FaultContext, 'run' | 'environment'>,
   timeoutMs: number,
 ): Promise<boolean> {
-  if (run === undefined || run.view.run?.waived.includes('durability') === true) return false;
+  if (run === undefined) return false;
   const writers = run.view.writers().filter((node) => idsOf(environment).includes(node));
   const streaks = [...run.view.service.subjects(writers, []).values()];
   const since = run.now();

@@ -47,6 +47,8 @@ export interface Plan {
   /** The kinds that the test asks for itself. They are required even if they were left out. */
   readonly named: readonly string[];
   readonly durationMs?: number;
+  /** Set if the gap after a fault may end as soon as the system serves again. */
+  readonly isPaced?: boolean;
 }
 
 export function toPlay({ isOptional, ...fault }: ScheduledFault): FaultToPlay {

@@ -75,7 +75,7 @@ export function followPlan(source: PlanSource): Nemesis {
         beforeFault,
         timeLimitMs = Infinity,
       } = context;
-      const { faults: planned, leftOut, named } = await planFor(environment);
+      const { faults: planned, leftOut, named, isPaced = false } = await planFor(environment);
       const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
       if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
         throw new ChaosError(
@@ -95,7 +95,7 @@ export function followPlan(source: PlanSource): Nemesis {
         signal,
         run,
         beforeFault,
-        plan: { faults: inTime, named },
+        plan: { faults: inTime, named, isPaced },
         faults,
         sink,
         repeats,

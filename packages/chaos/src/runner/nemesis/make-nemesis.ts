@@ -128,6 +128,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         ),
         named: namedKinds(selection, fitted),
         durationMs: fitted.durationMs,
+        isPaced,
       };
     },
   });

@@ -65,7 +65,9 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
     ...long,
     ...first.flatMap(repeatOf),
   ];
-  const rest = others.filter((draft) => !long.includes(draft));
+  const rest = others
+    .filter((draft) => !long.includes(draft))
+    .map((draft) => (has(draft, 'restarts-in-turn') ? { ...draft, preset: { isPaced: true } } : draft));
   const windows = [...alone.map((draft) => [draft]), ...overlapping(rest, options.overlap ?? 1)];
   return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
 }

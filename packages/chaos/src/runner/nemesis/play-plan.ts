@@ -7,7 +7,7 @@ import { dueMsOf, stepsOf } from './steps.ts';
 import { SystemWaits, type WaitOptions } from './system-waits.ts';
 
 export interface PlayerOptions extends InjectorOptions, WaitOptions {
-  readonly plan: Pick<Plan, 'faults' | 'named'>;
+  readonly plan: Pick<Plan, 'faults' | 'named' | 'isPaced'>;
   /** How often a required kind that was refused or left no evidence is tried again after the plan. Default 0. */
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */
@@ -16,7 +16,7 @@ export interface PlayerOptions extends InjectorOptions, WaitOptions {
 
 /** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
 const QUIET_MS = 1000;
-/** It is this short if the system serves again by then. */
+/** In a paced plan, it is this short if the system serves again by then. */
 const QUIET_IN_SERVICE_MS = 300;
 
 /**
@@ -49,7 +49,8 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
           await injector.stop(active, await system.awaitReaction(active));
           if (!(await system.awaitRestart(active))) return;
           const healedMs = elapsedMs();
-          quietUntilMs = healedMs + ((await system.awaitService(QUIET_MS)) ? QUIET_IN_SERVICE_MS : QUIET_MS);
+          const serves = plan.isPaced === true && (await system.awaitService(QUIET_MS));
+          quietUntilMs = healedMs + (serves ? QUIET_IN_SERVICE_MS : QUIET_MS);
           if (!(await system.awaitRecovery(active))) return;
         }
       }

@@ -33,6 +33,8 @@ export class ConnectionPool {
   /** How many nodes each process has moved on from its own. */
   readonly #moves = new Map<number, number>();
   readonly #readers = new Map<number, readonly NodeAddress[]>();
+  /** The processes whose last attempt to connect has failed. */
+  readonly #refused = new Set<number>();
   readonly #closing = new Set<Promise<unknown>>();
   #nodes: readonly NodeAddress[] = [];
   #hasTeardown = false;
@@ -59,6 +61,15 @@ export class ConnectionPool {
   nodeOf(process: number): string | undefined {
     const isChosen = !this.#connector.isClusterAware || this.#readers.has(process);
     return isChosen ? this.#preferredNodes(process)[0]?.id : undefined;
+  }
+
+  /** Whether the process cannot connect while another one is connected to its node, as when the client's pool is exhausted. */
+  isStarved(process: number): boolean {
+    const node = this.nodeOf(process);
+    return (
+      this.#refused.has(process) &&
+      [...this.#connections.keys()].some((other) => !this.#readers.has(other) && this.nodeOf(other) === node)
+    );
   }
 
   /** Resolves to what the client returned, unvalidated. A rejection leaves the outcome unknown. */
@@ -175,8 +186,10 @@ export class ConnectionPool {
     try {
       const connection = await this.#call(this.#connector.connectTimeoutMs, signal, () => opening);
       this.#connections.set(process, connection);
+      this.#refused.delete(process);
       return connection;
     } catch (error) {
+      this.#refused.add(process);
       opening.then(
         (late) => this.#close(late),
         () => undefined,

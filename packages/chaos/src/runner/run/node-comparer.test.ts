@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Operation } from '../history/operation.ts';
 import { NodeComparer } from './node-comparer.ts';
 
 useVirtualTime();
@@ -39,4 +40,26 @@ it('waits for an election late in the final reads', async () => {
 
 it('waits only once for nodes that never agree', async () => {
   expect(await compare((process) => process)).toEqual({ lastReads: 80, seconds: 54 });
+});
+
+it.each([
+  ['at the same time on all its processes', 4, 2],
+  ['on its first process if the others cannot connect', 1, 9],
+])('reads from a node %s', async (_, connections, rounds) => {
+  const [begin, { signal }] = [performance.now(), new AbortController()];
+  const answered: Operation[] = [];
+  const comparer = new NodeComparer({
+    processes: new Map([['n1', [0, 1, 2, 3]]]),
+    required: ['n1'],
+    convergenceMs: 0,
+    signal,
+    read: async (process, operation) => {
+      await pauseFor(1000, signal);
+      if (process < connections) answered.push(operation);
+      return { type: process < connections ? 'ok' : 'fail', result: 1 } as CompletedOperation;
+    },
+  });
+  await Promise.all(Array.from({ length: 8 }, (_, key) => comparer.compare({ f: 'read', key: `k${key}` })));
+  expect(answered).toHaveLength(8);
+  expect(performance.now() - begin).toBeLessThanOrEqual(1000 * rounds);
 });

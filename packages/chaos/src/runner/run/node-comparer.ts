@@ -20,9 +20,16 @@ export interface NodeComparerOptions {
   readonly signal: AbortSignal;
 }
 
+/** A process has one open operation at a time. */
+interface Lane {
+  readonly process: number;
+  turn: Promise<unknown>;
+  open: number;
+}
+
 interface Reader {
-  /** A process has one open operation at a time. */
-  readonly lanes: readonly { readonly process: number; turn: Promise<unknown>; open: number }[];
+  /** Only the first one counts when it fails. A node or a client's pool may have no room for the others, which are then dropped. */
+  readonly lanes: Lane[];
   readonly isRequired: boolean;
   /** Of its latest reads, how many failed in a row, and since when. */
   failures: number;
@@ -83,24 +90,40 @@ export class NodeComparer {
   }
 
   /** Undefined if the node gave no answer. */
-  #ask(reader: Reader, operation: Operation, isLast: boolean): Promise<string | undefined> {
-    const lane = reader.lanes.reduce((best, next) => (next.open < best.open ? next : best));
-    lane.open++;
-    const asked = lane.turn.then(async () => {
-      if (reader.isGivenUp || this.#options.signal.aborted) return undefined;
-      const { type, result } = await this.#options.read(lane.process, operation, isLast ? 'last' : 'early');
-      if (type === 'ok') {
-        reader.failures = 0;
-        return canonical(result);
-      }
-      if (reader.failures++ === 0) reader.failsSince = performance.now();
-      const isSilent =
-        reader.failures >= PATIENCE.attempts &&
-        performance.now() - reader.failsSince >= PATIENCE.milliseconds;
-      reader.isGivenUp = reader.isRequired ? isLast : isSilent;
-      return undefined;
-    });
+  async #ask(reader: Reader, operation: Operation, isLast: boolean): Promise<string | undefined> {
+    const { lanes } = reader;
+    const first = lanes[0] as Lane;
+    const lane = isLast ? first : lanes.reduce((best, next) => (next.open < best.open ? next : best));
+    const asked = lane.turn.then(() => this.#read(reader, lane, operation, isLast));
     lane.turn = asked;
-    return asked.finally(() => lane.open--);
+    lane.open++;
+    const answer = await asked.finally(() => lane.open--);
+    return answer === undefined && !lanes.includes(lane)
+      ? await this.#ask(reader, operation, isLast)
+      : answer;
+  }
+
+  async #read(
+    reader: Reader,
+    lane: Lane,
+    operation: Operation,
+    isLast: boolean,
+  ): Promise<string | undefined> {
+    const { lanes } = reader;
+    if (reader.isGivenUp || this.#options.signal.aborted || !lanes.includes(lane)) return undefined;
+    const { type, result } = await this.#options.read(lane.process, operation, isLast ? 'last' : 'early');
+    if (type === 'ok') {
+      reader.failures = 0;
+      return canonical(result);
+    }
+    if (lane !== lanes[0]) {
+      lanes.splice(lanes.indexOf(lane), 1);
+      return undefined;
+    }
+    if (reader.failures++ === 0) reader.failsSince = performance.now();
+    const isSilent =
+      reader.failures >= PATIENCE.attempts && performance.now() - reader.failsSince >= PATIENCE.milliseconds;
+    reader.isGivenUp = reader.isRequired ? isLast : isSilent;
+    return undefined;
   }
 }

@@ -81,7 +81,7 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 const DRAIN_MS = 25_000;
 /** The final operations may take as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
-/** So many processes compare the final reads on each node. */
+/** The number of processes that compare the final reads on each node. */
 const READERS_PER_NODE = 4;
 /** A failover takes up to so many election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
@@ -205,7 +205,9 @@ export class WorkloadRunner implements ClientControl {
       }
     };
     await Promise.all(
-      this.#groups.flatMap(({ running, processes }) => processes.map((process) => run(running, process))),
+      this.#groups.flatMap((group) =>
+        this.#finalProcesses(group).map((process) => run(group.running, process)),
+      ),
     );
     if (!signal.aborted) this.#expectValues();
     return unread;
@@ -283,6 +285,12 @@ export class WorkloadRunner implements ClientControl {
       );
       this.#changeFaults({ begun, ended: begun - active.size, kills, hasSteps, isInjecting: false });
     });
+  }
+
+  /** Transactions may have more processes than the client's pool has connections, and any process can do their final reads. */
+  #finalProcesses({ workload, processes }: RunningGroup): readonly number[] {
+    const isShared = workload.isolation !== undefined && workload.options !== undefined;
+    return isShared ? processes.filter((process) => !this.#clients.isStarved(process)) : processes;
   }
 
   #onlyReads(operation: Operation): boolean {

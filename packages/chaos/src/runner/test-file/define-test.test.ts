@@ -29,6 +29,8 @@ describe('a test', () => {
     [{ nodes: 1 }, 5],
     [{ nodes: 7 }, 21],
     [{ nemesis: ['kill'] }, 9],
+    [{ workload: 'list-append' as const, nodes: 1 }, 8],
+    [{ workload: 'list-append' as const, nodes: 1, nemesis: ['kill'] }, 3],
   ])('with kv and %j has %i clients', (fields, concurrency) => {
     const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });

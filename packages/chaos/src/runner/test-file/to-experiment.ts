@@ -71,15 +71,19 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
  * The entries that a leader is left with, and the requests that a sequence interrupts, are as many as the clients. So `kv` and
  * `register` get more under the default faults, unless each would be a program, and only as many as their check is quick for.
  */
-function defaultConcurrency(test: ParsedTest, roles: Roles, { storeModel, isolation }: Workload): number {
+function defaultConcurrency(
+  test: ParsedTest,
+  roles: Roles,
+  { storeModel, isolation, options }: Workload,
+): number {
   const nodes = Math.max(roles.withClients.length, roles.withFaults.length);
+  const usual = DEFAULTS.clientsPerNode * nodes;
+  if (test.nemesis !== undefined || typeof test.client !== 'function') return usual;
   const { perNode, most } = DEFAULTS.storeClients;
-  const getsMore =
-    storeModel !== undefined && test.nemesis === undefined && typeof test.client === 'function';
+  if (storeModel !== undefined) return Math.max(usual, Math.min(perNode * nodes, most));
   // A cycle needs transactions that overlap, also on a single node.
-  const least =
-    isolation !== undefined && typeof test.client === 'function' ? DEFAULTS.transactionClients : 0;
-  return Math.max(least, DEFAULTS.clientsPerNode * nodes, getsMore ? Math.min(perNode * nodes, most) : 0);
+  const isBuiltIn = options !== undefined;
+  return isBuiltIn && isolation !== undefined ? Math.max(usual, DEFAULTS.transactionClients) : usual;
 }
 
 export function workloadOf({

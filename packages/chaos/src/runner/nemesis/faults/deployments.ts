@@ -8,8 +8,13 @@ import { awaitAnswers, awaitHealth, orderNodes, refuseIfEnded } from '../nodes.t
 import { ProcessWatch } from '../process-fault.ts';
 import { shuffle } from '../shuffle.ts';
 
-/** Between the first answer of a restarted node and the stop of the next, unless all nodes take writes sooner. */
+/** Between the first answer of a restarted node and the stop of the next, unless the plan is paced and all nodes take writes sooner. */
 const READY_MS = 1000;
+
+interface RollingPlan {
+  readonly order: readonly string[];
+  readonly isPaced?: boolean | undefined;
+}
 
 interface DeploymentState extends FaultState {
   readonly seen: Evidence[];
@@ -50,17 +55,20 @@ export const gracefulStop: Fault<TargetPlan, DeploymentState> = {
   start: (state, context) => shutDown(state.nodes[0] as string, state, context),
 };
 
-export const rollingRestart: Fault<{ readonly order: readonly string[] }, DeploymentState> = {
+export const rollingRestart: Fault<RollingPlan, DeploymentState & Pick<RollingPlan, 'isPaced'>> = {
   ...DEPLOYMENT,
   name: 'rolling-restart',
   effects: ['restarts', 'restarts-in-turn'],
   occupies: ['*'],
   isSlow: true,
-  plan: ({ nodes, random }) => ({ order: shuffle(nodes, random) }),
-  prepare: async ({ order }, { environment }) => {
+  plan: ({ nodes, random, preset }) => ({
+    order: shuffle(nodes, random),
+    ...(preset?.['isPaced'] === true && { isPaced: true }),
+  }),
+  prepare: async ({ order, isPaced }, { environment }) => {
     const nodes = orderNodes(order, environment);
     await Promise.all(nodes.map((node) => refuseIfEnded(environment, node)));
-    return { nodes, description: `a rolling restart of ${nodes.join(', ')}`, seen: [] };
+    return { nodes, description: `a rolling restart of ${nodes.join(', ')}`, seen: [], isPaced };
   },
   start: async (state, context) => {
     for (const node of state.nodes) {
@@ -72,7 +80,7 @@ export const rollingRestart: Fault<{ readonly order: readonly string[] }, Deploy
       if (silence !== undefined) throw new ChaosError('environment_failed', `it was halted: ${silence}`);
       await awaitHealth(context.environment, node, context.signal);
       const readyAt = performance.now() + READY_MS;
-      if (!(await awaitService(context, READY_MS)))
+      if (state.isPaced !== true || !(await awaitService(context, READY_MS)))
         await context.wait(Math.max(0, readyAt - performance.now()));
       if (context.signal.aborted) return;
     }
