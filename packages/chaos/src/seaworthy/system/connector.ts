@@ -11,7 +11,7 @@ export interface ServerConnector {
   openClient(clientUrls: readonly string[]): Client;
 }
 
-/** The runner polls each node ten times a second, for which `fetch` takes several times as much processor time. */
+/** The runner polls each node ten times a second, so it keeps its connections. */
 const agent = new Agent({ keepAlive: true });
 
 /** Without TLS or credentials. */
