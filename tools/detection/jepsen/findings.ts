@@ -2,8 +2,11 @@ import { fileURLToPath } from 'node:url';
 
 export const FOLDER = fileURLToPath(new URL('../../../packages/chaos/examples/jepsen', import.meta.url));
 
-/** What a checker of the workload must report. `unexpected` is an element whose write had failed. */
-export type Anomaly = 'lost' | 'unexpected' | 'nonlinearizable' | 'isolation';
+/**
+ * What a checker must report. `unexpected` is an element whose write had failed, and `unavailable` a system that does not recover
+ * from a fault.
+ */
+export type Anomaly = 'lost' | 'unexpected' | 'nonlinearizable' | 'isolation' | 'unavailable';
 
 export interface Finding {
   /** The test file in {@link FOLDER}, without `.mjs`. */

@@ -8,13 +8,23 @@ import { runTestFile } from '../driver/run-test-file.ts';
 import type { Subject } from '../driver/subject.ts';
 import type { Anomaly } from '../jepsen/findings.ts';
 
+/** The command that installs packages into a folder, and what it leaves there. */
+const INSTALLERS = {
+  'conda-forge': { argv: ['micromamba', 'create', '-y', '-q', '-c', 'conda-forge'], result: 'bin' },
+  npm: {
+    argv: ['npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel', 'error'],
+    result: 'package-lock.json',
+  },
+} as const;
+
 interface ReleasedBug {
   /** The test file in this folder, without `.mjs`. */
   readonly name: string;
   /** The report of the bug. */
   readonly source: string;
   readonly anomaly: Anomaly;
-  /** Packages of conda-forge. */
+  readonly registry: keyof typeof INSTALLERS;
+  /** Packages of that registry, with spaces between them. */
   readonly faulty: string;
   /** Undefined if only Debian has a mended release, which must be installed. */
   readonly mended: string | undefined;
@@ -25,6 +35,7 @@ const BUGS: readonly ReleasedBug[] = [
     name: 'postgres',
     source: 'https://jepsen.io/analyses/postgresql-12.3',
     anomaly: 'isolation',
+    registry: 'conda-forge',
     faulty: 'postgresql=12.3',
     mended: 'postgresql=13',
   },
@@ -32,14 +43,56 @@ const BUGS: readonly ReleasedBug[] = [
     name: 'etcd',
     source: 'https://github.com/etcd-io/etcd/issues/14370',
     anomaly: 'nonlinearizable',
+    registry: 'conda-forge',
     faulty: 'etcd=3.4.16',
     mended: undefined,
+  },
+  {
+    name: 'write-file-atomic',
+    source: 'https://github.com/npm/write-file-atomic/issues/16',
+    anomaly: 'lost',
+    registry: 'npm',
+    faulty: 'write-file-atomic@1.3.1',
+    mended: 'write-file-atomic@1.3.4',
+  },
+  {
+    name: 'nedb',
+    source: 'https://github.com/louischatriot/nedb/issues/235',
+    anomaly: 'lost',
+    registry: 'npm',
+    faulty: 'nedb@1.4.0',
+    mended: 'nedb@1.8.0',
+  },
+  {
+    name: 'bullmq',
+    source: 'https://github.com/taskforcesh/bullmq/issues/4585',
+    anomaly: 'lost',
+    registry: 'npm',
+    faulty: 'bullmq@6.1.2 ioredis@5.11.0',
+    mended: 'bullmq@6.9.0 ioredis@5.11.0',
+  },
+  {
+    name: 'node-redis',
+    source: 'https://github.com/redis/node-redis/issues/1764',
+    anomaly: 'unavailable',
+    registry: 'npm',
+    // The code is in @node-redis/client, of which npm would otherwise choose a mended release.
+    faulty: 'redis@4.0.0 @node-redis/client@1.0.0',
+    mended: 'redis@4.0.1 @node-redis/client@1.0.1',
+  },
+  {
+    name: 'pg',
+    source: 'https://github.com/brianc/node-postgres/issues/1454',
+    anomaly: 'unavailable',
+    registry: 'npm',
+    faulty: 'pg@7.4.3',
+    mended: 'pg@7.5.0',
   },
 ];
 
 /** Old releases of other systems that have a reported bug, each beside a mended release. */
 export function releaseSubjects(seeds: number, store: string): Subject[] {
-  return BUGS.flatMap(({ name, anomaly, faulty, mended }) =>
+  return BUGS.flatMap(({ name, anomaly, registry, faulty, mended }) =>
     [false, true].map((isCorrect): Subject => {
       const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
       return {
@@ -55,7 +108,7 @@ export function releaseSubjects(seeds: number, store: string): Subject[] {
             seed,
             anomaly,
             folder,
-            env: { PATH: pathWith(isCorrect ? mended : faulty) },
+            env: environmentWith(registry, isCorrect ? mended : faulty),
           });
         },
       };
@@ -63,14 +116,19 @@ export function releaseSubjects(seeds: number, store: string): Subject[] {
   );
 }
 
-/** Installs a package where every user can run it, since a server may refuse to run as root. */
-function pathWith(spec: string | undefined): string {
+/** Installs packages where every user can run them, since a server may refuse to run as root. */
+function environmentWith(
+  registry: ReleasedBug['registry'],
+  specs: string | undefined,
+): Record<string, string> {
+  if (specs === undefined) return {};
+  const prefix = join(tmpdir(), `seaworthy-${specs.replaceAll(/[=@/ ]+/g, '-')}`);
+  const { argv, result } = INSTALLERS[registry];
+  const [program, ...args] = argv;
+  if (!existsSync(join(prefix, result)))
+    execFileSync(program, [...args, '--prefix', prefix, ...specs.split(' ')], { stdio: 'inherit' });
   const { PATH = '' } = process.env;
-  if (spec === undefined) return PATH;
-  const prefix = join(tmpdir(), `seaworthy-${spec.replace('=', '-')}`);
-  if (!existsSync(join(prefix, 'bin')))
-    execFileSync('micromamba', ['create', '-y', '-q', '-p', prefix, '-c', 'conda-forge', spec], {
-      stdio: 'inherit',
-    });
-  return `${join(prefix, 'bin')}${delimiter}${PATH}`;
+  return registry === 'npm'
+    ? { RELEASE_PREFIX: prefix }
+    : { PATH: `${join(prefix, 'bin')}${delimiter}${PATH}` };
 }

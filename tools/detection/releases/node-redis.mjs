@@ -1,0 +1,3 @@
+import { appTest, redis } from './app-test.mjs';
+
+export default appTest('node-redis', { database: redis });

@@ -1,0 +1,3 @@
+import { appTest } from './app-test.mjs';
+
+export default appTest('write-file-atomic');
