@@ -19,7 +19,7 @@ import { ProcessWatch } from './process-fault.ts';
 
 const POLL_MS = 30;
 /** How long a crash point is awaited. */
-const CRASH_POINT_MS = { write: 500, append: 1500, replacement: 2500 };
+const CRASH_POINT_MS = { write: 500, stall: 500, append: 1500, replacement: 2500 };
 /** A new leader is awaited for so many election timeouts. */
 const PATIENCE = { elections: 15, mostMs: 30_000 };
 

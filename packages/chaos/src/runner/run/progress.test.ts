@@ -66,6 +66,14 @@ describe('Progress', () => {
     });
     await Promise.resolve();
     expect(written).toEqual([expect.stringMatching(/^fault 2 of 3, about 45 s left \|.*n1 killed\n$/)]);
+    recorder.startFault({
+      id: 'f2.2',
+      kind: 'kill',
+      nodes: [],
+      description: 'again',
+      status: 'indeterminate',
+    });
+    expect(progress.line()).toMatch(/^fault 4, after the 3 planned \|/);
   });
 
   it('shows the standard name of a stored phase', () => {

@@ -46,6 +46,8 @@ export class Progress {
   #awaited: string | undefined;
   /** The latest fault of the plan that has begun: its position, and when that was. */
   #position: { readonly at: number; readonly time: number } | undefined;
+  /** How many faults have followed the plan, for its unmet goals or for lack of operations. */
+  #further = 0;
   #printedAt = -Infinity;
 
   constructor(options: ProgressOptions) {
@@ -130,6 +132,7 @@ export class Progress {
     const { id, status } = value as FaultRecord;
     const at = this.plan.findIndex((fault) => fault.id === id);
     if (at >= 0) this.#position = { at, time };
+    else if (this.plan.some((fault) => id.startsWith(`${fault.id}.`))) this.#further++;
     // The view learns of the fault after this listener.
     if (!this.#options.output.isTerminal && this.plan.length > 0 && status !== 'skipped')
       queueMicrotask(() => this.#draw());
@@ -138,6 +141,8 @@ export class Progress {
   /** Each remaining fault is expected to take as much longer than planned as those so far have. */
   #describePosition(now: number): string | undefined {
     if (this.#position === undefined || this.#mainStart === undefined) return undefined;
+    if (this.#further > 0)
+      return `fault ${this.plan.length + this.#further}, after the ${this.plan.length} planned`;
     const { at, time } = this.#position;
     const plannedMs = this.plan[at]?.startMs ?? 0;
     const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs) / (at + 1);

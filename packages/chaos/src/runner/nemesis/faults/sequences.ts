@@ -1,4 +1,5 @@
 // Bugs of consensus and of recovery need a second fault while the system recovers from the first.
+import type { CrashPoint } from '../../environment/controls/disk/disks.ts';
 import { settleAll } from '../../environment/controls/network/settle-all.ts';
 import { CLOCK_FAULT } from '../clock-fault.ts';
 import { POWER_CUT } from '../disk/power-cut.ts';
@@ -12,6 +13,8 @@ import { latency } from './latency.ts';
 const WORK_MS = 700;
 /** When the power losses are repeated, only one round in so many has more than a crash, so that there are many crashes. */
 const CRASHES_PER_ROUND = 5;
+/** The crash at a `write` is a kill, which keeps the half-done change that the power loss at the others undoes. */
+const CRASH_POINTS: readonly CrashPoint[] = ['append', 'write', 'stall'];
 /** A longer delay would only break the connections. */
 const MAX_DELAY_MS = 3000;
 
@@ -134,16 +137,15 @@ export const sequencePowerLosses: Fault = sequenceFault({
   facilities: ['disk'],
   unsupported: (environment) => POWER_CUT.unsupported?.(environment),
   async play(steps, rounds, isRepeat) {
-    // A kill keeps the half-done change that a power loss undoes, so the leader suffers both in turn.
-    let losesPower = !isRepeat;
-    let crashCount = 0;
+    // The repetition begins with another crash than the first time, which may have had only one.
+    let crashCount = Number(isRepeat);
     for (const round of rounds) {
-      const isShort = isRepeat && ++crashCount % CRASHES_PER_ROUND !== 0;
+      const point = CRASH_POINTS[crashCount++ % CRASH_POINTS.length] as CrashPoint;
+      const isShort = isRepeat && (crashCount - 1) % CRASHES_PER_ROUND !== 0;
       const victim =
         (isShort && round.draw > 2 / 3 ? steps.followers(round.draw)[0] : undefined) ?? steps.leader;
-      await steps.stopAt(victim, losesPower ? 'append' : 'write');
-      await steps.restart(victim, losesPower);
-      losesPower = !losesPower;
+      await steps.stopAt(victim, point);
+      await steps.restart(victim, point !== 'write');
       await steps.awaitLeader();
       if (isShort) continue;
       const former = steps.leader;

@@ -9,7 +9,7 @@ use IO::Handle;
 use constant { FIFREEZE => 0xC0045877, FITHAW => 0xC0045878, SHUTDOWN => 0x8004587D, NOLOGFLUSH => 2, SEEK_DATA => 3 };
 use constant { F_SETOWN => 8, F_SETSIG => 10, F_NOTIFY => 1026, SIGSTOP => 19 };
 use constant { DN_MODIFY => 2, DN_CREATE => 4, DN_DELETE => 8, DN_RENAME => 16 };
-use constant { SECTOR => 512, BLOCK => 4096, CHUNK => 1 << 20, MAX_CUT => 1 << 16 };
+use constant { SECTOR => 512, BLOCK => 4096, CHUNK => 1 << 20, MAX_CUT => 1 << 16, STALL_SECONDS => 0.15 };
 
 my ($command, $place, @arguments) = @ARGV;
 my ($kind, $folder) = split /:/, $place, 2;
@@ -204,6 +204,16 @@ sub tearable_append {
   return;
 }
 
+# Blocks all writes for a moment, and calls back just before they go on. No signal may leave the filesystem frozen.
+sub after_stall {
+  my $root = find_root() or die "$mount is not the filesystem that this run made\n";
+  local @SIG{qw(HUP INT TERM)} = ('IGNORE') x 3;
+  ioctl($root, FIFREEZE, 0) or die "$mount could not be frozen: $!\n";
+  pause(STALL_SECONDS);
+  $_[0]->();
+  ioctl($root, FITHAW, 0);
+}
+
 # Whether the standard input ends within this many seconds: the runner has closed it, or has died.
 sub input_ends {
   vec(my $input = '', 0, 1) = 1;
@@ -302,7 +312,9 @@ my %commands = (
     my @theirs = map { notifiers($_, SIGSTOP, keys %directories) } @pids;
     my $arm_stop = sub { arm(DN_MODIFY | DN_CREATE | DN_DELETE, @theirs) };
     $SIG{IO} = $arm_stop;
-    $point eq 'replacement' ? arm(DN_RENAME | DN_DELETE, @own) : $arm_stop->();
+    if ($point eq 'replacement') { arm(DN_RENAME | DN_DELETE, @own) }
+    elsif ($point eq 'stall') { after_stall($arm_stop) }
+    else { $arm_stop->() }
     my $before = {};
     for my $poll (1 .. 200 * $seconds) {
       pause(0.005);

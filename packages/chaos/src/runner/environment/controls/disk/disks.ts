@@ -42,9 +42,10 @@ export interface FreezeCycle {
 /**
  * A moment at which a crash is most likely to leave files inconsistent. `write`: the node has changed a file, and not yet synced
  * it. `append`: the same, if possible with an append that spans two sectors. `replacement`: the first change after the node has
- * renamed or deleted a file, as snapshots and compactions do.
+ * renamed or deleted a file, as snapshots and compactions do. `stall`: a `write` that a slow disk has held up, so that a node which
+ * answers before it syncs has had the time to.
  */
-export type CrashPoint = 'write' | 'append' | 'replacement';
+export type CrashPoint = 'write' | 'append' | 'replacement' | 'stall';
 
 export interface InterruptedWrite {
   /** After a power loss, leaves the first sector of the lost write on the disk. Resolves with false if there is none. */

@@ -124,6 +124,23 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(readFileSync(join(data, 'log'), 'utf8')).toBe(written.slice(0, -(written.length % 512)));
   });
 
+  it('loses the answers of a writer that does not wait for its stalled disk', async () => {
+    const { disks, data, pids } = await makeDisk();
+    const program = `const log = fs.createWriteStream('log', { flags: fs.constants.O_CREAT | fs.constants.O_WRONLY | fs.constants.O_SYNC });
+      setInterval(() => (log.write('x'), fs.writeSync(1, 'x')), 5)`;
+    const writer = spawn(process.execPath, ['-e', program], { cwd: data });
+    onTestFinished(() => void writer.kill('SIGKILL'));
+    pids.push(writer.pid as number);
+    let answers = 0;
+    writer.stdout.on('data', (chunk: Buffer) => (answers += chunk.length));
+    while (answers < 20) await once(writer.stdout, 'data');
+    expect(await disks.stopAt('n1', 'stall', 30_000)).toBeDefined();
+    writer.kill('SIGKILL');
+    await once(writer, 'close');
+    await disks.powerCycle('n1');
+    expect(answers - readFileSync(join(data, 'log')).length).toBeGreaterThan(1);
+  });
+
   it('stops a writer after it has replaced a file', async () => {
     const { disks, data, pids } = await makeDisk();
     const program = "setInterval(() => (fs.writeFileSync('next', 'x'), fs.renameSync('next', 'state')), 20)";
