@@ -1,9 +1,9 @@
 // Samples the CPU time of this computer, and of the kinds of processes that a chaos run consists of. Needs Linux.
+// It runs before anything is built, so it imports none of the other benchmarks' helpers.
 import { readdirSync, readFileSync } from 'node:fs';
 
-import { cpuSeconds, machineSeconds } from '../processes.mjs';
-
 const INTERVAL_MS = 200;
+const TICKS_PER_SECOND = 100;
 const KINDS = {
   servers: /^\S*node\0.*seaworthy-server/,
   runner: /^\S*node\0.*(cli|seaworthy-chaos)(\.js)?\0run/,
@@ -18,20 +18,22 @@ export function sampleCpu() {
   const samples = [];
   const sums = Object.fromEntries(Object.keys(KINDS).map((kind) => [kind, 0]));
   const seen = new Map();
-  const first = machineSeconds().busy;
+  const first = busySeconds();
   const sample = () => {
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
       const known = seen.get(pid) ?? { age: 0, seconds: 0 };
       seen.set(pid, known);
       // A young process may still replace its program.
       if (known.age++ < 5)
-        known.kind = Object.keys(KINDS).find((kind) => KINDS[kind].test(commandOf(pid))) ?? known.kind;
+        known.kind = Object.keys(KINDS).find((kind) => KINDS[kind].test(read(pid, 'cmdline'))) ?? known.kind;
       if (known.kind === undefined) continue;
-      const seconds = unlessEnded(() => cpuSeconds(pid)) ?? known.seconds;
+      const [user, system] = read(pid, 'stat').split(') ').at(-1).split(' ').slice(11, 13);
+      if (system === undefined) continue;
+      const seconds = (Number(user) + Number(system)) / TICKS_PER_SECOND;
       if (samples.length > 0) sums[known.kind] += seconds - known.seconds;
       known.seconds = seconds;
     }
-    const other = machineSeconds().busy - first - Object.values(sums).reduce((a, b) => a + b);
+    const other = busySeconds() - first - Object.values(sums).reduce((a, b) => a + b);
     samples.push({ at: Date.now(), ...sums, other });
   };
   sample();
@@ -43,14 +45,18 @@ export function sampleCpu() {
   };
 }
 
-function commandOf(pid) {
-  return unlessEnded(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1')) ?? '';
+function busySeconds() {
+  const [user, nice, system, , , irq, softirq] = readFileSync('/proc/stat', 'latin1')
+    .split(/\s+/)
+    .slice(1, 8)
+    .map(Number);
+  return (user + nice + system + irq + softirq) / TICKS_PER_SECOND;
 }
 
-function unlessEnded(read) {
+function read(pid, file) {
   try {
-    return read();
+    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
   } catch {
-    return undefined;
+    return '';
   }
 }
