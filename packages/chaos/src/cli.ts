@@ -24,7 +24,8 @@ const exitCode = await runCli(process.argv.slice(2), {
   output: {
     isTerminal: Boolean(stdout.isTTY),
     get columns() {
-      return stdout.columns;
+      // A pseudo-terminal without a window has no width.
+      return stdout.columns > 0 ? stdout.columns : 80;
     },
     write: (text) => {
       stdout.write(text);

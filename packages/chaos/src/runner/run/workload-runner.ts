@@ -287,9 +287,10 @@ export class WorkloadRunner implements ClientControl {
     });
   }
 
-  /** Transactions may have more processes than the client's pool has connections, and any process can do their final reads. */
+  /** By default, these workloads may have more processes than the client's pool has connections. Any process can do their final reads. */
   #finalProcesses({ workload, processes }: RunningGroup): readonly number[] {
-    const isShared = workload.isolation !== undefined && workload.options !== undefined;
+    const isShared =
+      (workload.isolation ?? workload.storeModel) !== undefined && workload.options !== undefined;
     return isShared ? processes.filter((process) => !this.#clients.isStarved(process)) : processes;
   }
 

@@ -2,6 +2,7 @@ import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 
 import { workloads } from '../workloads/workloads.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
 import { defineTest } from './define-test.ts';
 import type { TestDefinition } from './test-definition.ts';
 import { toExperiment } from './to-experiment.ts';
@@ -29,11 +30,17 @@ describe('a test', () => {
     [{ nodes: 1 }, 5],
     [{ nodes: 7 }, 21],
     [{ nemesis: ['kill'] }, 9],
+    [{ nemesis: nemesis({ except: ['clock'] }) }, 15],
     [{ workload: 'list-append' as const, nodes: 1 }, 8],
     [{ workload: 'list-append' as const, nodes: 1, nemesis: ['kill'] }, 3],
   ])('with kv and %j has %i clients', (fields, concurrency) => {
     const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
+  });
+
+  it('is no longer for leaving out some of the default faults', () => {
+    const { definition } = defineTest(TEST).with({ nodes: 1, nemesis: nemesis({ except: ['clock'] }) });
+    expect(toExperiment(definition, 7)).toMatchObject({ timeLimitSeconds: 40 });
   });
 
   it('has a client, by its type', () => {

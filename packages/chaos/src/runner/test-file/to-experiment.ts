@@ -33,10 +33,15 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   // A service may have several replicas.
   if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
+  const hasDefaultFaults = test.nemesis === undefined || faults.isDefault === true;
+  const getsMoreClients = hasDefaultFaults && typeof test.client === 'function';
   // The number of operations that must succeed follows from this time, and not from what the goals add to it.
   const leastSeconds = Math.max(
     30,
-    test.nemesis === undefined ? 40 * roles.withFaults.length : 6 * (faults.names?.length ?? 0),
+    Math.min(
+      hasDefaultFaults ? 40 * roles.withFaults.length : Infinity,
+      test.nemesis === undefined ? Infinity : 6 * (faults.names?.length ?? 0),
+    ),
   );
   const experiment: Experiment = {
     ...(maelstrom === undefined
@@ -45,7 +50,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     nemesis: faults,
     timeLimitSeconds: test.timeLimit ?? leastSeconds,
     isOpenEnded: test.timeLimit === undefined,
-    concurrency: test.concurrency ?? defaultConcurrency(test, roles, workload),
+    concurrency: test.concurrency ?? defaultConcurrency(roles, workload, getsMoreClients),
     ratePerSecond: test.rate ?? DEFAULTS.rate,
     hasRaftLogs: false,
     nodes,
@@ -72,13 +77,13 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
  * `register` get more under the default faults, unless each would be a program, and only as many as their check is quick for.
  */
 function defaultConcurrency(
-  test: ParsedTest,
   roles: Roles,
   { storeModel, isolation, options }: Workload,
+  getsMore: boolean,
 ): number {
   const nodes = Math.max(roles.withClients.length, roles.withFaults.length);
   const usual = DEFAULTS.clientsPerNode * nodes;
-  if (test.nemesis !== undefined || typeof test.client !== 'function') return usual;
+  if (!getsMore) return usual;
   const { perNode, most } = DEFAULTS.storeClients;
   if (storeModel !== undefined) return Math.max(usual, Math.min(perNode * nodes, most));
   // A cycle needs transactions that overlap, also on a single node.

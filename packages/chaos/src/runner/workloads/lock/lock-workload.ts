@@ -24,11 +24,11 @@ const schema = z
   .strictObject({
     ...KEY_OPTIONS,
     leaseMs: z.number().positive().optional(),
-    maxLeaseMs: z.number().max(MAX_LEASE_MS).optional(),
+    maxLeaseMs: z.number().positive().max(MAX_LEASE_MS).optional(),
   })
   .refine(({ leaseMs = Infinity, maxLeaseMs = Infinity }) => leaseMs <= maxLeaseMs, {
     path: ['maxLeaseMs'],
-    message: 'needs a leaseMs that is no longer',
+    message: 'requires leaseMs, and must be at least as long',
   });
 
 /**

@@ -5,7 +5,13 @@ import { ChaosError } from '../../../../errors.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../../controls/clock/clock-control.ts';
 import { needsCopy } from '../../controls/clock/faketime-obstacle.ts';
-import { faketimeOffset, faketimeVariables, RENAMED, SITECUSTOMIZE } from '../../controls/clock/faketime.ts';
+import {
+  faketimeOffset,
+  faketimeVariables,
+  RENAMED,
+  SITECUSTOMIZE,
+  WAITS,
+} from '../../controls/clock/faketime.ts';
 import type { ClockSetting } from '../../environment.ts';
 import { runIn, type Shell } from '../../shell.ts';
 import type { SystemUnderTest } from '../../system.ts';
@@ -15,7 +21,7 @@ const FOLDER = '/opt/seaworthy-clock';
 const SHIM = `${FOLDER}/clock-shim.cjs`;
 const SETTING = `${FOLDER}/setting.json`;
 const FAKETIME = `${FOLDER}/faketime`;
-/** The image's library, as it is or with {@link RENAMED}. The variables of a container cannot change, so both have this path. */
+/** The image's library with {@link WAITS}, and perhaps with {@link RENAMED}. The variables of a container cannot change, so both have this path. */
 const LIBFAKETIME = `${FOLDER}/libfaketime.so.1`;
 
 /**
@@ -110,7 +116,10 @@ export async function installClockFiles(
       const bytes = await readFile(copy, 'latin1');
       await writeFile(
         copy,
-        (isRenamed ? RENAMED : []).reduce((text, [from, to]) => text.replaceAll(from, to), bytes),
+        [...WAITS, ...(isRenamed ? RENAMED : [])].reduce(
+          (text, [from, to]) => text.replaceAll(from, to),
+          bytes,
+        ),
         'latin1',
       );
       await chmod(copy, 0o644);

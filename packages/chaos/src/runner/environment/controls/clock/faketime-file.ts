@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 
 import { holdChange } from '../../process/cleanup/hold-change.ts';
 import { runIn, type Shell } from '../../shell.ts';
-import { COPY_LIBRARY, faketimeOffset, SITECUSTOMIZE } from './faketime.ts';
+import { copyLibrary, faketimeOffset, RENAMED, SITECUSTOMIZE, WAITS } from './faketime.ts';
 
 const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"
 : >"$1/pids"; chmod 666 "$1/pids"`;
@@ -42,9 +42,10 @@ export class FaketimeFile {
     this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: REMOVE, args });
   }
 
-  /** The path of a copy of `library` that leaves the monotonic clock alone; undefined if the machine loads none. */
-  async copy(library: string): Promise<string | undefined> {
-    const argv = ['sh', '-c', COPY_LIBRARY, 'sh', this.folder, library, this.#onDisk];
+  /** The path of a copy of `library` without {@link WAITS}, and for Python also without {@link RENAMED}; undefined if the machine loads none. */
+  async copy(library: string, isForPython: boolean): Promise<string | undefined> {
+    const script = isForPython ? copyLibrary('python', [...WAITS, ...RENAMED]) : copyLibrary('usual', WAITS);
+    const argv = ['sh', '-c', script, 'sh', this.folder, library, this.#onDisk];
     return (await runIn(this.#machine, argv)) || undefined;
   }
 

@@ -3,24 +3,39 @@ export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/l
   .map((folder) => `${folder}/faketime/libfaketime.so.1`)
   .join(' ');
 
+/** Texts to replace in the library. It no longer intercepts the functions whose names they change. */
+export type Renamings = readonly (readonly [string, string])[];
+
+/**
+ * While a thread waits in `epoll_wait`, `poll`, `select` or one of their variants, libfaketime shows its signal handlers the real
+ * clock. PostgreSQL then postpones its timeouts by the offset. The library needs these functions only for rates, which the runner
+ * never sets, so every node gets a copy without them.
+ */
+export const WAITS: Renamings = [
+  ['poll', 'Poll'],
+  ['select', 'Select'],
+];
+
 /**
  * libfaketime 0.9.10 takes every absolute deadline of these functions for one of the wall clock. A sleep on the monotonic clock
- * then fails, as `time.sleep` of Python does. A copy that exports them under other names has the opposite defect: a deadline of
- * the wall clock ignores the offset. Only a clock fault shows that, so no trial would. The original is therefore the default.
+ * then fails, as `time.sleep` of Python does. A copy without them has the opposite defect: a deadline of the wall clock ignores
+ * the offset. Only a clock fault shows that, so no trial would. They therefore stay by default.
  */
-export const RENAMED: readonly (readonly [string, string])[] = [
+export const RENAMED: Renamings = [
   ['clock_nanosleep', 'Clock_nanosleep'],
   ['timerfd_settime', 'Timerfd_settime'],
 ];
 
-/** Makes that copy of `$2` in the folder `$1` or `$3`, and prints the first that loads: a filesystem may forbid programs. */
-export const COPY_LIBRARY: string = `umask 022
+/** The script that copies `$2` into the folder `$1` or `$3`, and prints the first copy that loads: a filesystem may forbid programs. */
+export function copyLibrary(name: string, renamings: Renamings): string {
+  return `umask 022
 for folder in "$1" "$3"; do
-  copy=$folder/libfaketime.so.1
-  { [ "$folder" = "$1" ] || mkdir "$folder"; } &&
-    LC_ALL=C sed '${RENAMED.map(([from, to]) => `s/${from}/${to}/g`).join(';')}' "$2" >"$copy" &&
+  copy=$folder/libfaketime-${name}.so.1
+  { [ -O "$folder" ] || mkdir "$folder"; } &&
+    LC_ALL=C sed '${renamings.map(([from, to]) => `s/${from}/${to}/g`).join(';')}' "$2" >"$copy" &&
     LD_PRELOAD=$copy FAKETIME=+0 grep -q " r-xp .*$copy" /proc/self/maps && printf %s "$copy" && break
 done 2>/dev/null; true`;
+}
 
 /** A process reads the file again when it first asks for the time in a new second. */
 export const FAKETIME_CACHE_MS = 1000;
@@ -48,7 +63,7 @@ export function faketimeOffset(offsetMs: number): string {
 }
 
 /**
- * Lets Python run with the original library. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
+ * Lets Python run with `clock_nanosleep` intercepted. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
  * module that it hides.
  */
 export const SITECUSTOMIZE = `import os, select, sys, time

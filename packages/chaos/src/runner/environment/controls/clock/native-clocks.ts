@@ -61,8 +61,8 @@ export class NativeClocks {
   readonly #access: ClockAccess;
   readonly #clocks = new Map<string, NodeClock>();
   #obstacle: string | undefined;
-  /** Nodes that are added later are taken to be like those that needed the copy. */
-  #prefersCopy = false;
+  /** Nodes that are added later are taken to be like those that needed the copy for Python. */
+  #hasPython = false;
 
   constructor(options: EnvironmentOptions, access: ClockAccess) {
     this.#options = options;
@@ -173,7 +173,7 @@ export class NativeClocks {
     if (library === '') return `libfaketime is not installed where ${node} runs: apt-get install libfaketime`;
     const file = new FaketimeFile(machine);
     await file.create();
-    const copy = this.#prefersCopy ? await file.copy(library) : undefined;
+    const copy = await file.copy(library, this.#hasPython);
     const own = { ...(machine === LOCAL_SHELL && process.env), ...env };
     const variables = (loaded: string): string[] =>
       Object.entries({
@@ -186,14 +186,14 @@ export class NativeClocks {
     return undefined;
   }
 
-  /** Restarts a node that needs the copy of the library with it. Resolves with whether it has. */
+  /** Restarts a node that needs the library's copy for Python with it. Resolves with whether it has. */
   async #switchToCopy(node: string, clock: NodeClock): Promise<boolean> {
     const host = this.#access.host(node);
     if (!(await needsCopy(host.machine, clock.file.folder, await host.pids()))) return false;
-    const copy = await clock.file.copy(clock.library);
+    const copy = await clock.file.copy(clock.library, true);
     if (copy === undefined) return false;
     clock.library = copy;
-    this.#prefersCopy = true;
+    this.#hasPython = true;
     await this.#access.relaunch(node);
     return true;
   }
