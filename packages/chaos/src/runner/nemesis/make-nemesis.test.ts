@@ -95,7 +95,7 @@ describe('nemesis()', () => {
       /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority$/,
     );
     expect(faults.find(({ action }) => action.kind === 'kill-all')?.stopMs).toBeLessThan(40_000);
-    expect(timeLimitSeconds).toBeLessThan(90);
+    expect(timeLimitSeconds).toBeLessThan(100);
   });
 
   it.each<[string, NemesisOptions, Partial<RunParameters>]>([

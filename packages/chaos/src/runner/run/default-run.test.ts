@@ -124,7 +124,7 @@ it('meets its goals, and says what the system survived', async () => {
   expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual(['not tried: power loss, slow or lossy link, disk fault']);
   expect(results.survival?.slice(-2)).toMatchObject([
-    { name: 'quick sequences', faults: 9, data: 'safe' },
+    { name: 'quick sequences', faults: 11, data: 'safe' },
     { name: 'kills of a majority', faults: 2, data: 'safe' },
   ]);
 });

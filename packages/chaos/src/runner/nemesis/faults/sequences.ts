@@ -170,6 +170,7 @@ export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
   description: 'the messages to or from the leader are lost, and it restarts',
   leastRounds: 2,
+  repeatMs: 6000,
   effects: ['cuts-links', 'restarts'],
   reach: 'majority',
   minNodes: 2,
@@ -201,6 +202,7 @@ export const sequencePauses: Fault = sequenceFault({
   reach: 'minority',
   minNodes: 3,
   extraMs: 3000,
+  repeatMs: 4000,
   unsupported: (environment) => lacking(environment, 'pause'),
   async play(steps, rounds) {
     for (const { delayMs } of rounds) {
