@@ -79,6 +79,8 @@ export interface NodeAddress {
   readonly hasClients?: boolean;
   /** Whether faults aim at it. A partition separates its victims from the other nodes all the same. Default true. */
   readonly suffersFaults?: boolean;
+  /** @internal The nodes that the user has declared it to need, also through services that are no nodes. */
+  readonly dependsOn?: readonly string[];
   /** @internal Set for a node that takes messages through the runner, in place of connections. */
   readonly openChannel?: () => Channel;
 }
@@ -126,6 +128,12 @@ export interface NodeExit {
 export interface Shutdown {
   /** Whether the node outlasted its grace period. */
   readonly wasKilled: boolean;
+}
+
+/** @internal The first address of a node before and after a change. */
+export interface AddressChange {
+  readonly from: string;
+  readonly to: string;
 }
 
 /** The processes of a node, as the kernel lists them. */
@@ -223,6 +231,8 @@ export interface Environment {
   readonly relay?: MessageRelay;
   /** @internal Added by the runner, with the facility `clients`. */
   readonly clientLinks?: ClientLinks;
+  /** @internal The nodes whose addresses the user has fixed, and which therefore keep them. */
+  readonly fixedAddresses?: readonly string[];
   /** @internal Why a disk could not be mounted again after a power loss. Known once the nodes run. */
   readonly powerLossObstacle?: string | undefined;
   /** Why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
@@ -252,6 +262,8 @@ export interface Environment {
    * it now. Missing where that cannot be done.
    */
   replace?(node: string): Promise<void>;
+  /** @internal Gives a killed node other addresses, to which its names then resolve. Missing where that cannot be done. */
+  changeAddress?(node: string): Promise<AddressChange>;
   pause(node: string): Promise<void>;
   resume(node: string): Promise<void>;
   /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
@@ -297,6 +309,8 @@ export interface Environment {
   setDisk?(node: string, fault: DiskFault | null): Promise<void>;
   /** The log file of each node, complete once `stop` has resolved. */
   logFile(node: string): string;
+  /** @internal What a node or service has printed so far. Missing where its log file is always up to date. */
+  readLog?(node: string): Promise<string>;
   /** Ends every node and removes containers, networks and processes; the log files remain. */
   stop(): Promise<void>;
 }

@@ -20,6 +20,9 @@ export const EFFECTS = [
   'changes-members',
   /** The fault has several steps, each of which comes while the system recovers from the one before. */
   'interrupts-recovery',
+  'resets-connections',
+  /** The nodes of the fault come back under their names, but at other addresses. */
+  'changes-address',
 ] as const;
 
 export type Effect = (typeof EFFECTS)[number];

@@ -14,6 +14,7 @@ const METHODS: Readonly<Record<string, string>> = {
   'environment.kill': 'change',
   'environment.restart': 'change',
   'environment.replace': 'change',
+  'environment.changeAddress': 'change',
   'environment.pause': 'change',
   'environment.resume': 'change',
   'environment.cut': 'change',

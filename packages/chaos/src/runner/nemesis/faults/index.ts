@@ -21,6 +21,7 @@ import { memberEmpty } from './member-empty.ts';
 import { memberRemove } from './member-remove.ts';
 import { memberReplace } from './member-replace.ts';
 import { narrow } from './narrow.ts';
+import { newAddress } from './new-address.ts';
 import { partitionBridge } from './partition-bridge.ts';
 import { partitionFlapping } from './partition-flapping.ts';
 import { partitionHalves } from './partition-halves.ts';
@@ -54,6 +55,8 @@ interface Listing {
   readonly builtOn?: readonly Fault[];
   /** Such a run has it only if it cannot have this harsher fault. */
   readonly fallbackFor?: Fault;
+  /** Such a run has it only if the system is an application. */
+  readonly isOfApplications?: boolean;
 }
 
 const powerLossMajority = powerLossOn('majority');
@@ -109,6 +112,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: duplicate },
   { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
   { fault: sequenceDelays, group: 'sequence', builtOn: [defaultLatency] },
+  { fault: newAddress, builtOn: [kill], isOfApplications: true },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */
