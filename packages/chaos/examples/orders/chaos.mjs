@@ -4,6 +4,7 @@ const workload = {
   name: 'orders',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
+  done: { ask: { f: 'read' }, when: (charges, order) => charges.includes(order.value) },
   checker(operations) {
     const charges = operations.find(({ final, type }) => final && type === 'ok').result;
     const count = ({ value }) => charges.filter((order) => order === value).length;

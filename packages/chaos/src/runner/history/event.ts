@@ -1,6 +1,7 @@
 // The events of a history, as `history.jsonl` stores them. A client process records an `invoke`, and later an `ok`, a
 // `fail` or an `info` for the same operation. The nemesis records faults and notes between them. The order of the
 // indices is the order in which the runner saw the events.
+import type { Application } from './application.ts';
 import type { Effect, Reach } from './effects.ts';
 import type { KeysAnswer, KeysRequest } from './keys.ts';
 import type { Json } from './operation.ts';
@@ -139,26 +140,43 @@ export interface Topology {
   readonly cut: readonly (readonly [from: string, to: string])[];
 }
 
+export const NOTE_KINDS = [
+  'leader',
+  'recovered',
+  'phase',
+  'crash',
+  'exit',
+  'protocol',
+  'topology',
+  'services',
+  'stall',
+  'unseen-work',
+] as const;
+
 /** Something seen on the time axis: a leader was elected, a node came back. */
 export interface NoteRecord {
   /**
    * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
    * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
+   * `services`: those of an application. `stall`: one of them has not resumed after a fault. `unseen-work`: why the runner cannot see
+   * whether they do.
    */
-  readonly kind: 'leader' | 'recovered' | 'phase' | 'crash' | 'exit' | 'protocol' | 'topology';
+  readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
   readonly description: string;
   /** Of a crash: the last lines that the node logged before it. */
   readonly log?: readonly string[];
-  /** Of a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
+  /** Of a stall, and of a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
   readonly at?: number;
   readonly topology?: Topology;
+  /** @internal */
+  readonly application?: Application;
   /** The phase of the run that begins. */
   readonly phase?: Phase;
   /** Of the phase `set-up`. */
   readonly run?: RunStart;
-  /** Of the phase `quiet`: the nodes that belong to the cluster by then. */
+  /** Of the phase `quiet`: the nodes that belong to the cluster by then. Of a stall: those that have not resumed. */
   readonly nodes?: readonly string[];
   /** Of the phase `end`. */
   readonly end?: RunEnd;

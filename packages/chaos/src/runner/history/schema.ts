@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { KEYS_FUNCTIONS } from './event.ts';
+import { KEYS_FUNCTIONS, NOTE_KINDS } from './event.ts';
 import { REASON_CODES } from './reason.ts';
 import { PHASES, RULES } from './run-notes.ts';
 
@@ -79,8 +79,14 @@ const runEnd = z.looseObject({
   messages: z.object({ all: index, servers: index }).optional(),
 });
 
+const application = z.object({
+  services: z.array(z.looseObject({ name: z.string(), nodes: texts })),
+  dependencies: z.array(z.looseObject({ from: z.string(), to: z.string() })),
+});
+
 const noteRecord = z.looseObject({
-  kind: z.enum(['leader', 'recovered', 'phase', 'crash', 'exit', 'protocol', 'topology']),
+  kind: z.enum(NOTE_KINDS),
+  application: application.optional(),
   topology: z
     .object({ nodes: texts, stopped: texts, paused: texts, cut: z.array(z.tuple([z.string(), z.string()])) })
     .optional(),

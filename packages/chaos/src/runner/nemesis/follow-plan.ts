@@ -12,6 +12,8 @@ import { preflight } from './preflight.ts';
 export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDefault'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
+  /** Those that a plan for this system may have. Default: all. */
+  faultsIn?(environment: Environment): readonly Fault[];
   readonly repeats: number;
   /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
   readonly reacts: boolean;
@@ -47,7 +49,7 @@ export function followPlan(source: PlanSource): Nemesis {
     openEndedOvertimeMs: OVERTIME_MS.openEnded,
     preflight: (environment) =>
       preflight(
-        faults.filter(({ name }) => names.includes(name)),
+        (source.faultsIn?.(environment) ?? faults).filter(({ name }) => names.includes(name)),
         environment,
       ),
     planIn: async (environment, run) => {

@@ -1,6 +1,8 @@
 // What a run shall achieve. The plan, the length of a run without a time limit, and `Untested` all follow from this list.
 import type { Leadership } from '../environment/system.ts';
+import type { Application } from '../history/application.ts';
 import type { Effect } from '../history/effects.ts';
+import { dependencyGoals, serviceGoals } from './application-goals.ts';
 import type { PlanContext } from './fault.ts';
 
 /** A fault with a certain effect has hit certain nodes. */
@@ -15,6 +17,10 @@ export interface Goal {
   readonly isEarly?: boolean;
   /** Set if it stands for its class in the first round of a default run. */
   readonly isFirst?: boolean;
+  /** Of an application: whether it comes before or after the goals of its replicas. */
+  readonly stage?: 'dependencies' | 'services';
+  /** Set if the node's links are slowed down first, so that the fault finds requests under way. */
+  readonly isInMidWork?: boolean;
   /** The plan has one fault for each of these. */
   readonly presets?: readonly PlanContext['preset'][];
 }
@@ -26,7 +32,18 @@ const SLOW_ELECTION_MS = 12_000;
 const CLOCK_JUMP_MS = 120_000;
 
 /** The goals of a run on these nodes, the most telling first. */
-export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[] {
+export function goalsOf(nodes: readonly string[], leadership: Leadership, application?: Application): Goal[] {
+  if (application === undefined) return clusterGoals(nodes, leadership);
+  const ofReplicas = application.services.flatMap((service) => {
+    const replicas = service.nodes.filter((node) => nodes.includes(node));
+    return replicas.length < 2
+      ? []
+      : clusterGoals(replicas, service.hasLeader === true ? leadership : 'none');
+  });
+  return [...dependencyGoals(application, nodes), ...ofReplicas, ...serviceGoals(application, nodes)];
+}
+
+function clusterGoals(nodes: readonly string[], leadership: Leadership): Goal[] {
   const each = nodes.map((node) => ({ node }));
   // If the system has a primary that the runner does not know of, that is usually the first node, until the first failover.
   const guess = leadership === 'none' ? nodes[0] : undefined;
@@ -70,7 +87,8 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership): Goal[
   ];
 }
 
-export function victimOf({ on }: Goal): string {
+export function victimOf({ on, stage }: Goal): string {
+  if (on === 'all nodes' && stage !== undefined) return 'all services';
   return typeof on === 'string' ? on : on.node;
 }
 

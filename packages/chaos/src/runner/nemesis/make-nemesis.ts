@@ -14,7 +14,7 @@ import type { Nemesis } from './nemesis.ts';
 import { peersOf, targetsOf } from './nodes.ts';
 import { NOT_CHOSEN, schedulePaced } from './paced-plan.ts';
 import { durationOfOpenRun, planFromGoals } from './planner.ts';
-import { selectFaults, withoutFallbacks, type FaultSelection } from './select-faults.ts';
+import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './select-faults.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 
 export interface NemesisOptions {
@@ -65,6 +65,8 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   if (options.plan !== undefined)
     return replay(parseFaultPlan('nemesis.plan', options.plan), faults, isStrict);
   const isDefault = options.faults === undefined;
+  const faultsIn = (environment: Environment): readonly Fault[] =>
+    isDefault ? suitedTo(environment, faults) : faults;
   return followPlan({
     names: faults.map(({ name }) => name),
     isDefault: isDefault && !isStrict,
@@ -72,6 +74,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
     // The group `single` must not change how the nodes store data or read clocks.
     facilities: facilitiesOf(isDefault ? faults : [...named, ...groups.flat()]),
     faults,
+    faultsIn,
     repeats: REPEATS,
     reacts: true,
     plan: async (environment, run) => {
@@ -93,11 +96,14 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         stretch:
           (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs,
         leadership,
+        application: run?.application,
         isOpenEnded,
         named: [named, groups.flat()],
         callTimeoutMs: run?.callTimeoutMs,
       };
-      const needed = isDefault ? await withoutFallbacks(faults, environment, run?.callTimeoutMs) : faults;
+      const needed = isDefault
+        ? await withoutFallbacks(faultsIn(environment), environment, run?.callTimeoutMs)
+        : faults;
       const allowed = needed.map((fault) => {
         const obstacle = selection.harsh.includes(fault)
           ? obstacleOfDefault(fault, environment, keepsMajority)

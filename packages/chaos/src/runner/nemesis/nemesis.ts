@@ -1,4 +1,5 @@
 import type { Environment, Facility } from '../environment/environment.ts';
+import type { Application } from '../history/application.ts';
 import type { ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { RunView } from '../view/run-view.ts';
@@ -31,10 +32,19 @@ export interface NemesisContext {
   readonly feedback?: RunFeedback;
 }
 
+/** The waits for the jobs that an application has accepted. Each describes what is not done after `timeoutMs` without progress. */
+export interface WorkWaits {
+  /** Until some jobs that are accepted from now on are done. */
+  awaitNew(timeoutMs: number): Promise<string | undefined>;
+  awaitAll(timeoutMs: number): Promise<string | undefined>;
+}
+
 /** The run as the player sees it. */
 export interface LiveRun {
   readonly view: RunView;
   readonly clients: ClientControl;
+  /** Missing for a cluster, and if a write needs no further work. */
+  readonly work?: WorkWaits | undefined;
   /** Set if the run has no time limit. */
   readonly isOpenEnded: boolean;
   /** How long the system may take to recover. */
@@ -63,6 +73,8 @@ export interface RunParameters {
   readonly isOpenEnded?: boolean;
   /** @internal Why a majority of the nodes must keep running, if it must. */
   readonly keepsMajority?: string | undefined;
+  /** @internal */
+  readonly application?: Application | undefined;
 }
 
 /** Injects faults while the clients run. */

@@ -1,6 +1,6 @@
 // The plan of a default run without a time limit: every class of fault once, from mild to harsh, and then what finds most
 // again, with the remaining goals. Its times are the least that a fault needs, since the player waits for the system's
-// reaction and recovery.
+// reaction and recovery. An application loses its dependencies before that, and its services afterwards.
 import { SeededRandom } from '@seaworthy/core';
 
 import { definedOf } from '../../util/defined-of.ts';
@@ -8,6 +8,7 @@ import type { Random } from '../../util/random.ts';
 import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
+import { latency } from './faults/latency.ts';
 import { listLeftOut, type Schedule } from './fit-plan.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
 import { draftsOfOpenRun, fromMildToHarsh, isSequence, SHORTEST_MS, type PlannerOptions } from './planner.ts';
@@ -20,11 +21,15 @@ import { takeTurns } from './turns.ts';
  * `brief`, since the player holds it until a failover. The `usual` ones outlast timeouts and leases, or find more with time.
  */
 const LENGTH_MS = { outage: 300, brief: 1200, usual: 2200, sequence: 3000 } as const;
+const FIND_MORE_WITH_TIME: readonly Effect[] = ['pauses', 'degrades-links', 'resets-connections'];
 /** Each length varies by up to this share, so that faults do not keep step with the timers of the system. */
 const SPREAD = 0.25;
 const GAP_MS = 300;
 /** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
 const NESTING_MS = { before: 600, after: 200 };
+
+/** Slow enough for a service to be nearly always in the middle of a job, and too quick for a timeout. */
+const SLOW_LINK = latency({ ms: 50, on: 'node' });
 
 export const NOT_CHOSEN = 'no goal needs it, and the seed has chosen others';
 
@@ -41,7 +46,8 @@ export function schedulePaced(
   const endMs = Math.max(0, ...faults.map(({ stopMs }) => stopMs));
   return {
     faults,
-    leftOut: listLeftOut(among, options, unplanned, NOT_CHOSEN),
+    // An application gets only what its goals need, so no seed would have the other kinds.
+    leftOut: listLeftOut(among, options, options.application === undefined ? unplanned : [], NOT_CHOSEN),
     durationMs: 1000 * Math.ceil(endMs / 1000),
   };
 }
@@ -50,6 +56,19 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
   const drafts = draftsOfOpenRun(faults, options, everyKind, random);
+  const inStage = (stage: Draft['stage']): Draft[] => drafts.filter((draft) => draft.stage === stage);
+  const canSlowDown = faults.some(({ name }) => name === SLOW_LINK.name);
+  const inMidWork = (draft: Draft): Draft[] =>
+    draft.isInMidWork === true && canSlowDown ? [{ fault: SLOW_LINK, target: draft.target }, draft] : [draft];
+  const windows = [
+    ...inStage('dependencies').map(inMidWork),
+    ...windowsOfCluster(inStage(undefined), options, random),
+    ...inStage('services').map(inMidWork),
+  ];
+  return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
+}
+
+function windowsOfCluster(drafts: readonly Draft[], options: PlannerOptions, random: Random): Draft[][] {
   const first = fromMildToHarsh(
     drafts.filter(({ isFirst }) => isFirst),
     random,
@@ -68,8 +87,7 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
   const rest = others
     .filter((draft) => !long.includes(draft))
     .map((draft) => (has(draft, 'restarts-in-turn') ? { ...draft, preset: { isPaced: true } } : draft));
-  const windows = [...alone.map((draft) => [draft]), ...overlapping(rest, options.overlap ?? 1)];
-  return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
+  return [...alone.map((draft) => [draft]), ...overlapping(rest, options.overlap ?? 1)];
 }
 
 function repeatOf({ fault }: Draft): Draft[] {
@@ -107,7 +125,7 @@ function lengthOf(draft: Draft, stretch: number): number {
   if (extraMs > 0) return SHORTEST_MS + extraMs;
   // The other slow faults do all their work as they start.
   if (reachesMajority(fault) || fault.isSlow === true) return LENGTH_MS.outage;
-  const isBrief = goal !== undefined && !has(draft, 'pauses') && !has(draft, 'degrades-links');
+  const isBrief = goal !== undefined && !FIND_MORE_WITH_TIME.some((effect) => has(draft, effect));
   return stretch * LENGTH_MS[isBrief ? 'brief' : 'usual'];
 }
 

@@ -5,6 +5,7 @@ import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../util/random.ts';
 import type { Leadership } from '../environment/system.ts';
+import type { Application } from '../history/application.ts';
 import { reachesMajority, type Reach } from '../history/effects.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault, Target } from './fault.ts';
@@ -27,6 +28,7 @@ import { takeTurns } from './turns.ts';
 
 export interface GoalOptions {
   readonly leadership: Leadership;
+  readonly application?: Application | undefined;
   /** Lists of kinds, each of which comes once before anything else is chosen. */
   readonly named: readonly (readonly Fault[])[];
   /** Set if the run has no time limit. */
@@ -35,7 +37,7 @@ export interface GoalOptions {
 
 export type PlannerOptions = TimetableOptions & GoalOptions;
 
-/** A run without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
+/** A run of a cluster without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
 const FURTHER_KINDS = 2;
 
 /** A usual fault lasts at least this long. */
@@ -102,7 +104,8 @@ export function draftsOfOpenRun(
 ): Draft[] {
   const drafts = draftsByPriority(faults, options, random);
   const last = drafts.findLastIndex(({ goal }) => goal !== undefined);
-  const needed = everyKind ? drafts : drafts.slice(0, last + 1 + FURTHER_KINDS);
+  const further = options.application === undefined ? FURTHER_KINDS : 0;
+  const needed = everyKind ? drafts : drafts.slice(0, last + 1 + further);
   return choose(needed, Infinity, (draft) => costOf(draft, options));
 }
 
@@ -150,7 +153,7 @@ export function isSequence({ effects = [] }: Fault): boolean {
 }
 
 function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, random: Random): Draft[] {
-  const ofGoals = goalsOf(options.nodes, options.leadership).flatMap((goal) =>
+  const ofGoals = goalsOf(options.nodes, options.leadership, options.application).flatMap((goal) =>
     draftsFor(goal, faults, random),
   );
   const others = shuffle(
@@ -167,13 +170,14 @@ function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, ran
 
 function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[] {
   const { on, effect, isEarly = false, isFirst = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
+  const { stage, isInMidWork } = goal;
   const extraMs = leastMs - SHORTEST_MS;
   const able = faults.filter(({ effects = [] }) => effects.includes(effect));
   const single = able.filter((fault) => !isSequence(fault));
   if (on === 'any node') {
     // Sequences have little in common, so none stands for another.
     const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
-    return kinds.map((fault) => ({ ...draftOf(fault), isFirst, goal: nameOfGoal(goal) }));
+    return kinds.map((fault) => ({ ...draftOf(fault), isFirst, stage, goal: nameOfGoal(goal) }));
   }
   const [fault] = REACHES[typeof on === 'string' ? on : 'one node'].flatMap((wanted) =>
     single.filter(({ reach = 'node' }) => reach === wanted),
@@ -188,6 +192,8 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
     extraMs,
     isEarly,
     isFirst,
+    stage,
+    isInMidWork,
     goal: nameOfGoal(goal),
   }));
 }

@@ -40,6 +40,7 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
         if (restMs > 0 && !signal.aborted) await wait(restMs, signal);
         if (signal.aborted) return;
         if (active === undefined) {
+          if (!(await system.awaitTurn(round.filter((other) => overlaps(other, fault))))) return;
           if (!(await system.awaitLoad(fault)) || signal.aborted) return;
           if (elapsedMs() + fault.stopMs - fault.startMs <= untilMs)
             await injector.start(fault, system.expect);
@@ -54,7 +55,12 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
           if (!(await system.awaitRecovery(active))) return;
         }
       }
+    await system.awaitEnd();
   } finally {
     await injector.healAll();
   }
+}
+
+function overlaps(a: FaultToPlay, b: FaultToPlay): boolean {
+  return a.startMs < b.stopMs && b.startMs < a.stopMs;
 }

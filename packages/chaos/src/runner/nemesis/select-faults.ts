@@ -1,6 +1,8 @@
 import { ChaosError } from '../../errors.ts';
 import { isSwitchedOff } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
+import { servicesOf } from '../environment/services-of.ts';
+import { isReplicated } from '../history/application.ts';
 import { findUnsupported } from './call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
 import type { Fault } from './fault.ts';
@@ -56,6 +58,22 @@ function readFaults(given: readonly (string | ListedFault)[]): Fault[] {
   const twice = faults.find(({ name }, at) => faults.findIndex((other) => other.name === name) < at);
   if (twice === undefined) return faults;
   throw new ChaosError('bad_arguments', `nemesis.faults: two faults are named ${twice.name}`);
+}
+
+/** The default faults that suit the system: a cluster has none of an application's, and only replicas have a leader or a majority. */
+export function suitedTo(environment: Environment, faults: readonly Fault[]): Fault[] {
+  const services = servicesOf(environment);
+  if (services === undefined)
+    return faults.filter((fault) => !FAULTS.some((one) => one.fault === fault && one.isOfApplications));
+  return faults.filter((fault) => services.some(isReplicated) || !needsReplicas(fault));
+}
+
+function needsReplicas({ minNodes = 1, reach = 'node', effects = [] }: Fault): boolean {
+  return (
+    minNodes >= 3 ||
+    ['leader', 'minority', 'majority'].includes(reach) ||
+    effects.some((effect) => effect === 'changes-members' || effect === 'restarts-in-turn')
+  );
 }
 
 /** The faults without those that only stand in for another one that can be injected here. */

@@ -7,6 +7,7 @@ import type { FaultToPlay } from './fault-plan.ts';
 import type { ActiveFault, FaultHead, Injector, InjectorOptions } from './injector.ts';
 import type { Measured } from './injection.ts';
 import { awaitAnswers, idsOf } from './nodes.ts';
+import { ServiceWaits } from './service-waits.ts';
 
 /** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
 const RECOVERY_FACTOR = 2;
@@ -31,10 +32,14 @@ export class SystemWaits {
   readonly #awaits: Record<'load' | 'service' | 'restart', boolean>;
   /** Whether a node was restarted, perhaps during another fault, and has not been waited for. */
   #hasRestarted = false;
+  readonly #services: ServiceWaits | undefined;
+  /** Of faults that overlap, the one that ended first, which is the harshest. */
+  #healed: ActiveFault | undefined;
 
   constructor(options: WaitOptions & InjectorOptions, injector: Injector) {
     this.#options = options;
     this.#injector = injector;
+    this.#services = ServiceWaits.of(options, injector);
     this.#awaits = { load: true, service: true, restart: options.awaitsRestart ?? false };
   }
 
@@ -43,6 +48,16 @@ export class SystemWaits {
     this.#holds.set(head.id, this.#options.failover?.expect(head));
     this.#options.beforeFault?.();
   };
+
+  /** Called before each fault, with those that overlap it. */
+  async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
+    return this.#injector.active.length > 0 || ((await this.#services?.awaitTurn(together)) ?? true);
+  }
+
+  /** The final reads would take a job for lost that waits for its next attempt. They judge what is left. */
+  async awaitEnd(): Promise<void> {
+    await this.#services?.awaitBacklog();
+  }
 
   /**
    * Waits for a write before and after a fault on a majority, so that the next one hits a system under load. If none comes
@@ -94,20 +109,49 @@ export class SystemWaits {
     return this.#injector.active.length === 0 && (await awaitService(this.#options, timeoutMs));
   }
 
-  async awaitRecovery({ head }: ActiveFault): Promise<boolean> {
-    return this.#injector.active.length > 0 || (await awaitRecovery(this.#options, head.description));
+  async awaitRecovery(active: ActiveFault): Promise<boolean> {
+    const { run, signal } = this.#options;
+    const { head, effects } = (this.#healed ??= active);
+    if (this.#injector.active.length > 0) return true;
+    this.#healed = undefined;
+    if (this.#services === undefined || run === undefined)
+      return await awaitRecovery(this.#options, active.head.description);
+    const [fault, timeoutMs] = [{ ...head, effects }, RECOVERY_FACTOR * run.recoveryMs];
+    // Operations that began during the fault may not have failed yet.
+    if (run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
+    const failing = run.isOpenEnded ? await findFailing(this.#options, timeoutMs) : undefined;
+    if (failing === undefined) return await this.#services.awaitWork(fault, timeoutMs);
+    if (!signal.aborted) await this.#services.reportFailures(fault, failing, timeoutMs);
+    return false;
   }
 }
 
 /** A later restart or election would repair a node that is stuck, and so hide it. A run with a time limit has no time for this. */
 export async function awaitRecovery(
-  { run, environment, signal }: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
+  options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
   description: string,
 ): Promise<boolean> {
-  if (run?.isOpenEnded !== true) return true;
+  const { run, signal } = options;
+  if (run?.isOpenEnded !== true || run.view.run?.waived.includes('liveness') === true) return true;
+  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
+  const failing = await findFailing(options, timeoutMs);
+  if (failing !== undefined && !signal.aborted)
+    run.report(
+      'not_recovered',
+      `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`,
+    );
+  return failing === undefined;
+}
+
+/** What still fails after `timeoutMs` without faults, such as `n2 took no write`. */
+async function findFailing(
+  { run, environment }: Pick<InjectorOptions, 'run' | 'environment'>,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  if (run === undefined) return undefined;
   const { view } = run;
   const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
-  const findFailing = (): string | undefined =>
+  const find = (): string | undefined =>
     [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
       ([, { takenAt, failures, last }]) =>
         takenAt >= 0 &&
@@ -115,16 +159,5 @@ export async function awaitRecovery(
         failures > 0 &&
         run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
     )?.[0];
-  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
-  if (
-    view.run?.waived.includes('liveness') === true ||
-    (await run.until(() => findFailing() === undefined, timeoutMs))
-  )
-    return true;
-  if (!signal.aborted)
-    run.report(
-      'not_recovered',
-      `the faults ended early, because ${findFailing()} in the ${formatDuration(timeoutMs)} after "${description}"`,
-    );
-  return false;
+  return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
 }

@@ -6,6 +6,7 @@ import { definedOf } from '../../util/defined-of.ts';
 import type { Random } from '../../util/random.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault, PlanContext, Target } from './fault.ts';
+import type { Goal } from './goals.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
 import { shuffle } from './shuffle.ts';
 
@@ -36,6 +37,8 @@ export interface Draft {
   /** As its goal says. */
   readonly isEarly?: boolean;
   readonly isFirst?: boolean;
+  readonly stage?: Goal['stage'];
+  readonly isInMidWork?: boolean | undefined;
   /** The faults that overlap it because they have no time of their own. */
   readonly joined?: readonly Fault[];
 }

@@ -5,7 +5,7 @@ import type { RunView } from '../view/run-view.ts';
 import { goalsOf, victimOf, type Goal } from './goals.ts';
 
 /** The goals that no fault has met so far, less those that a system of this shape rules out. */
-export function findUnmetGoals({ run, faults, leaderTerms }: RunView): Goal[] {
+export function findUnmetGoals({ run, faults, leaderTerms, application }: RunView): Goal[] {
   if (run === undefined) return [];
   const { nodes, spared = [], leadership, hasFixedMembers = false } = run;
   const targets = nodes.filter((node) => !spared.includes(node));
@@ -37,7 +37,7 @@ export function findUnmetGoals({ run, faults, leaderTerms }: RunView): Goal[] {
       ? !hasFixedMembers
       : nodes.length > 1 || !['isolates', 'degrades-links'].includes(effect);
   const { installed } = faults;
-  return goalsOf(targets, leadership).filter(
+  return goalsOf(targets, leadership, application).filter(
     (goal) => applies(goal) && !installed.some((fault) => meets(goal, fault)),
   );
 }

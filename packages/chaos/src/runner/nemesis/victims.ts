@@ -1,6 +1,7 @@
 // The nodes that a kill, a pause or a power loss hits at once.
 import { ChaosError } from '../../errors.ts';
 import type { Environment } from '../environment/environment.ts';
+import { servicesOf } from '../environment/services-of.ts';
 import type { Fault, FaultState, TargetPlan } from './fault.ts';
 import { orderNodes, peersOf, refuseIfEnded, targetsOf } from './nodes.ts';
 import { shuffle } from './shuffle.ts';
@@ -58,7 +59,8 @@ export function allNodes(happens: string, role?: string): Victims<object> {
       const nodes = select(environment);
       if (nodes.length === 0) throw new ChaosError('fault_unsupported', `no node has the role ${role}`);
       await Promise.all(nodes.map((node) => refuseIfEnded(environment, node)));
-      const who = nodes.length === environment.nodes.length ? 'all nodes' : nodes.join(', ');
+      const all = servicesOf(environment) === undefined ? 'all nodes' : 'all services';
+      const who = nodes.length === environment.nodes.length ? all : nodes.join(', ');
       return { nodes, description: `${who} ${happens}` };
     },
   };

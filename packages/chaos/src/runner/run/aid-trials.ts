@@ -6,6 +6,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid } from '../environment/environment.ts';
 import { withError } from '../environment/process/exits/log-tail.ts';
 import type { ReasonCode } from '../history/reason.ts';
+import { noteOf } from '../history/run-notes.ts';
 import type { Results } from '../verdict/results.ts';
 import type { Experiment } from './experiment.ts';
 import { planTrial, withLessPatience, type Symptom } from './plan-trial.ts';
@@ -31,7 +32,7 @@ export async function findBreakingAids(
   runTrial: RunTrial,
 ): Promise<{ readonly aids: readonly Aid[]; readonly remark: string } | undefined> {
   const symptoms = symptomsOf(failed);
-  if (failed.aids.length === 0 || symptoms.length === 0) return undefined;
+  if (failed.aids.length === 0 || symptoms.length === 0 || isStallOfOther(failed)) return undefined;
   const { output, ...silent } = options;
   output?.write(`Trying whether the failure is due to the runner's ${failed.aids.join(' or ')}.\n`);
   // A crash must not end a trial before the loss that follows from it.
@@ -74,6 +75,17 @@ async function findFewest(
   for (const aids of all.length === 1 ? [all] : [...all.map((aid) => [aid]), all])
     if (await passesWithout(aids)) return aids;
   return undefined;
+}
+
+/** A service that has worked with the aids all along, and stalls after a fault of another one, does not stall because of them. */
+function isStallOfOther({ outcome }: Attempt): boolean {
+  if (outcome?.results.application === undefined) return false;
+  const { crashes = [], faults } = outcome.results;
+  const stalled = outcome.history.map(noteOf).find((note) => note?.kind === 'stall')?.nodes;
+  const victims = faults.windows.at(-1)?.nodes ?? [];
+  return (
+    stalled?.every((node) => !victims.includes(node)) === true && crashes.every(({ isAtStart }) => isAtStart)
+  );
 }
 
 function symptomsOf(attempt: Attempt): Symptom[] {

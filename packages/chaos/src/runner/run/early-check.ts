@@ -1,6 +1,7 @@
+import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { GuardedCheck } from '../verdict/guarded-check.ts';
+import { countViolations, GuardedCheck } from '../verdict/guarded-check.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { CheckReport } from '../verdict/results.ts';
 
@@ -46,6 +47,15 @@ export class EarlyCheck {
   }
 }
 
+/** The reports of new checks of a history that ends with its final operations. Empty if a checker fails. */
+export async function checkEarly(
+  checkers: readonly Checker<ReportedResult>[],
+  history: readonly HistoryEvent[],
+): Promise<CheckReport[]> {
+  const checks = checkers.map((checker) => new GuardedCheck(checker, {}));
+  return await finishAll(checks, [...history, endOfFinals(history.at(-1))]);
+}
+
 /** Empty if a checker fails. It fails again at the end of the run, when the history is stored. */
 async function finishAll(
   checks: readonly GuardedCheck[],
@@ -63,13 +73,9 @@ async function finishAll(
   }
 }
 
-function countOf(reports: readonly CheckReport[]): number {
-  return reports
-    .filter(({ verdict }) => verdict === 'invalid')
-    .reduce(
-      (all, { counts, violations }) => all + Math.max(1, counts?.['violations'] ?? violations.length),
-      0,
-    );
+/** The number of violations. */
+export function countOf(reports: readonly CheckReport[]): number {
+  return reports.reduce((all, report) => all + countViolations(report), 0);
 }
 
 /** The note that follows in the run. A history that ends in the phase of the final reads would count as interrupted. */

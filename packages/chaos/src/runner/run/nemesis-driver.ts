@@ -38,7 +38,7 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
-  #waiting: Promise<boolean> | undefined;
+  #waiting: Promise<unknown> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
     this.#experiment = experiment;
@@ -57,10 +57,17 @@ export class NemesisDriver {
   /** `needsOperator`: an earlier run has shown that the system does not recover from an outage by itself. */
   async plan(needsOperator: boolean): Promise<FaultPlan | undefined> {
     const { seed, timeLimitSeconds, isOpenEnded = false, waive = [] } = this.#experiment;
-    const { environment, callTimeoutMs, progress } = this.#parts;
+    const { environment, callTimeoutMs, progress, view } = this.#parts;
     const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
     const keepsMajority = needsOperator ? 'the system waits for an operator after an outage' : waived;
-    const parameters = { seed, timeLimitSeconds, callTimeoutMs, isOpenEnded, keepsMajority };
+    const parameters = {
+      seed,
+      timeLimitSeconds,
+      callTimeoutMs,
+      isOpenEnded,
+      keepsMajority,
+      application: view.application,
+    };
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
     if (isOpenEnded) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
@@ -77,6 +84,7 @@ export class NemesisDriver {
   /** Resolves when the faults and the time of the run are over, with what makes the run inconclusive. */
   async run(
     hooks: Required<Pick<NemesisContext, 'leader' | 'beforeFault'>>,
+    work: LiveRun['work'],
     end: AbortSignal,
   ): Promise<readonly Reason[]> {
     const { nemesis, isOpenEnded = false } = this.#experiment;
@@ -89,7 +97,7 @@ export class NemesisDriver {
     const timer = setTimeout(abort, timeLimitMs + overtimeMs);
     end.addEventListener('abort', abort, { once: true });
     this.#start = recorder.now();
-    const run = this.#liveRun(end);
+    const run = this.#liveRun(work, end);
     const context: NemesisContext = {
       ...hooks,
       environment,
@@ -127,7 +135,7 @@ export class NemesisDriver {
     }
   }
 
-  #liveRun(end: AbortSignal): LiveRun {
+  #liveRun(work: LiveRun['work'], end: AbortSignal): LiveRun {
     const { view, recorder, recoveryMs, idleMs, clients } = this.#parts;
     return {
       view,
@@ -138,6 +146,10 @@ export class NemesisDriver {
       now: () => recorder.now(),
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
+      work: work && {
+        awaitNew: (timeoutMs) => (this.#waiting = work.awaitNew(timeoutMs)),
+        awaitAll: (timeoutMs) => (this.#waiting = work.awaitAll(timeoutMs)),
+      },
       lacksOperations: () => this.#lacksOperations(),
       leaveOut: (faults) => {
         this.leftOut = [...this.leftOut, ...faults];

@@ -44,6 +44,7 @@ export class Progress {
   #last = { time: 0, done: 0 };
   #drawn = false;
   #awaited: string | undefined;
+  #heldFor: string | undefined;
   /** The latest fault of the plan that has begun: its position, and when that was. */
   #position: { readonly at: number; readonly time: number } | undefined;
   /** How many faults have followed the plan, for its unmet goals or for lack of operations. */
@@ -76,6 +77,11 @@ export class Progress {
   awaits(what: string): void {
     this.#awaited = what;
     this.#phase = `waiting for ${what}`;
+  }
+
+  /** Shows what the next fault waits for, until it is called with undefined. */
+  holdsFaultsFor(what: string | undefined): void {
+    this.#heldFor = what;
   }
 
   /** Prints a line that stays. */
@@ -123,7 +129,7 @@ export class Progress {
       `${rate}/s`,
       ...(timeLimitSeconds < LONG_RUN_SECONDS ? [] : [formatMegabytes(process.memoryUsage.rss())]),
       ...(this.#options.leader === undefined ? [] : [leads]),
-      faults.length === 0 ? 'no fault' : faults.join('; '),
+      faults.join('; ') || (this.#heldFor === undefined ? 'no fault' : `waiting for ${this.#heldFor}`),
     ].join(' | ');
   }
 
@@ -144,6 +150,7 @@ export class Progress {
     if (this.#further > 0)
       return `fault ${this.plan.length + this.#further}, after the ${this.plan.length} planned`;
     const { at, time } = this.#position;
+    if (this.#heldFor !== undefined) return `fault ${at + 1} of ${this.plan.length}`;
     const plannedMs = this.plan[at]?.startMs ?? 0;
     const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs) / (at + 1);
     const restMs = Math.max(0, ...this.plan.map(({ stopMs }) => stopMs)) - plannedMs;

@@ -10,10 +10,11 @@ import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
+import { servicesOf } from '../environment/services-of.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import type { Phase, Rule } from '../history/run-notes.ts';
+import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { awaitNodes } from './await-nodes.ts';
@@ -36,6 +37,7 @@ import { recordTopology } from './record-topology.ts';
 import type { RunFolder } from './run-folder.ts';
 import { settleAndRead } from './settle.ts';
 import { untilView } from './until-view.ts';
+import { watchApplication } from './watch-application.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
@@ -165,6 +167,8 @@ export class Run {
       minOperations: () => this.minOperations,
       clients: this.#clients,
     });
+    // The runner has waited for a stalled service for longer than the rest of the run would.
+    this.recorder.subscribe((event) => noteOf(event)?.kind === 'stall' && this.#stop());
     const stop = new AbortController();
     for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
       if (signal?.aborted === true) stop.abort(signal.reason);
@@ -329,13 +333,41 @@ export class Run {
       leader === undefined
         ? ''
         : `; ${leader.node} is the leader${leader.term > 0 ? ` in term ${leader.term}` : ''}`;
-    this.#progress.print(`${running} ${running === 1 ? 'node is' : 'nodes are'} running${leads}.`);
-    const plan = await this.faults.plan(this.#needsOperator);
-    if (plan !== undefined) await this.#folder.writeJson('plan', plan);
+    const noun = servicesOf(environment)?.length === environment.nodes.length ? 'service' : 'node';
+    this.#progress.print(`${running} ${running === 1 ? `${noun} is` : `${noun}s are`} running${leads}.`);
+    if (!this.#plansUnderLoad) await this.#plan();
     this.awaits('the clients to connect');
     await this.#clients.open(this.#network.nodes, this.#interrupted);
     // A power loss must not take what the set-up wrote.
     await environment.disks?.sync();
+  }
+
+  /** The default plan of an application follows from the traffic between its services. */
+  get #plansUnderLoad(): boolean {
+    return this.#experiment.nemesis?.isDefault === true && servicesOf(this.#environment) !== undefined;
+  }
+
+  async #plan(): Promise<void> {
+    const plan = await this.faults.plan(this.#needsOperator);
+    if (plan !== undefined) await this.#folder.writeJson('plan', plan);
+  }
+
+  /** Resolves when the faults are over. */
+  async #injectFaults(signal: AbortSignal): Promise<void> {
+    const work = await watchApplication({
+      environment: this.#environment,
+      workload: this.#workload,
+      clients: this.#clients,
+      recorder: this.recorder,
+      check: this.#check,
+      progress: this.#progress,
+      hasFaults: this.#experiment.nemesis !== undefined && this.#experiment.nemesis.names?.length !== 0,
+      signal,
+    });
+    if (this.#plansUnderLoad) await this.#plan();
+    const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
+    this.runErrors.push(...(await this.faults.run(hooks, work, signal)));
+    if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
   }
 
   async #mainPhase(): Promise<void> {
@@ -352,12 +384,7 @@ export class Run {
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
     try {
-      const hooks = {
-        leader: () => this.monitor.leader?.node,
-        beforeFault: () => this.#clients.expectFault(),
-      };
-      this.runErrors.push(...(await this.faults.run(hooks, end.signal)));
-      if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
+      await this.#injectFaults(end.signal);
       if (!end.signal.aborted) {
         this.#phase('quiet', 'all faults are repaired', {
           nodes: this.#environment.nodes.map(({ id }) => id),
@@ -384,6 +411,10 @@ export class Run {
     if (kind === 'exit' && !this.#liveCheck.isViolated()) return;
     if (kind === 'flood') this.#report('flooded', description);
     if (kind === 'protocol') this.recorder.note({ kind, node, description });
+    this.#stop();
+  }
+
+  #stop(): void {
     this.stoppedAtSeconds = Math.round(this.recorder.now() / 1e6) / 1e3;
     this.#decided.abort();
     this.#abandoned.abort(new Error('the run was stopped'));

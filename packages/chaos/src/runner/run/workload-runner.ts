@@ -28,6 +28,7 @@ import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { NodeComparer } from './node-comparer.ts';
 import { Standby } from './standby.ts';
+import type { Read } from './work-probes.ts';
 
 /** A workload, and the client processes that perform it. */
 export interface Group {
@@ -100,6 +101,8 @@ export class WorkloadRunner implements ClientControl {
   #latestFault: string | undefined;
   #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
   #held: Promise<unknown> | undefined;
+  /** The operations of the main phase that are under way. */
+  readonly #performing = new Set<Promise<unknown>>();
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
@@ -250,10 +253,25 @@ export class WorkloadRunner implements ClientControl {
     this.#standby.release(leader);
   }
 
-  async holdDuring(step: () => Promise<void>): Promise<void> {
-    const running = step();
+  async holdDuring<Result>(step: () => Promise<Result>): Promise<Result> {
+    const running = step().finally(() => (this.#held = undefined));
     this.#held = Promise.allSettled([running]);
-    await running.finally(() => (this.#held = undefined));
+    return await running;
+  }
+
+  /** Holds the clients while `step` runs, which begins once their operations have ended. Its reads are not recorded. */
+  async readAlone<Result>(step: (read: Read) => Promise<Result>, signal: AbortSignal): Promise<Result> {
+    const read: Read = async (operation) => {
+      const returned = await this.#clients
+        .invoke(0, structuredClone(operation), signal)
+        .catch((error: unknown) => {
+          throw new Error(describeClientError(error));
+        });
+      const { type, value = null, error = type } = this.#main.validator.validate(operation, returned);
+      if (type !== 'ok') throw new Error(error);
+      return value;
+    };
+    return await this.holdDuring(() => Promise.allSettled(this.#performing).then(() => step(read)));
   }
 
   #changeFaults(change: Partial<GeneratorContext['faults']>): void {
@@ -343,13 +361,18 @@ export class WorkloadRunner implements ClientControl {
         ? new Promise(setImmediate)
         : pauseFor(pauseMs, stopGenerating));
       if (this.#faults.begun > this.#faults.ended) await this.#standBy(process, stopGenerating);
-      if (this.#held !== undefined) await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
+      while (this.#held !== undefined && !stopGenerating.aborted)
+        await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
       if (stopGenerating.aborted) return;
       const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);
       if (next === null) return;
       waitMs = isWait(next) ? next.waitMs : undefined;
-      if (!isWait(next)) await this.#perform(process, next, {}, abortPending);
+      if (isWait(next)) continue;
+      const performing = this.#perform(process, next, {}, abortPending);
+      this.#performing.add(performing);
+      await performing;
+      this.#performing.delete(performing);
     }
   }
 

@@ -39,7 +39,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const leastSeconds = Math.max(
     30,
     Math.min(
-      hasDefaultFaults ? 40 * roles.withFaults.length : Infinity,
+      hasDefaultFaults ? 40 * countReplicas(roles) : Infinity,
       test.nemesis === undefined ? Infinity : 6 * (faults.names?.length ?? 0),
     ),
   );
@@ -70,6 +70,14 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   };
   checkExperiment(experiment);
   return experiment;
+}
+
+/** The nodes that suffer faults, less those that are alone in their role: the goals of an application set the length of its run. */
+function countReplicas({ withFaults, byNode }: Roles): number {
+  const roles = [...byNode.values()];
+  const isAlone = (node: string): boolean =>
+    new Set(roles).size > 1 && roles.filter((role) => role === byNode.get(node)).length === 1;
+  return withFaults.filter((node) => !isAlone(node)).length;
 }
 
 /**

@@ -69,6 +69,10 @@ export function concludeRun(findings: RunFindings): Results {
   const later = crashes.filter(({ isAtStart }) => !isAtStart);
   for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
     if (later[at] !== undefined) located.set(violation, locateMoment(later[at].time, view.faults.all));
+  const stalledAt = view.notes.find(({ kind }) => kind === 'stall')?.at;
+  const [stall] = ruled.findLast(({ name }) => name === 'liveness')?.violations ?? [];
+  // Its sentence names the fault.
+  if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const { verdict, causes } = conclude(
     reports,
@@ -99,6 +103,7 @@ export function concludeRun(findings: RunFindings): Results {
     survival: describeSurvival(view, isSafe, ofData),
     ...(first < Infinity && { firstViolationSeconds: Math.round(first / 1e6) / 1e3 }),
     ...(view.end?.messages && { messages: { ...view.end.messages, operations: view.invocations } }),
+    ...(view.application && { application: view.application }),
     checks,
     ...(run && {
       rules,

@@ -1,8 +1,14 @@
+import { describeApplication } from '../history/application.ts';
 import type { Results } from './results.ts';
 
-/** The figures by which programs for Maelstrom are graded, each with its label. */
-export function describeFigures({ messages, checks = [] }: Results): [label: string, text: string][] {
+/** The services of an application, and the figures by which programs for Maelstrom are graded, each with its label. */
+export function describeFigures({
+  application,
+  messages,
+  checks = [],
+}: Results): [label: string, text: string][] {
   const figures: [string, string][] = [];
+  if (application !== undefined) figures.push(['Services', describeApplication(application)]);
   const invoked = messages?.operations ?? 0;
   const each = (count: number): string => (count / invoked).toFixed(2);
   if (messages !== undefined && invoked > 0)

@@ -50,6 +50,7 @@ export class GuardedCheck {
   #wasViolated = false;
   #isFinished = false;
   #decision: CheckReport | undefined;
+  #remembered: CheckerResult | undefined;
 
   constructor(
     checker: Checker<ReportedResult>,
@@ -75,6 +76,11 @@ export class GuardedCheck {
   /** Makes this the result of {@link finish}, without a further call of the checker. */
   decide(report: CheckReport): void {
     this.#decision = report;
+  }
+
+  /** The checker keeps state, and will repeat what it has said of an unfinished history. That is left out of its results. */
+  discount(remembered: CheckerResult): void {
+    this.#remembered = remembered;
   }
 
   observe(events: readonly HistoryEvent[]): void {
@@ -129,7 +135,7 @@ export class GuardedCheck {
   }
 
   #report(returned: unknown): CheckReport {
-    const { violations, ...result } = this.#validate(returned);
+    const { violations, ...result } = without(this.#validate(returned), this.#remembered);
     const { name, model } = this.#checker;
     const omitted = violations.length - MAX_VIOLATIONS;
     return {
@@ -175,6 +181,23 @@ export class GuardedCheck {
     if (cause instanceof ChaosError && cause.code === 'bad_test') return cause;
     return new ChaosError('bad_test', `the checker ${this.#checker.name}: ${what}`, { cause });
   }
+}
+
+/** The number of violations, of which a result may list only the first. */
+export function countViolations({ verdict, counts, violations }: CheckerResult): number {
+  return verdict === 'invalid' ? Math.max(1, counts?.['violations'] ?? violations.length) : 0;
+}
+
+function without(result: CheckerResult, known: CheckerResult | undefined): CheckerResult {
+  if (known?.verdict !== 'invalid' || result.verdict !== 'invalid') return result;
+  const count = countViolations(result) - countViolations(known);
+  if (count <= 0) return { verdict: 'valid', violations: [] };
+  const violations = [...result.violations];
+  for (const { sentence } of known.violations) {
+    const at = violations.findIndex((one) => one.sentence === sentence);
+    if (at >= 0) violations.splice(at, 1);
+  }
+  return { ...result, violations, counts: { ...result.counts, violations: count } };
 }
 
 function show(value: unknown): string {

@@ -1,4 +1,5 @@
 import type { CheckerResult } from '../checkers/checker.ts';
+import type { Application } from '../history/application.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
@@ -107,6 +108,8 @@ export interface Results {
   /** The exits that violate no rule: of services that are no nodes, and those that a fault explains. */
   readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
+  /** Set for an application: its services, and what each needs. */
+  readonly application?: Application;
   /**
    * Set if the runner carried the messages: how many were sent, how many of them were neither from nor to a client, and how many
    * operations were invoked, including the runner's own reads.

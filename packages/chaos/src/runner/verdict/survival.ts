@@ -14,6 +14,8 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
   ['loses-unsynced-data', 'power losses'],
   ['impairs-disk', 'disk faults'],
   ['moves-clocks', 'clock faults'],
+  ['changes-address', 'new addresses'],
+  ['resets-connections', 'reset connections'],
   ['shuts-down', 'deployments'],
   ['restarts-in-turn', 'deployments'],
   ['stops', 'kills'],
@@ -23,19 +25,17 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
   ['degrades-links', 'slow or lossy links'],
 ];
 
-function classAmong(nodes: number | undefined, fault: FaultRecord): string {
+function classIn({ run, application }: RunView, fault: FaultRecord): string {
   const [effect, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
-  const isOfMajority = nodes !== 1 && reachesMajority(fault) && effect !== 'interrupts-recovery';
-  return isOfMajority ? `${name} of a majority` : name;
+  const isOfMajority = run?.nodes.length !== 1 && reachesMajority(fault) && effect !== 'interrupts-recovery';
+  if (!isOfMajority) return name;
+  return `${name} of ${application !== undefined && fault.reach === 'all' ? 'all services' : 'a majority'}`;
 }
 
 /** In the order in which the classes first came. `locations`: of the violations of data. */
-export function describeSurvival(
-  { run, faults: { installed, impacts } }: RunView,
-  isSafe: boolean,
-  locations: readonly Location[],
-): Survival[] {
-  const classOf = (fault: FaultRecord): string => classAmong(run?.nodes.length, fault);
+export function describeSurvival(view: RunView, isSafe: boolean, locations: readonly Location[]): Survival[] {
+  const { installed, impacts } = view.faults;
+  const classOf = (fault: FaultRecord): string => classIn(view, fault);
   // A loss that only a much later read reveals may be due to any fault in between.
   const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));
   const violated = new Set(suspects.flatMap((classes) => (classes.size <= 2 ? [...classes] : [])));

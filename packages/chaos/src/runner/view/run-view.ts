@@ -2,6 +2,7 @@
 // completed operation, so its size does not grow with their number.
 import { phaseOf } from '../compat/stored/phases.ts';
 import { refusalsOf } from '../compat/stored/refusals.ts';
+import type { Application } from '../history/application.ts';
 import {
   isCheckedApart,
   type FaultRecord,
@@ -58,6 +59,8 @@ export class RunView {
   /** What the history says of its run; missing in that of an older release. */
   run: RunStart | undefined;
   end: RunEnd | undefined;
+  /** Missing for a cluster. */
+  application: Application | undefined;
   hasFinal = false;
   readonly #counts: Counters = new Map();
   readonly #errors = new Map<string, Map<string, number>>();
@@ -148,6 +151,7 @@ export class RunView {
     else if (note.topology === undefined) this.notes.push({ ...note, time });
     if (note === undefined || note.topology !== undefined)
       this.outages.change(time, this.run?.nodes ?? [], this.faults.active, note?.topology);
+    this.application ??= note?.application;
     const phase = phaseOf(event);
     if (phase === undefined) return;
     const { run = this.run, end = this.end, nodes = this.#finalNodes } = note ?? {};

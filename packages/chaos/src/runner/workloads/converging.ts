@@ -4,7 +4,7 @@ import type { StatefulGenerator } from '../generators/generator.ts';
 import { phases } from '../generators/phases.ts';
 import type { Operation } from '../history/operation.ts';
 import { CONVERGENCE_MS, type ConsistencyOptions } from './options.ts';
-import type { Workload } from './workload.ts';
+import type { Done, Workload } from './workload.ts';
 
 /** The pause before a key that still lacks something is read again. */
 const REREAD_MS = 250;
@@ -33,6 +33,14 @@ export function converging(
     final: f === 'dequeue' ? drain(start) : untilSettled(start, ([key = '']) => ({ f, key })),
     convergenceMs: options.convergenceMs ?? CONVERGENCE_MS,
     checker: [...strict, { name, start }],
+  };
+}
+
+/** An element is done once a read of its key lists it. `write`: the function that adds one. */
+export function doneWhenListed(write: string): Done {
+  return {
+    ask: ({ f, key }) => (f === write ? { f: 'read', key } : undefined),
+    when: (elements, { value }) => Array.isArray(elements) && elements.includes(value),
   };
 }
 

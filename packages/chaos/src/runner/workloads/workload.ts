@@ -31,6 +31,14 @@ export type FinalOperations =
   | ((used: { readonly keys: readonly string[] }) => Operation | readonly Operation[] | StatefulGenerator)
   | StatefulGenerator;
 
+/** How the runner sees, between faults, that an application has done a job that it accepted. A job is an acknowledged write. */
+export interface Done {
+  /** The read that shows it. A function gives one for each job, or undefined for a write that needs no further work. */
+  readonly ask: Operation | ((job: CompletedOperation) => Operation | undefined);
+  /** Whether the result of that read shows the job as done. */
+  when(result: Json, job: CompletedOperation): boolean;
+}
+
 /** What the clients do, and what makes the outcome right. */
 export interface Workload {
   /** Letters, digits, dots and dashes. */
@@ -42,6 +50,8 @@ export interface Workload {
   readonly final?: FinalOperations;
   /** How long the system may take to settle before the final reads, and its nodes may answer them differently. Default 15,000. */
   readonly convergenceMs?: number;
+  /** For an application. Default: a job is done once the checker accepts it with the final reads. */
+  readonly done?: Done;
   /** With several, `invalid` beats `unknown`, which beats `valid`. */
   readonly checker: Checkers;
   /** The functions that change nothing, so that a timeout counts as `fail`. Default: `read` and `get`. */
@@ -101,6 +111,18 @@ const schema = z.strictObject({
     'expected a function, a checker { name, start }, or a list of these',
   ),
   convergenceMs: z.number().nonnegative().optional(),
+  done: z
+    .strictObject(
+      {
+        ask: z.custom(
+          (value) => typeof value === 'function' || isOperation(value),
+          'expected an operation, or a function that gives one',
+        ),
+        when: functionSchema,
+      },
+      'expected { ask, when }',
+    )
+    .optional(),
   reads: z.array(z.string()).optional(),
   refusals: z.record(z.string(), z.union([z.null(), z.boolean(), z.number(), z.string()])).optional(),
   results: z.record(z.string(), functionSchema).optional(),

@@ -23,7 +23,7 @@ export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement
         h(
           'p',
           { class: 'hint' },
-          `At ${format.moment(time)}${isAtStart ? ', while the cluster started' : ''}.`,
+          `At ${format.moment(time)}${isAtStart ? ', while the system started' : ''}.`,
         ),
         log.length > 0 && h('pre', { class: 'log' }, log.map((line) => format.visible(line)).join('\n')),
         button('Show in the timeline', () =>

@@ -1,6 +1,7 @@
 // Judges the outages of a run, which `view/outages.ts` defines.
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult, CheckerViolation } from '../../checkers/checker.ts';
+import { isReplicated } from '../../history/application.ts';
 import { displayText } from '../../history/display-text.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { ENOUGH_FAILURES, type Outage, type Period } from '../../view/outages.ts';
@@ -27,7 +28,8 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
 export function remarkOnOutages(view: RunView): string[] {
   const { nodes = [], recoveryMs = Infinity, tolerates } = view.run ?? {};
-  const isOfMinority = (part: Period): boolean => isDueTo(view, part, Math.floor((nodes.length - 1) / 2));
+  const isOfMinority = (part: Period): boolean =>
+    isDueTo(view, part, Math.floor((nodes.length - 1) / 2)) && hasReplicas(view, part);
   const notableIn = (outage: Outage): Period[] =>
     joined(outage).some((whole) => whole.hasMajority && lengthOf(whole) >= recoveryMs)
       ? joined(outage)
@@ -41,7 +43,7 @@ export function remarkOnOutages(view: RunView): string[] {
   const advice = hasAdvice ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
   const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in all, and at most for `;
   return [
-    `While most nodes could reach each other, no write succeeded for ${total}${describe(view, longest)}.${advice}`,
+    `${view.application === undefined ? 'While most nodes could reach each other, no' : 'No'} write succeeded for ${total}${describe(view, longest)}.${advice}`,
   ];
 }
 
@@ -78,6 +80,13 @@ function isDueTo(
   const hasEffect = (id: string): boolean =>
     faults.get(id)?.status === 'installed' || faults.active.some((fault) => fault.id === id);
   return failedNodes <= most && ids.every(hasEffect);
+}
+
+/** Nothing can stand in for the only node of a service. */
+function hasReplicas({ application, faults }: RunView, period: Period): boolean {
+  const single =
+    application?.services.filter((service) => !isReplicated(service)).flatMap(({ nodes }) => nodes) ?? [];
+  return period.faults.every((id) => !faults.get(id)?.nodes.some((node) => single.includes(node)));
 }
 
 function hasEnoughFailures({ failures }: Period): boolean {

@@ -17,7 +17,7 @@ export function findCrashes(
 }
 
 export function describeCrash({ description, time, isAtStart }: Crash): string {
-  return `${description}, ${isAtStart ? 'while the cluster started' : `${formatDuration(time / 1e6)} into the run`}`;
+  return `${description}, ${isAtStart ? 'while the system started' : `${formatDuration(time / 1e6)} into the run`}`;
 }
 
 /** A service that exits until its peers are up is usual, and one that waits for an operator may refuse to start. */

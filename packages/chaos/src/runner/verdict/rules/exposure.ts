@@ -32,7 +32,9 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
   };
   const { installed } = view.faults;
   const hit = new Set(installed.flatMap(({ nodes }) => nodes));
-  add(hit.size || installed.length, `faults on ${plural(hit.size, 'node')}`, 'faults');
+  const services = view.application?.services.filter(({ nodes }) => nodes.some((node) => hit.has(node)));
+  const victims = services === undefined ? plural(hit.size, 'node') : plural(services.length, 'service');
+  add(hit.size || installed.length, `faults on ${victims}`, 'faults');
   if (installed.length > 0) {
     const failovers = countFailovers(view.leaderTerms);
     if (run.nodes.length > 1 && run.leadership === 'elected')
@@ -48,6 +50,8 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     if (packets.length > 0 && packets.every((count) => count === 0))
       exposure.notExercised.push('no degraded link carried a message');
     exposure.notExercised.push(...describeUnmet(findUnmetGoals(view), installed));
+    for (const { kind, description } of view.notes)
+      if (kind === 'unseen-work') exposure.notExercised.push(description);
   }
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
@@ -62,8 +66,10 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     'no final read on',
   );
   const isOwn = run.options === undefined;
+  const servers =
+    view.application?.services.flatMap(({ nodes, hasClients }) => (hasClients ? nodes : [])) ?? run.nodes;
   if (isOwn && !view.hasFinal) exposure.notExercised.push('final reads');
-  else if (isOwn && asked.length === 0 && run.nodes.length > 1 && !run.waived.includes('convergence'))
+  else if (isOwn && asked.length === 0 && servers.length > 1 && !run.waived.includes('convergence'))
     exposure.notExercised.push('convergence, as no final operation is among `reads`');
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');

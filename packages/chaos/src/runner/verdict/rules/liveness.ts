@@ -28,6 +28,8 @@ export function hasRecovered(view: RunView): boolean {
 /** Undefined for a run that ended early, and so has not waited for the recovery. */
 export function judgeLiveness(view: RunView): CheckerResult | undefined {
   const { service, phases, comparison } = view;
+  const stall = view.notes.find(({ kind }) => kind === 'stall');
+  if (stall !== undefined) return { verdict: 'invalid', violations: [{ sentence: `${stall.description}.` }] };
   if (!phases.has('final reads')) return undefined;
   // A workload that never wrote has no such promise to test, or is inconclusive already.
   if (service.writes.takenAt < 0) return { verdict: 'valid', violations: [] };

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { LogCheck } from './log-check.ts';
 import { gen } from '../../generators/gen.ts';
-import { converging } from '../converging.ts';
+import { converging, doneWhenListed } from '../converging.ts';
 import { CONVERGENCE_OPTIONS, parseOptions, type ConvergenceOptions } from '../options.ts';
 import { argument, listOfElements } from '../results.ts';
 import type { Workload } from '../workload.ts';
@@ -14,6 +14,7 @@ export function logWorkload(given?: ConvergenceOptions): Workload {
   return {
     ...converging({ name: 'log', options, f: 'read', start: (ms) => new LogCheck(ms) }),
     generator: gen.perKey(operations, { ...options, prefix: 'log' }),
+    done: doneWhenListed('append'),
     results: { append: argument, read: listOfElements },
   };
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { linearizable } from '../../checkers/linearizable.ts';
 import { SetCheck } from './set-check.ts';
 import { gen } from '../../generators/gen.ts';
-import { converging } from '../converging.ts';
+import { converging, doneWhenListed } from '../converging.ts';
 import { CONSISTENCY_OPTIONS, parseOptions, type ConsistencyOptions } from '../options.ts';
 import { argument, listOfElements } from '../results.ts';
 import type { Workload } from '../workload.ts';
@@ -22,6 +22,7 @@ export function setWorkload(given?: ConsistencyOptions): Workload {
       linearizable: linearizable(set),
     }),
     generator: gen.perKey(operations, { ...options, prefix: 'set' }),
+    done: doneWhenListed('add'),
     results: { add: argument, read: listOfElements },
   };
 }

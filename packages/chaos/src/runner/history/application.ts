@@ -1,0 +1,57 @@
+// An application is services that depend on each other. A history states them in one note, before the first fault.
+
+/** The nodes of one role. Roles whose nodes share a leader are one service. */
+export interface Service {
+  readonly name: string;
+  readonly nodes: readonly string[];
+  readonly hasClients: boolean;
+  /** Set if the system's leader is one of its nodes. */
+  readonly hasLeader?: boolean;
+  /** Set if the user has fixed its address. */
+  readonly keepsAddress?: boolean;
+}
+
+/** The service `from` needs the service `to`. */
+export interface Dependency {
+  readonly from: string;
+  readonly to: string;
+  /** Whether the user has declared it, and whether the two had exchanged data before the first fault. */
+  readonly isDeclared: boolean;
+  readonly isSeen: boolean;
+}
+
+export interface Application {
+  readonly services: readonly Service[];
+  readonly dependencies: readonly Dependency[];
+}
+
+export function isReplicated({ nodes }: Service): boolean {
+  return nodes.length > 1;
+}
+
+export function serviceOf({ services }: Application, node: string): Service | undefined {
+  return services.find(({ nodes }) => nodes.includes(node));
+}
+
+/** The services that need this one. */
+export function dependentsOf({ services, dependencies }: Application, { name }: Service): Service[] {
+  return services.filter((other) => dependencies.some(({ from, to }) => from === other.name && to === name));
+}
+
+/** Whether others need the service, and it needs none itself, as with a database. */
+export function isBackend(application: Application, service: Service): boolean {
+  const needsOthers = application.dependencies.some(({ from }) => from === service.name);
+  return !needsOthers && dependentsOf(application, service).length > 0;
+}
+
+/** Such as `api needs db, queue; worker needs db (by its traffic)`. */
+export function describeApplication(application: Application): string {
+  const parts = application.services.flatMap((service) => {
+    const needed = application.dependencies
+      .filter(({ from }) => from === service.name)
+      .map(({ to, isDeclared }) => (isDeclared ? to : `${to} (by its traffic)`));
+    if (needed.length > 0) return `${service.name} needs ${needed.join(', ')}`;
+    return isBackend(application, service) ? [] : `${service.name} needs no other`;
+  });
+  return parts.join('; ');
+}

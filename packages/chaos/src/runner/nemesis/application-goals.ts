@@ -1,0 +1,71 @@
+// The goals that an application has beside those of its replicas. They are listed in the order of a default run: no service is
+// restarted before all of its dependencies were broken, since a restart repairs a service that has not recovered.
+import {
+  dependentsOf,
+  isBackend,
+  isReplicated,
+  type Application,
+  type Service,
+} from '../history/application.ts';
+import type { Goal } from './goals.ts';
+
+/** Longer than the first attempts of a driver to connect again, and than the usual timeouts of five and ten seconds. */
+const OUTAGE_MS = 10_000;
+/** TCP sends again 12.6 s after a loss, and then only after 25 s. */
+const SILENCE_MS = 10_500;
+/** Longer than the shortest leases of locks and jobs. */
+const PAUSE_MS = 5000;
+/** A driver has time to connect again and to send requests between two resets. */
+const RESET = { everyMs: 300 };
+
+const KILL = { effect: 'stops', what: 'kill', isInMidWork: true } as const;
+const DEPLOYMENT = { effect: 'shuts-down', what: 'graceful stop' } as const;
+
+/** The service behind each dependency fails in every way, and the services that need it go on running. */
+export function dependencyGoals(application: Application, targets: readonly string[]): Goal[] {
+  const needed = application.services
+    .filter((service) => dependentsOf(application, service).length > 0)
+    .sort((a, b) => Number(isBackend(application, b)) - Number(isBackend(application, a)));
+  const goalsOfService = (service: Service, on: Goal['on']): Goal[] => {
+    const reset: Goal = { effect: 'resets-connections', what: 'reset of connections', on, presets: [RESET] };
+    const isUsed = application.dependencies.some(({ to, isSeen }) => to === service.name && isSeen);
+    // The goals of a cluster take replicas away.
+    if (isReplicated(service)) return isUsed ? [reset] : [];
+    const silence: Goal = { effect: 'isolates', what: 'long isolation', on, leastMs: SILENCE_MS };
+    const address: Goal = { effect: 'changes-address', what: 'new address', on };
+    return [
+      { ...KILL, what: 'long outage', on, leastMs: OUTAGE_MS },
+      ...(isUsed ? [reset, silence] : []),
+      ...(service.keepsAddress === true ? [] : [address]),
+      { ...DEPLOYMENT, on },
+    ];
+  };
+  return forEach(needed, targets, goalsOfService).map((goal) => ({ ...goal, stage: 'dependencies' }));
+}
+
+/** Each service that does the application's work is paused, deployed and killed in the middle of it. Then all fail at once. */
+export function serviceGoals(application: Application, targets: readonly string[]): Goal[] {
+  const working = application.services.filter((service) => !isBackend(application, service));
+  const single = working.filter((service) => !isReplicated(service));
+  const goals: Goal[] = [
+    ...forEach(single, targets, (_, on) => [{ effect: 'pauses', what: 'pause', on, leastMs: PAUSE_MS }]),
+    { effect: 'moves-clocks', what: 'clock fault', on: 'any node' },
+    ...forEach(working, targets, (_, on) => [{ ...DEPLOYMENT, on, isInMidWork: true }]),
+    ...forEach(single, targets, (_, on) => [{ ...KILL, on }]),
+    { effect: 'stops', what: 'kill', on: 'all nodes' },
+    { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' },
+  ];
+  return goals.map((goal) => ({ ...goal, stage: 'services' }));
+}
+
+/** The goals for the first node of each service that suffers faults. */
+function forEach(
+  services: readonly Service[],
+  targets: readonly string[],
+  goalsOfService: (service: Service, on: Goal['on']) => Goal[],
+): Goal[] {
+  return services.flatMap((service) => {
+    const node = service.nodes.find((one) => targets.includes(one));
+    return node === undefined ? [] : goalsOfService(service, { node });
+  });
+}

@@ -1,0 +1,101 @@
+// What the player waits for in an application. Its clients may be served while a worker has stopped for good, and the next restart
+// of that worker would hide it.
+import { formatDuration } from '../../util/temporal.ts';
+import { pollRoles } from '../environment/role-poller.ts';
+import { isBackend, serviceOf, type Application } from '../history/application.ts';
+import type { Effect } from '../history/effects.ts';
+import { describeStall, type Stall } from './describe-stall.ts';
+import type { FaultToPlay } from './fault-plan.ts';
+import type { Target } from './fault.ts';
+import type { Injector, InjectorOptions } from './injector.ts';
+import type { LiveRun } from './nemesis.ts';
+import { idsOf } from './nodes.ts';
+
+const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
+/** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
+const BACKLOG_FACTOR = 3;
+
+/** A method that returns false ends the faults. */
+export class ServiceWaits {
+  readonly #options: InjectorOptions;
+  readonly #injector: Injector;
+  readonly #run: LiveRun;
+  readonly #application: Application;
+  /** Whether a service has lived through a fault since all work was last seen done, and so may hold a job that is stuck. */
+  #mayHoldWork = false;
+
+  private constructor(options: InjectorOptions, injector: Injector, run: LiveRun, application: Application) {
+    this.#options = options;
+    this.#injector = injector;
+    this.#run = run;
+    this.#application = application;
+  }
+
+  /** Undefined for a cluster, and if the test waives liveness. */
+  static of(options: InjectorOptions, injector: Injector): ServiceWaits | undefined {
+    const { run } = options;
+    const application = run?.view.application;
+    if (run === undefined || application === undefined) return undefined;
+    const isWaived = run.view.run?.waived.includes('liveness') === true;
+    return isWaived ? undefined : new ServiceWaits(options, injector, run, application);
+  }
+
+  /** Called before faults that overlap each other. */
+  async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
+    const restarts = together.some((fault) => this.#restartsWorker(fault));
+    const isDue = restarts && this.#mayHoldWork;
+    this.#mayHoldWork = !restarts;
+    if (!isDue) return true;
+    const undone = await this.awaitBacklog();
+    if (undone !== undefined)
+      this.#run.report(
+        'not_recovered',
+        `the faults ended early, because ${undone}; a restart would hide that`,
+      );
+    return undone === undefined;
+  }
+
+  /** Waits until all accepted work is done, and otherwise describes what is not. A run with a time limit has no time for this. */
+  async awaitBacklog(): Promise<string | undefined> {
+    const { work, view, isOpenEnded, recoveryMs } = this.#run;
+    // Lost work is never done.
+    if (!isOpenEnded || view.run?.waived.includes('durability') === true) return undefined;
+    return await work?.awaitAll(BACKLOG_FACTOR * recoveryMs);
+  }
+
+  /** Waits until work that is accepted after a fault gets done. */
+  async awaitWork(fault: Stall['fault'], timeoutMs: number): Promise<boolean> {
+    const undone = await this.#run.work?.awaitNew(timeoutMs);
+    if (undone !== undefined) await this.#stall({ fault, of: 'work' }, undone);
+    return undone === undefined;
+  }
+
+  /** `failing`: such as `the system took no write`. */
+  async reportFailures(fault: Stall['fault'], failing: string, timeoutMs: number): Promise<void> {
+    const { error } = this.#run.view.service.writes;
+    const last = error === undefined ? '' : `; the last write failed with "${error}"`;
+    await this.#stall({ fault, of: 'operations' }, `${failing} in ${formatDuration(timeoutMs)}${last}`);
+  }
+
+  async #stall(stall: Omit<Stall, 'silent'>, evidence: string): Promise<void> {
+    const { environment, sink } = this.#options;
+    const { answering } = await pollRoles(environment);
+    const silent = idsOf(environment).filter((node) => !answering.includes(node));
+    const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
+    sink.note({
+      kind: 'stall',
+      nodes,
+      at: this.#run.view.faults.healedAt,
+      description: `${cause}: ${evidence}`,
+    });
+  }
+
+  /** A fault that does not name its node may hit any. */
+  #restartsWorker(planned: FaultToPlay): boolean {
+    const { effects = [] } = this.#injector.faultOf(planned) ?? {};
+    const { target } = planned.action as { readonly target?: Target };
+    const service = serviceOf(this.#application, target?.node ?? '');
+    const hitsBackend = service !== undefined && isBackend(this.#application, service);
+    return !hitsBackend && effects.some((effect) => RESTARTING.includes(effect));
+  }
+}

@@ -1,0 +1,246 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+import { analyzeRun } from '../../index.ts';
+import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { AddressChange, Link, NodeAddress, ProcessCount, Shutdown } from '../environment/environment.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Json, Operation, Outcome } from '../history/operation.ts';
+import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import type { TestDefinition } from '../test-file/test-definition.ts';
+import { toExperiment } from '../test-file/to-experiment.ts';
+import type { Workload } from '../workloads/workload.ts';
+import { executeExperiment } from './run-experiment.ts';
+import { summarize } from './summary.ts';
+
+useVirtualTime();
+
+interface Flaws {
+  /** The service that works no more, until it is restarted, once the queue has been down or has moved. */
+  readonly stuck?: readonly ['api' | 'worker', 'after an outage' | 'after a move'];
+  /** How long a job waits whose worker or queue was killed. `held` ends with a restart of the worker. */
+  readonly retryMs?: number | 'held';
+  readonly jobsPerSecond?: number;
+  /** The orders up to this one take a moment. Default: all. */
+  readonly slowUpTo?: number;
+}
+
+/** An API puts orders into a queue, and a worker charges them. Only the API declares what it needs. */
+class Shop extends ScriptedEnvironment {
+  override nodes: readonly NodeAddress[] = [
+    { ...addressOf('api'), role: 'api', ports: { http: 80 }, dependsOn: ['queue'] },
+    { ...addressOf('worker'), role: 'worker', ports: {}, hasClients: false },
+    { ...addressOf('queue'), role: 'queue', ports: { redis: 6379 }, hasClients: false },
+  ];
+  readonly #flaws: Flaws;
+  /** When each order can be charged. */
+  readonly #waiting = new Map<number, number>();
+  readonly #keys = new Map<number, string>();
+  readonly #charged: number[] = [];
+  readonly #stuck = new Set<string>();
+  #workedAt = 0;
+
+  constructor(flaws: Flaws) {
+    super();
+    this.#flaws = flaws;
+    this.system = { ...this.system, hasStatus: false, leadership: 'none' };
+    this.sends = ({ from, to }: Link) => [from, to].includes('queue');
+    this.unavailable.add('clock-wall');
+  }
+
+  answer({ f, key = '', value }: Operation): Outcome {
+    this.#work();
+    if (!this.#works('api')) return { type: 'fail', error: 'no connection' };
+    if (f !== 'order' && f !== 'add')
+      return { type: 'ok', value: this.#charged.filter((id) => this.#keys.get(id) === key) };
+    const id = Number(value);
+    this.#keys.set(id, key);
+    this.#waiting.set(id, performance.now() + (id <= (this.#flaws.slowUpTo ?? Infinity) ? 300 : 0));
+    return { type: 'ok' };
+  }
+
+  listens = async (node: string): Promise<boolean> => !this.down.has(node);
+
+  async processes(node: string): Promise<ProcessCount> {
+    const count = Number(!this.down.has(node));
+    return this.paused.has(node) ? { running: 0, stopped: count } : { running: count, stopped: 0 };
+  }
+
+  override async kill(node: string): Promise<void> {
+    const { retryMs = 0, stuck } = this.#flaws;
+    this.#work();
+    const last = [...this.#waiting.keys()].at(-1);
+    if (retryMs === 'held' && node === 'worker')
+      for (const id of this.#waiting.keys()) this.#waiting.set(id, 0);
+    else if (last !== undefined && node !== 'api')
+      this.#waiting.set(last, retryMs === 'held' ? Infinity : performance.now() + retryMs);
+    this.#stuck.delete(node);
+    await super.kill(node);
+    if (node === 'queue' && stuck?.[1] === 'after an outage' && !this.down.has(stuck[0]))
+      this.#stuck.add(stuck[0]);
+  }
+
+  async shutDown(node: string): Promise<Shutdown> {
+    this.#stuck.delete(node);
+    await super.kill(node);
+    return { wasKilled: false };
+  }
+
+  async changeAddress(): Promise<AddressChange> {
+    if (this.#flaws.stuck?.[1] === 'after a move') this.#stuck.add(this.#flaws.stuck[0]);
+    return { from: '10.0.0.1', to: '10.0.0.2' };
+  }
+
+  #works(node: string): boolean {
+    const isAway = [node, 'queue'].some((one) => this.down.has(one) || this.paused.has(one));
+    return !isAway && !this.#stuck.has(node) && this.links.length === 0;
+  }
+
+  #work(): void {
+    const [now, jobMs] = [performance.now(), 1000 / (this.#flaws.jobsPerSecond ?? 1000)];
+    for (const [id, at] of this.#works('worker') ? this.#waiting : []) {
+      if (at > now) continue;
+      if (this.#workedAt + jobMs > now) return;
+      this.#workedAt += jobMs;
+      this.#waiting.delete(id);
+      this.#charged.push(id);
+    }
+    this.#workedAt = now;
+  }
+}
+
+function uncharged(all: readonly CompletedOperation[]): string[] {
+  const charged = new Set(all.find(({ final }) => final)?.result as Json[]);
+  return all
+    .filter(({ f, type, value }) => f === 'order' && type === 'ok' && !charged.has(value))
+    .map(({ value }) => `order ${Number(value)} is not charged.`);
+}
+
+const orders: Workload = {
+  name: 'orders',
+  generator: ({ unique }) => ({ f: 'order', value: unique() }),
+  final: { f: 'read' },
+  checker: uncharged,
+};
+
+/** Its final operation is not known to be a read, so the runner cannot call it early. */
+const audited: Workload = { ...orders, final: { f: 'audit' }, convergenceMs: 1000 };
+
+const done: Workload['done'] = {
+  ask: { f: 'read' },
+  when: (charged, { value }) => (charged as Json[]).includes(value),
+};
+
+async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}) {
+  const shop = new Shop(flaws);
+  const store = await mkdtemp(join(tmpdir(), 'seaworthy-application-'));
+  onTestFinished(() => rm(store, { recursive: true }));
+  const test: TestDefinition = {
+    compose: 'compose.yml',
+    nodes: { api: ['api'], worker: ['worker'], queue: ['queue'] },
+    clientRoles: ['api'],
+    client: () => ({ invoke: (operation) => shop.answer(operation) }),
+    workload: orders,
+    rate: 4,
+    ...fields,
+  };
+  const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
+  const outcome = await executeExperiment(experiment, { store });
+  return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
+}
+
+describe('the default run of an application', () => {
+  it('breaks each dependency, and only then restarts the services that need it', async () => {
+    const { results, summary } = await runShop({});
+    expect(results.reasons).toEqual([]);
+    expect(results.faults.windows.map(({ description }) => description)).toEqual([
+      'queue killed',
+      'queue separated from all others',
+      'queue killed, and started at a new address',
+      'queue stopped gracefully',
+      'api paused',
+      'worker paused',
+      'api stopped gracefully',
+      'worker stopped gracefully',
+      'api killed',
+      'worker killed',
+      'all services killed at once',
+    ]);
+    expect(summary).toContain('Services:   api needs queue; worker needs queue (by its traffic)');
+    expect(summary).not.toMatch(/leader|minority|majority|tolerates|nodes/);
+  });
+
+  it.each([
+    ['its checker', orders],
+    ['`done`', { ...audited, done }],
+    ['the workload set', 'set' as const],
+  ])('finds by %s a worker that a later restart would repair', async (_, workload) => {
+    const { results } = await runShop({ stuck: ['worker', 'after an outage'] }, { workload });
+    expect(results.verdict).toBe('invalid');
+    expect(results.reasons).toEqual([
+      expect.stringMatching(
+        /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
+      ),
+    ]);
+  });
+
+  it('finds that worker within a time limit too, and again in the stored run', async () => {
+    const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
+    expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
+    expect((await analyzeRun(folder, { workload: orders })).results.reasons).toEqual(results.reasons);
+  });
+
+  it('names a service that fails its clients, and the fault', async () => {
+    const { results } = await runShop({ stuck: ['api', 'after a move'] });
+    expect(results.reasons).toEqual([
+      'liveness: api did not resume after queue came back at a new address: the system took no write in 1 min; the last write failed with "no connection".',
+    ]);
+  });
+
+  it('restarts no worker that holds a job, although it does the new ones', async () => {
+    const { results } = await runShop({ retryMs: 'held' });
+    expect(results.verdict).toBe('invalid');
+    expect(results.reasons.at(-1)).toMatch(/^the faults ended early, because accepted work was not done/);
+  });
+
+  it.each<[string, Flaws]>([
+    ['retries a lost job after 80 s', { retryMs: 80_000 }],
+    ['is slower than the clients', { jobsPerSecond: 1 }],
+  ])('accepts a worker that %s', async (_, flaws) => {
+    expect((await runShop(flaws, { workload: { ...orders, done } })).results.reasons).toEqual([]);
+  });
+
+  it('demands nothing of a test that waives liveness', async () => {
+    const { results } = await runShop({ stuck: ['worker', 'after a move'] }, { waive: ['liveness'] });
+    expect(results.reasons).toEqual([]);
+  });
+
+  it('says so if it cannot see which work is done', async () => {
+    const { results } = await runShop({}, { workload: audited });
+    expect(results.reasons).toEqual([]);
+    expect(results.exposure?.notExercised).toContain(
+      'whether accepted work gets done after each fault, as its final operations are no list of reads; give the workload `done`',
+    );
+  });
+
+  it('holds nothing against an application that a checker with state has said early', async () => {
+    const found: string[] = [];
+    const collects = (all: readonly CompletedOperation[]): string[] => (found.push(...uncharged(all)), found);
+    const { results } = await runShop({ slowUpTo: 10 }, { workload: { ...orders, checker: collects } });
+    expect(found).not.toEqual([]);
+    expect(results.reasons).toEqual([]);
+    expect(results.exposure?.notExercised.join()).toContain('its checker keeps state between calls');
+  });
+
+  it.each<[Json | object, string]>([
+    [true, 'done: expected { ask, when }'],
+    [{ ...done, ask: 'read' }, 'expected an operation'],
+    [{ ...done, ask: () => 'read' }, 'ask() must return an operation'],
+    [{ ...done, when: async () => false }, 'when() must not be asynchronous'],
+  ])('refuses %j as `done`', async (given, message) => {
+    await expect(runShop({}, { workload: { ...orders, done: given } as Workload })).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,64 @@
+import { pauseFor } from '../../util/pause-for.ts';
+import type { Environment } from '../environment/environment.ts';
+import { findApplication, servicesOf } from '../environment/services-of.ts';
+import { describeApplication } from '../history/application.ts';
+import type { Recorder } from '../history/recorder.ts';
+import type { HistoryCheck } from '../verdict/history-check.ts';
+import { CONVERGENCE_MS } from '../workloads/options.ts';
+import type { Workload } from '../workloads/workload.ts';
+import { AcceptedWork } from './accepted-work.ts';
+import type { Progress } from './progress.ts';
+import { probeOf } from './work-probes.ts';
+import type { WorkloadRunner } from './workload-runner.ts';
+
+/** Services connect to each other only once they have work. */
+const WARM_UP_MS = 1000;
+
+interface WatchParts {
+  readonly environment: Environment;
+  readonly workload: Workload;
+  readonly clients: WorkloadRunner;
+  readonly recorder: Recorder;
+  readonly check: HistoryCheck;
+  readonly progress: Progress;
+  readonly hasFaults: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Notes what the services of an application need, while its clients work and before its first fault. Returns the waits for its work. */
+export async function watchApplication(parts: WatchParts): Promise<AcceptedWork | undefined> {
+  const { environment, recorder, check, progress, hasFaults, signal } = parts;
+  if (servicesOf(environment) === undefined) return undefined;
+  const isAwaited = hasFaults && check.view.run?.waived.includes('liveness') !== true;
+  const work = isAwaited ? followWork(parts) : undefined;
+  await Promise.all([work?.calibrate(), hasFaults && pauseFor(WARM_UP_MS, signal)]);
+  const application = await findApplication(environment);
+  if (application === undefined) return undefined;
+  const description = describeApplication(application);
+  recorder.note({ kind: 'services', description, application });
+  progress.print(`Services: ${description}.`);
+  return work;
+}
+
+function followWork(parts: WatchParts): AcceptedWork | undefined {
+  const { workload, clients, recorder, check, progress, signal } = parts;
+  const probe = probeOf(workload, recorder);
+  if (probe === undefined) return undefined;
+  return new AcceptedWork({
+    probe,
+    recorder,
+    view: check.view,
+    signal,
+    convergenceMs: workload.convergenceMs ?? CONVERGENCE_MS,
+    alone: (step) => clients.readAlone(step, signal),
+    onWaiting: (what) => progress.holdsFaultsFor(what),
+    onUnseen: (why, remembered) => {
+      const remedy = workload.done === undefined ? 'give the workload `done`' : 'see its `done`';
+      recorder.note({
+        kind: 'unseen-work',
+        description: `whether accepted work gets done after each fault, as ${why}; ${remedy}`,
+      });
+      for (const [at, report] of remembered.entries()) check.withoutModel()[at]?.discount(report);
+    },
+  });
+}

@@ -1,0 +1,178 @@
+// The two ways to see whether the jobs that an application has accepted are done: as the workload's `done` says, or by its own
+// checker and final reads.
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { Checker, ReportedResult } from '../checkers/checker.ts';
+import { checkersOf } from '../checkers/checkers-of.ts';
+import { isOperation } from '../generators/generator.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { HistoryEvent, OperationEvent } from '../history/event.ts';
+import type { Json, Operation } from '../history/operation.ts';
+import type { Recorder } from '../history/recorder.ts';
+import { DEFAULT_READS, isReadOnlyTransaction } from '../history/writes.ts';
+import type { CheckReport } from '../verdict/results.ts';
+import { builtInOptions } from '../workloads/built-in.ts';
+import { startFinal } from '../workloads/start-final.ts';
+import type { Done, Workload } from '../workloads/workload.ts';
+import { checkEarly, countOf } from './early-check.ts';
+
+/** A write that the application has acknowledged. */
+export type Job = CompletedOperation;
+
+/** Performs a read outside the history. Rejects if it does not succeed. */
+export type Read = (operation: Operation) => Promise<Json>;
+
+export interface Undone {
+  readonly count: number;
+  /** A sentence about one of them. */
+  readonly example?: string | undefined;
+}
+
+/** Reads the state of the `open` jobs. The result tells how many of some of them are not done. */
+export type WorkProbe = (
+  open: readonly Job[],
+  read: Read,
+) => Promise<(jobs: readonly Job[]) => Promise<Undone>>;
+
+/** The workload's checker cannot tell, or can no longer tell, which jobs are done. The message says why. */
+export class UnfitChecker extends Error {
+  /** Of checkers that keep state between calls: their last reports, which they will repeat at the end. */
+  readonly remembered: readonly CheckReport[];
+
+  constructor(message: string, remembered: readonly CheckReport[] = []) {
+    super(message);
+    this.remembered = remembered;
+  }
+}
+
+/** A slower checker would hold the run up, and stall its clients. */
+const MOST_CHECK_MS = 5000;
+
+/** Undefined for a built-in workload whose writes are done when they are acknowledged. */
+export function probeOf(workload: Workload, recorder: Recorder): WorkProbe | undefined {
+  if (workload.done !== undefined) return byDone(workload.done, workload.name);
+  return builtInOptions(workload) === undefined ? byChecker(workload, recorder) : undefined;
+}
+
+function byDone({ ask, when }: Done, name: string): WorkProbe {
+  const guarded = <Result>(act: () => Result): Result => {
+    try {
+      return act();
+    } catch (cause) {
+      throw new ChaosError('bad_test', `\`done\` of the workload ${name} failed: ${messageOf(cause)}`, {
+        cause,
+      });
+    }
+  };
+  const readOf = (job: Job): Operation | undefined => {
+    const operation = (typeof ask === 'function' ? ask(job) : ask) ?? undefined;
+    if (operation === undefined || isOperation(operation)) return operation;
+    throw new TypeError('ask() must return an operation, or undefined for a write that is no job');
+  };
+  const isDone = (result: Json, job: Job): boolean => {
+    const answer: unknown = when(result, job);
+    if (!(answer instanceof Promise)) return Boolean(answer);
+    answer.catch(() => undefined);
+    throw new TypeError('when() must not be asynchronous');
+  };
+  return async (open, read) => {
+    const results = new Map<string, Json>();
+    const undone = new Set<Job>();
+    for (const job of open) {
+      const operation = guarded(() => readOf(job));
+      if (operation === undefined) continue;
+      const id = JSON.stringify(operation);
+      if (!results.has(id)) results.set(id, await read(operation));
+      if (!guarded(() => isDone(results.get(id) as Json, job))) undone.add(job);
+    }
+    return (jobs) => {
+      const left = jobs.filter((job) => undone.has(job));
+      const [first] = left;
+      const example = first && [first.f, first.key, JSON.stringify(first.value)].filter(Boolean).join(' ');
+      return Promise.resolve({ count: left.length, example: example && `${example} is not done` });
+    };
+  };
+}
+
+/**
+ * The checker gets the history so far, with the reads as its final ones. A job counts as undone if the checker objects to its
+ * acknowledgement, and not to an unknown outcome in its place, so that other violations do not count.
+ */
+function byChecker(workload: Workload, recorder: Recorder): WorkProbe {
+  const checkers = checkersOf(workload).filter(({ model }) => model === undefined);
+  const check = statelessCheck(checkers);
+  return async (open, read) => {
+    if (checkers.length === 0) throw new UnfitChecker('its checker has a model');
+    if (!recorder.isComplete) throw new UnfitChecker('the history is too long to check it again and again');
+    const history = [...recorder.events];
+    const reads = finalReadsOf(workload, history);
+    const { index, time } = history.at(-1) as HistoryEvent;
+    for (const [at, operation] of reads.entries()) {
+      const { f, key = '', value = null } = operation;
+      const head = { time, process: 0, f, key, workload: workload.name, final: true };
+      history.push({ ...head, index: index + 2 * at + 1, type: 'invoke', value });
+      history.push({ ...head, index: index + 2 * at + 2, type: 'ok', value: await read(operation) });
+    }
+    const checkWith = (jobs: readonly Job[]): Promise<CheckReport[]> =>
+      check(withUnknown(history, open, new Set(jobs)));
+    let withNone: Promise<CheckReport[]> | undefined;
+    return async (jobs) => {
+      const found = await checkWith(jobs);
+      if (countOf(found) === 0) return { count: 0 };
+      const others = await (withNone ??= checkWith([]));
+      const known = sentencesOf(others);
+      const example = sentencesOf(found).find((sentence) => !known.includes(sentence));
+      return { count: Math.max(0, countOf(found) - countOf(others)), example: example?.replace(/\.$/, '') };
+    };
+  };
+}
+
+/** Checks the first history twice, and the first that has violations, since a checker with state would judge them otherwise. */
+function statelessCheck(
+  checkers: readonly Checker<ReportedResult>[],
+): (history: readonly HistoryEvent[]) => Promise<CheckReport[]> {
+  const repeated = new Set<boolean>();
+  return async (history) => {
+    const begin = performance.now();
+    const reports = await checkEarly(checkers, history);
+    if (reports.length === 0) throw new UnfitChecker('its checker fails before the end of the run');
+    if (performance.now() - begin > MOST_CHECK_MS) throw new UnfitChecker('its checker is too slow');
+    const isViolated = countOf(reports) > 0;
+    if (repeated.has(isViolated)) return reports;
+    repeated.add(isViolated);
+    const again = await checkEarly(checkers, history);
+    if (countOf(again) === countOf(reports)) return reports;
+    throw new UnfitChecker('its checker keeps state between calls', again);
+  };
+}
+
+function sentencesOf(reports: readonly CheckReport[]): string[] {
+  return reports.flatMap(({ violations }) => violations.map(({ sentence }) => sentence));
+}
+
+function finalReadsOf(workload: Workload, history: readonly HistoryEvent[]): readonly Operation[] {
+  const { final = [], reads = DEFAULT_READS } = workload;
+  const keys = new Set(history.flatMap((event) => (event.process === 'nemesis' ? [] : event.key || [])));
+  let listed: readonly Operation[] | undefined;
+  try {
+    const given = typeof final === 'function' ? final({ keys: [...keys] }) : final;
+    listed = startFinal(given, { seed: 0, processes: [0], keys: undefined }).list();
+  } catch {
+    // The final operations fail again at the end of the run, which reports it.
+  }
+  if (listed?.length && listed.every((one) => reads.includes(one.f) || isReadOnlyTransaction(one)))
+    return listed;
+  throw new UnfitChecker('its final operations are no list of reads');
+}
+
+/** The history in which the `open` jobs, less those that stay `acknowledged`, have an unknown outcome. */
+function withUnknown(
+  history: readonly HistoryEvent[],
+  open: readonly Job[],
+  acknowledged: ReadonlySet<Job>,
+): HistoryEvent[] {
+  const unknown = new Map(open.filter((job) => !acknowledged.has(job)).map((job) => [job.endIndex, job]));
+  return history.map((event) => {
+    const job = unknown.get(event.index);
+    return job === undefined ? event : { ...(event as OperationEvent), type: 'info', value: job.value };
+  });
+}
