@@ -2,11 +2,13 @@
 // start and stop, and which network joins them. This class cleans up after a failed start, stops only
 // once, looks nodes up, and passes cuts on to the network.
 import { ChaosError } from '../../errors.ts';
+import type { LinkRules } from './controls/network/link-rules.ts';
 import type { Link, LinkTraffic, NodeExit } from './environment.ts';
 import { knownNode } from './known-node.ts';
 import { ExitReporter } from './process/exits/exit-reporter.ts';
 
 interface CuttableNetwork {
+  readonly rules?: LinkRules;
   cut(links: readonly Link[]): Promise<void>;
   witness(): Promise<ReadonlyMap<string, LinkTraffic>>;
 }
@@ -37,6 +39,10 @@ export abstract class BaseEnvironment<Node> {
 
   watchExits(listener: (exit: NodeExit) => void): void {
     this.exits.watch(listener);
+  }
+
+  get linkRules(): LinkRules | undefined {
+    return this.network.rules;
   }
 
   async cut(links: readonly Link[]): Promise<void> {

@@ -17,6 +17,7 @@ type MethodsOfPart<Part extends keyof Environment> = MethodsOf<
 type Methods = MethodsOf<Environment, 'environment'> &
   MethodsOfPart<'pool'> &
   MethodsOfPart<'traffic'> &
+  MethodsOfPart<'linkRules'> &
   MethodsOfPart<'disks'> &
   MethodsOfPart<'cpu'> &
   MethodsOfPart<'monotonic'> &
@@ -35,7 +36,7 @@ export type Interceptors = {
 /** Also gets the methods that a test has added to its own environment. */
 type GeneralInterceptor = (name: string, call: () => unknown, args: readonly unknown[]) => unknown;
 
-const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'disks', 'cpu', 'monotonic']);
+const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'linkRules', 'disks', 'cpu', 'monotonic']);
 
 const wrappers = new WeakMap<Environment, EnvironmentWrapper>();
 

@@ -6,6 +6,7 @@ import type { MonotonicControl } from './controls/clock/time-namespaces.ts';
 import type { CpuControl } from './controls/cpu/node-cpus.ts';
 import type { Disks } from './controls/disk/disks.ts';
 import type { ClientLinks } from './controls/network/client-link.ts';
+import type { LinkRules } from './controls/network/link-rules.ts';
 import type { TrafficControl } from './controls/network/traffic.ts';
 import type { Channel, MessageRelay } from './message-relay.ts';
 import type { Shell } from './shell.ts';
@@ -227,6 +228,8 @@ export interface Environment {
   readonly monotonic?: MonotonicControl;
   /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
   readonly traffic?: TrafficControl;
+  /** @internal Missing where the connections between nodes cannot be told apart. */
+  readonly linkRules?: LinkRules | undefined;
   /** @internal Set if the runner carries every message. A fault on a link is then in force even if the link is idle. */
   readonly relay?: MessageRelay;
   /** @internal Added by the runner, with the facility `clients`. */

@@ -26,6 +26,8 @@ const METHODS: Readonly<Record<string, string>> = {
   'environment.pool.empty': 'change',
   'environment.traffic.shape': 'change',
   'environment.traffic.unshape': 'change',
+  'environment.linkRules.add': 'change',
+  'environment.linkRules.remove': 'change',
   'environment.cpu.limit': 'change',
   'environment.cpu.lift': 'change',
   'environment.monotonic.shift': 'change',

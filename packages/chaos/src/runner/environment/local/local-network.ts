@@ -1,4 +1,5 @@
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress, Route } from '../environment.ts';
+import type { LinkRules } from '../controls/network/link-rules.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import type { NodeHost, Shell } from '../shell.ts';
 import type { NodeLocation, SystemUnderTest } from '../system.ts';
@@ -20,6 +21,7 @@ export interface LocalNetwork {
   readonly capability: Capability;
   /** Missing where links cannot be shaped. */
   readonly traffic?: TrafficControl;
+  readonly rules: LinkRules;
   /** Missing where nodes have no addresses of their own. */
   readonly routes?: readonly Route[];
   /** The modules that a Node.js program must load first. */

@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import type { LinkRules } from '../controls/network/link-rules.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
 import { knownNode } from '../known-node.ts';
@@ -27,6 +28,7 @@ export class ProxiedNetwork implements LocalNetwork {
   readonly preloads: readonly string[];
   readonly #options: LocalNetworkOptions;
   readonly #proxies = new ProxyNetwork();
+  readonly rules: LinkRules = this.#proxies.rules;
   readonly #search: BypassSearch;
   readonly #nodes = new Map<string, NodeLocation>();
   /**

@@ -6,6 +6,7 @@ import { clientLatency, clientPartition } from './client-links.ts';
 import { clockDrift } from './clock-drift.ts';
 import { clockJump } from './clock-jump.ts';
 import { clockShift } from './clock-shift.ts';
+import { connectionReset } from './connection-reset.ts';
 import { cpuStarve } from './cpu-starve.ts';
 import { gracefulStop, rollingRestart } from './deployments.ts';
 import { diskFreeze } from './disk-freeze.ts';
@@ -113,6 +114,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
   { fault: sequenceDelays, group: 'sequence', builtOn: [defaultLatency] },
   { fault: newAddress, builtOn: [kill], isOfApplications: true },
+  { fault: connectionReset, builtOn: [], isOfApplications: true },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

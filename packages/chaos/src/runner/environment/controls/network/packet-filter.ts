@@ -9,6 +9,8 @@ export const QUEUE_NUMBER = 17_499;
 const IN = 'SEAWORTHY_INPUT';
 const OUT = 'SEAWORTHY_OUTPUT';
 const SHAPE = 'SEAWORTHY_SHAPE';
+const RULES_IN = 'SEAWORTHY_RULES_IN';
+const RULES_OUT = 'SEAWORTHY_RULES_OUT';
 const PROBE = `-p udp --dport ${PROBE_PORT}`;
 /** Neighbour discovery is to IPv6 what ARP is to IPv4; dropping it would turn a one-way cut into a two-way cut. */
 const NEIGHBOUR_DISCOVERY = [135, 136].map((type) => `-p ipv6-icmp --icmpv6-type ${type} -j RETURN`);
@@ -48,6 +50,7 @@ unchain() { $1 -w -t $2 -D $3 -j $4; $1 -w -t $2 -F $4 && $1 -w -t $2 -X $4; }
 unhook() {
   for tables in $v4 $v6; do unchain $tables filter INPUT ${IN}; unchain $tables filter OUTPUT ${OUT}; done
   unchain $v4 mangle INPUT ${SHAPE}
+  unchain $v4 filter INPUT ${RULES_IN}; unchain $v4 filter OUTPUT ${RULES_OUT}
 }
 v4=iptables v6=ip6tables
 iptables -w -S INPUT >/dev/null 2>&1 || ! command -v iptables-legacy >/dev/null || v4=iptables-legacy v6=ip6tables-legacy`;
@@ -113,9 +116,44 @@ export function shapeScript(
   return `${restore('$v4', 'mangle', { [SHAPE]: [...spared, ...rules] })}\nhook $v4 mangle INPUT ${SHAPE} -A`;
 }
 
+/** A script that replaces the rules of `PacketRules`, and counts their packets from 0. */
+export function rulesScript(
+  input: readonly string[],
+  output: readonly string[],
+  sparedPorts: readonly number[],
+): string {
+  // Docker's name server answers on the loopback, so that is not spared.
+  const spared = sparedPorts
+    .flatMap((port) => portMatches(port, ['tcp']))
+    .map((match) => `${match} -j RETURN`);
+  return [
+    restore('$v4', 'filter', { [RULES_IN]: [...spared, ...input], [RULES_OUT]: [...spared, ...output] }),
+    ...(input.length === 0 ? [] : [`hook $v4 filter INPUT ${RULES_IN} -I`]),
+    ...(output.length === 0 ? [] : [`hook $v4 filter OUTPUT ${RULES_OUT} -I`]),
+  ].join('\n');
+}
+
+/** The packets of each rule that {@link rulesScript} was given, those for the input first. */
+export function readRuleCounts(saved: string): number[] {
+  return [RULES_IN, RULES_OUT].flatMap((chain) =>
+    [...saved.matchAll(new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} (?!.*-j RETURN)`, 'gm'))].map(
+      ([, packets]) => Number(packets),
+    ),
+  );
+}
+
+/** The matches for the packets that have this port at either end, each with a leading space. Without a port, all match. */
+export function portMatches(
+  port: number | undefined,
+  protocols: readonly string[] = ['tcp', 'udp'],
+): string[] {
+  if (port === undefined) return [''];
+  return protocols.flatMap((protocol) => ['sport', 'dport'].map((end) => ` -p ${protocol} --${end} ${port}`));
+}
+
 /** The counters of the runner's rules for peers. `saved`: the output of `iptables-save -c`. */
 export function readCounters(saved: string): RuleCount[] {
-  const pattern = /^\[(\d+):(\d+)\] -A SEAWORTHY_\w+ -s ([\da-f.:]+)\/(?:32|128)(.*)$/gm;
+  const pattern = /^\[(\d+):(\d+)\] -A SEAWORTHY_[A-Z]+ -s ([\da-f.:]+)\/(?:32|128)(.*)$/gm;
   return [...saved.matchAll(pattern)].flatMap(([, packets, bytes, source = '', rest = '']) => {
     const kind = kindOf(rest.trim());
     if (kind === undefined) return [];

@@ -10,8 +10,10 @@ import type { NodeHost } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
 import { Counters, type Reading } from './counters.ts';
 import { HostSession } from './host-session.ts';
+import type { LinkRules } from './link-rules.ts';
 import { linkShapeSchema } from './link-shape.ts';
 import { cutScript, readCounters, SAVE_CUTS, type ExtraRules, type FilteredPeer } from './packet-filter.ts';
+import { PacketRules } from './packet-rules.ts';
 import { settleAll } from './settle-all.ts';
 import { TrafficShaper } from './traffic-shaper.ts';
 import type { TrafficControl } from './traffic.ts';
@@ -41,12 +43,14 @@ interface Installed {
  */
 export class PacketNetwork {
   readonly traffic: TrafficControl;
+  readonly rules: LinkRules;
   readonly #options: PacketNetworkOptions;
   /** The session of a node that is down stays, so that its peers keep their rules for its addresses. */
   readonly #sessions = new Map<string, HostSession>();
   readonly #installed = new Map<string, Installed>();
   readonly #counters = new Counters<Count>();
   readonly #shaper: TrafficShaper;
+  readonly #rules: PacketRules;
   #cut: ReadonlySet<string> = new Set();
   #capability: Capability | undefined;
   #isCleared = false;
@@ -73,6 +77,24 @@ export class PacketNetwork {
       measure: (id) => this.#serialized(() => shaper.measure(id)),
       unshape: (id) => this.#serialized(() => shaper.unshape(id)),
     };
+    const rules = new PacketRules(() => this.#all, options.sparedPorts ?? []);
+    this.#rules = rules;
+    this.rules = {
+      unsupported: (action) =>
+        this.#serialized(async () =>
+          this.capability.available ? rules.unsupported(action) : this.capability.reason,
+        ),
+      add: (id, rule) =>
+        this.#serialized(async () => {
+          this.#checkLinks(rule.links);
+          await rules.add(id, rule);
+        }),
+      count: (id) => this.#serialized(() => rules.count(id)),
+      remove: (id) => this.#serialized(() => rules.remove(id)),
+      listens: async (node, port) =>
+        (await this.listens(node, { port, protocol: 'tcp' })) ||
+        this.listens(node, { port, protocol: 'udp' }),
+    };
   }
 
   /** Whether links can be cut; known after the first {@link PacketNetwork.attach}. */
@@ -95,6 +117,7 @@ export class PacketNetwork {
       await settleAll(hosts.map(({ id }) => this.#filter(this.#session(id))));
       await this.#filterAll();
       await this.#shaper.apply();
+      await this.#rules.apply();
     });
   }
 
@@ -103,7 +126,7 @@ export class PacketNetwork {
     return this.#serialized(async () => {
       const session = this.#sessions.get(node);
       if (session === undefined) return;
-      await Promise.allSettled([this.#read(session), this.#shaper.read(session)]);
+      await this.#saveCounts(session);
       session.isDetached = true;
       const senders = this.#all.filter(({ id }) => this.#cut.has(keyOf({ from: id, to: node })));
       await settleAll(senders.map((sender) => this.#filter(sender)));
@@ -284,10 +307,14 @@ export class PacketNetwork {
   async #close(node: string): Promise<void> {
     const session = this.#sessions.get(node);
     if (session === undefined) return;
-    if (!this.#isCleared) await Promise.allSettled([this.#read(session), this.#shaper.read(session)]);
+    if (!this.#isCleared) await this.#saveCounts(session);
     this.#counters.carry(node);
     this.#installed.delete(node);
-    await Promise.all([session.close(), this.#shaper.forget(node)]);
+    await Promise.all([session.close(), this.#shaper.forget(node), this.#rules.forget(node)]);
+  }
+
+  async #saveCounts(session: HostSession): Promise<void> {
+    await Promise.allSettled([this.#read(session), this.#shaper.read(session), this.#rules.read(session)]);
   }
 
   #checkLinks(links: readonly Link[]): void {

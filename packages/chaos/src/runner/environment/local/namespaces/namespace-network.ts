@@ -5,6 +5,7 @@ import { freePorts } from '../../free-ports.ts';
 import { knownNode } from '../../known-node.ts';
 import type { LocalNetwork, LocalNetworkOptions } from '../local-network.ts';
 import { findListeners, hasSockets, type SocketRow } from '../socket-table.ts';
+import type { LinkRules } from '../../controls/network/link-rules.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
 import { locationAt, portsOf, tcpPortsOf } from '../../node-context.ts';
@@ -55,6 +56,7 @@ export class NamespaceNetwork implements LocalNetwork {
   readonly #options: LocalNetworkOptions;
   readonly #packets = new PacketNetwork();
   readonly traffic: TrafficControl = this.#packets.traffic;
+  readonly rules: LinkRules = this.#packets.rules;
   readonly #nodes = new Map<string, NamespaceNode>();
   readonly #relay = new Relay(inNewNetwork, (id) => this.#nodes.get(id)?.published.updateSoon());
   readonly #block: number = 0;

@@ -6,6 +6,8 @@ export interface Channel {
   isOpen(): boolean;
   /** Bytes since the links were last cut or healed. */
   readonly carried: { arrived: number; lost: number };
+  /** Called whenever something was lost. */
+  onLoss?(): void;
 }
 
 /** `forward` leads from the dialling node to the dialled one. */
@@ -65,8 +67,10 @@ function relay(direction: Direction): void {
     return !direction.hasGap;
   };
   from.on('data', (chunk: Buffer) => {
-    if (!passes()) channel.carried.lost += chunk.length;
-    else if (to.writable) {
+    if (!passes()) {
+      channel.carried.lost += chunk.length;
+      channel.onLoss?.();
+    } else if (to.writable) {
       channel.carried.arrived += chunk.length;
       if (!to.write(chunk)) from.pause();
     }

@@ -29,6 +29,7 @@ const REDIAL_MS = 20;
 export class LinkProxy {
   readonly #destination: Destination;
   readonly #channels: Channels;
+  readonly #resetsNew: () => boolean;
   readonly #server: Server;
   readonly #connections = new Set<Connection>();
   /** Accepted while the link was cut. */
@@ -36,7 +37,9 @@ export class LinkProxy {
   /** Every open socket, on either side. */
   readonly #sockets = new Set<Socket>();
 
-  constructor(destination: Destination, channels: Channels) {
+  /** `resetsNew` is asked once for each new connection. */
+  constructor(destination: Destination, channels: Channels, resetsNew: () => boolean = () => false) {
+    this.#resetsNew = resetsNew;
     this.#destination = destination;
     this.#channels = channels;
     // Half-open, because either direction of a connection may end before the other.
@@ -66,6 +69,17 @@ export class LinkProxy {
     for (const socket of held) this.#dial(socket);
   }
 
+  /** Resets the connections that are open, and returns their number. */
+  resetConnections(): number {
+    const count = this.#connections.size;
+    this.#connections.clear();
+    for (const socket of this.#sockets) {
+      if (socket.connecting) socket.destroy();
+      else reset(socket);
+    }
+    return count;
+  }
+
   async close(): Promise<void> {
     for (const connection of this.#connections) connection.reset();
     for (const socket of this.#sockets) socket.destroy();
@@ -74,8 +88,8 @@ export class LinkProxy {
 
   #track(socket: Socket): Socket {
     this.#sockets.add(socket);
-    // An error is followed by 'close', which is where it is handled.
-    socket.on('error', () => undefined);
+    // An error is followed by 'close', which is where it is handled. The nodes' connections keep no test alive.
+    socket.on('error', () => undefined).unref();
     return socket.once('close', () => {
       this.#sockets.delete(socket);
       this.#held.delete(socket);
@@ -84,10 +98,12 @@ export class LinkProxy {
 
   #dial(dialling: Socket, giveUpAtMs = performance.now() + STARTUP_MS): void {
     if (dialling.destroyed) return;
+    if (this.#resetsNew()) return reset(dialling);
     const { forward, backward } = this.#channels;
     if (!forward.isOpen()) {
       // TCP repeats a lost SYN, so the connection comes about when the link heals.
       forward.carried.lost += SYN_BYTES;
+      forward.onLoss?.();
       this.#held.add(dialling);
       return;
     }

@@ -1,7 +1,19 @@
+import {
+  covers,
+  coversConnection,
+  type LinkAction,
+  type LinkRule,
+  type LinkRules,
+  type PortLink,
+} from '../../controls/network/link-rules.ts';
 import type { LinkTraffic, Link } from '../../environment.ts';
 import { keyOf } from '../../link-key.ts';
 import type { Channel } from './connection.ts';
 import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
+
+interface RuleEntry extends LinkRule {
+  count: number;
+}
 
 /**
  * A network of one proxy per directed link and port, in this process. A cut of a → b loses all that a sends to b: on the
@@ -9,6 +21,17 @@ import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
  * messages to a still arrive though a's acknowledgements do not reach b.
  */
 export class ProxyNetwork {
+  readonly rules: LinkRules = {
+    unsupported: async (action) => (action === 'hide-name' ? 'the nodes look up no names' : undefined),
+    add: async (id, rule) => this.#addRule(id, rule),
+    count: async (id) => this.#rules.get(id)?.count ?? 0,
+    remove: async (id) => {
+      if (this.#rules.delete(id)) this.#changed();
+    },
+  };
+  readonly #rules = new Map<string, RuleEntry>();
+  /** The link on which each proxy is dialled, with the port of its destination. */
+  readonly #links = new Map<LinkProxy, PortLink>();
   readonly #destinations = new Map<string, readonly Destination[]>();
   readonly #channels = new Map<string, Channel>();
   readonly #proxies = new Map<string, LinkProxy[]>();
@@ -34,7 +57,7 @@ export class ProxyNetwork {
     for (const link of links) this.#proxiesOf(link);
     this.#cut = new Set(links.map(keyOf));
     for (const { carried } of this.#channels.values()) carried.arrived = carried.lost = 0;
-    for (const proxy of [...this.#proxies.values()].flat()) proxy.changed();
+    this.#changed();
   }
 
   /** The nodes' own traffic since the last cut, by direction, regardless of which side dialled. */
@@ -51,16 +74,62 @@ export class ProxyNetwork {
   async stop(): Promise<void> {
     await Promise.all([...this.#proxies.values()].flat().map((proxy) => proxy.close()));
     this.#proxies.clear();
+    this.#links.clear();
   }
 
   async #listen({ from, to }: Link, destinations: readonly Destination[]): Promise<void> {
-    const channels = {
-      forward: this.#channel({ from, to }),
-      backward: this.#channel({ from: to, to: from }),
-    };
-    const proxies = destinations.map((destination) => new LinkProxy(destination, channels));
+    const proxies = destinations.map((destination) => {
+      const link = { from, to, port: destination.port };
+      const channels = {
+        forward: this.#portChannel(link),
+        backward: this.#portChannel({ ...link, from: to, to: from }),
+      };
+      const proxy = new LinkProxy(destination, channels, () => this.#countFor('reset', link));
+      this.#links.set(proxy, link);
+      return proxy;
+    });
+    for (const link of [
+      { from, to },
+      { from: to, to: from },
+    ])
+      this.#channel(link);
     this.#proxies.set(keyOf({ from, to }), proxies);
     for (const proxy of proxies) await proxy.listen();
+  }
+
+  #addRule(id: string, rule: LinkRule): void {
+    for (const link of rule.links) this.#proxiesOf(link);
+    const entry = { ...rule, count: this.#rules.get(id)?.count ?? 0 };
+    this.#rules.set(id, entry);
+    if (rule.action === 'drop') return;
+    for (const [proxy, link] of this.#links)
+      if (coversConnection(rule.links, link)) entry.count += proxy.resetConnections();
+  }
+
+  #rulesFor(action: LinkAction, link: PortLink): RuleEntry[] {
+    const applies = action === 'drop' ? covers : coversConnection;
+    return [...this.#rules.values()].filter((rule) => rule.action === action && applies(rule.links, link));
+  }
+
+  /** Counts an event for the rules that cause it, and returns whether there are any. */
+  #countFor(action: LinkAction, link: PortLink): boolean {
+    const rules = this.#rulesFor(action, link);
+    for (const rule of rules) rule.count += 1;
+    return rules.length > 0;
+  }
+
+  #changed(): void {
+    for (const proxy of this.#links.keys()) proxy.changed();
+  }
+
+  /** The part of a channel that leads to or from one port. */
+  #portChannel(link: PortLink): Channel {
+    const whole = this.#channel(link);
+    return {
+      isOpen: () => whole.isOpen() && this.#rulesFor('drop', link).length === 0,
+      carried: whole.carried,
+      onLoss: () => void this.#countFor('drop', link),
+    };
   }
 
   #channel(link: Link): Channel {
