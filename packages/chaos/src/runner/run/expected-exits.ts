@@ -1,6 +1,7 @@
 import type { DamagedFile } from '../environment/controls/disk/disks.ts';
 import type { Interceptors } from '../environment/environment-wrapper.ts';
 import type { NodeExit } from '../environment/environment.ts';
+import { isRestarted } from '../environment/process/exits/exit-reporter.ts';
 import type { ClusterMember, NodeActions } from '../environment/system.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { REJECTION_CODES } from '../nemesis/member-admin.ts';
@@ -22,7 +23,8 @@ interface Period {
 
 /**
  * The times in which a node may exit because of what the runner did to it: while its disk is full, stalled or
- * damaged, after its removal from the cluster, and during a test's own fault that has run a program on it.
+ * damaged, after its removal from the cluster, and during a test's own fault that has run a program on it. An exit
+ * is also expected if its restart policy repeats a start that has failed for lack of a node that the runner took down.
  */
 export class ExpectedExits {
   readonly #now: () => number;
@@ -36,15 +38,17 @@ export class ExpectedExits {
   }
 
   /** Undefined if the exit was not to be expected. */
-  causeOf({ node, exitCode, signal }: NodeExit, at: number): Period['cause'] | undefined {
+  causeOf(exit: NodeExit, at: number): Period['cause'] | 'peer' | undefined {
+    const { node, exitCode, signal } = exit;
     const isOnRequest = ENDS_ON_REQUEST.includes(signal ?? exitCode);
-    return this.#periods.find(
+    const during = this.#periods.find(
       (period) =>
         period.node === node &&
         period.from <= at &&
         at <= period.to &&
         (period.cause !== 'action' || isOnRequest),
-    )?.cause;
+    );
+    return during?.cause ?? (isRestarted(exit) && exit.lackedPeer === true ? 'peer' : undefined);
   }
 
   faultStarted({ id, nodes }: FaultRecord): void {

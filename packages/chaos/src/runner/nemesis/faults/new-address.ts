@@ -17,7 +17,7 @@ export const newAddress: Fault<TargetPlan, AddressState> = {
   occupies: ['*'],
   unsupported: (environment) =>
     environment.changeAddress === undefined
-      ? 'only the services of a compose file can change their addresses'
+      ? 'only the services of a compose file in Docker can change their addresses'
       : undefined,
   prepare: async (plan, context) => {
     const state = await kill.prepare(plan, context);

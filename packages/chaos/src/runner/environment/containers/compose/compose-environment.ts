@@ -1,12 +1,12 @@
 // Runs the services of a user's compose file, some of which are the nodes. `ComposeProject` starts an
 // isolated copy of the project. The images are the user's own, so every fault acts from outside: the
 // engine kills and pauses, and links are cut in a helper container that holds the node's network.
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { parseDefinition } from '../../../../util/parse-definition.ts';
-import { describeUnknown, warn } from '../../../../util/unknown-names.ts';
+import { warn } from '../../../../util/unknown-names.ts';
 import { BaseEnvironment } from '../../base-environment.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
@@ -15,6 +15,7 @@ import { containerState, isStopped } from '../container-state.ts';
 import { besideContainer, containerTail } from '../docker/container-disks.ts';
 import { docker, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
 import type {
+  AddressChange,
   Bypass,
   Capability,
   Caveat,
@@ -22,27 +23,34 @@ import type {
   FaultClass,
   Link,
   NodeAddress,
+  NodeExit,
   ProcessCount,
   Route,
   Shutdown,
 } from '../../environment.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
+import { readWholeLog } from '../../process/exits/container-exits.ts';
+import { Outages } from '../../process/exits/outages.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
-import { awaitStart, findFailure, hasSucceeded } from './await-start.ts';
+import { awaitNodes, awaitSetUps, findFinishedJobs } from './await-services.ts';
+import { findFailure } from './await-start.ts';
 import { expectLocalEngine } from './check-engine-access.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
-import { graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
+import { dependenciesOf, graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
 import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
 import { deriveSystem } from './derive-system.ts';
 import { helperImage } from './helper-image.ts';
 import { networkShell } from './network-access.ts';
-import { nodeRoutes } from './node-routes.ts';
-import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
+import { NodeAddresses } from './node-addresses.ts';
+import { nodeDependencies, type Condition } from './node-dependencies.ts';
+import { nodeRoutes, replaceRoutes } from './node-routes.ts';
+import { describeLateExits } from './one-shot-services.ts';
 import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './own-volumes.ts';
+import { Restarts } from './restarts.ts';
 import { watchServiceExits } from './service-exits.ts';
 
 const ENGINE_MS = 30_000;
@@ -114,6 +122,11 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
   bypasses?: () => Promise<readonly Bypass[]>;
   routes: readonly Route[] = [];
+  /** Missing with Podman, where it has not been shown that published ports follow a container to a new address. */
+  readonly changeAddress?: (node: string) => Promise<AddressChange>;
+  readonly #addresses: NodeAddresses;
+  readonly #outages = new Outages();
+  readonly #restarts = new Restarts(this.#outages, (node) => this.#dependenciesOf(node));
   readonly #volumes: Map<string, readonly Mount[]>;
   /** By node. The start removes those that turn out to be jobs. */
   readonly #ports: Map<string, NodePorts>;
@@ -135,6 +148,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#parts = parts;
     this.#project = parts.project;
     this.#ports = new Map(parts.ports);
+    this.#addresses = new NodeAddresses(parts.project.model);
+    if (!parts.isPodman) this.changeAddress = (node) => this.#changeAddress(node);
     this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
     const bare = parts.nodes.filter((id) => this.#volumes.get(id)?.length === 0);
     const obstacle =
@@ -147,15 +162,22 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   get nodes(): readonly NodeAddress[] {
     return [...this.#ports].map(([id, { named, all }]) => {
       const { service } = this.#project.replicaOf(id);
-      const [peerHost] = this.#addressesOf(id);
+      const [peerHost] = this.#addresses.of(id);
       return {
         id,
         clientUrl: `http://127.0.0.1:${all[0]?.published}`,
         ports: Object.fromEntries(named.map(({ name, published }) => [name, published])),
+        dependsOn: [...this.#dependenciesOf(id).keys()],
         ...(peerHost === undefined ? {} : { peerHost }),
         ...(service === id ? {} : { service }),
       };
     });
+  }
+
+  get fixedAddresses(): string[] {
+    return [...this.#ports.keys()].filter((id) =>
+      Object.values(this.#project.declarationOf(id).networks ?? {}).some((one) => one?.ipv4_address),
+    );
   }
 
   get caveats(): Caveat[] {
@@ -175,6 +197,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     }
   }
 
+  override watchExits(listener: (exit: NodeExit) => void): void {
+    super.watchExits((exit) => listener(exit.isOfOtherService === true ? exit : this.#outages.explain(exit)));
+  }
+
   capability(fault: FaultClass): Capability {
     if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
     return fault === 'kill' || fault === 'pause'
@@ -183,24 +209,26 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   }
 
   async kill(node: string): Promise<void> {
+    this.#restarts.takeDown(this.node(node).id);
     await this.disks.thaw(node);
     await this.node(node).kill();
   }
 
   async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+    this.#restarts.takeDown(this.node(node).id);
     return await this.node(node).shutDown(signal);
   }
 
   async restart(node: string): Promise<void> {
-    await this.node(node).restart();
+    await this.#restarts.restart(this.node(node));
   }
 
   async pause(node: string): Promise<void> {
-    await this.node(node).pause();
+    await this.#restarts.pause(this.node(node));
   }
 
   async resume(node: string): Promise<void> {
-    await this.node(node).resume();
+    await this.#restarts.resume(this.node(node));
   }
 
   async processes(node: string): Promise<ProcessCount> {
@@ -231,11 +259,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     );
   }
 
-  /** The name of a service with replicas stands for the first. */
   serviceShell(service: string, variables: Readonly<Record<string, string>>): Shell {
-    const ids = Object.keys(this.#project.model.services);
-    const id = ids.find((each) => each === service || this.#project.replicaOf(each).service === service);
-    if (id === undefined) throw new ChaosError('bad_arguments', describeUnknown('service', service, ids));
+    const id = this.#project.firstReplicaOf(service);
     const container = this.#running.find((each) => each.service === id);
     if (container === undefined)
       throw new ChaosError(
@@ -265,6 +290,14 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
 
   logFile(service: string): string {
     return join(this.#parts.directory, 'logs', `${service}.log`);
+  }
+
+  async readLog(service: string): Promise<string> {
+    const id = this.#project.firstReplicaOf(service);
+    const container = (await this.#project.containers()).find((each) => each.service === id);
+    // The stop saves the logs before it removes the containers.
+    if (container === undefined) return await readFile(this.logFile(id), 'utf8').catch(() => '');
+    return await readWholeLog(container.id);
   }
 
   protected async startNodes(): Promise<void> {
@@ -297,15 +330,20 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       if (container === undefined || holder === undefined)
         throw new ChaosError('environment_failed', `Compose made no container for ${id}`);
       this.routes = [...this.routes, ...nodeRoutes(project, id, holder, all)];
-      const addresses = this.#addressesOf(id);
       const tcpPorts = own.filter(({ protocol }) => protocol === 'tcp').map(({ port }) => port);
       return new ComposeNode({
         id,
         container,
-        addresses,
+        addresses: () => this.#addresses.of(id),
         clientPort,
         tcpPorts,
-        shell: await networkShell(holder, useHelper),
+        holder: { id: holder, shell: await networkShell(holder, useHelper) },
+        usesHealthCheck:
+          project.declarationOf(id).healthcheck !== undefined ||
+          Object.values(project.model.services).some(
+            (other) => dependenciesOf(other)[id]?.condition === 'service_healthy',
+          ),
+        outages: this.#outages,
         network: this.network,
         exits: this.exits,
         isPodman: this.#parts.isPodman,
@@ -315,8 +353,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     });
     this.#nodes = await Promise.all(nodes);
     await this.network.attach(this.#nodes.map(({ host }) => host));
-    await this.#awaitNodes();
-    await this.#awaitSetUps(others, holders);
+    await awaitNodes(this.#parts, this.#nodes, signal);
+    this.#warnOf(await awaitSetUps(this.#parts, { others, holders }, signal));
     const failure = await findFailure(containers);
     if (failure !== undefined) throw new ChaosError('environment_failed', failure);
     await this.#dropFinishedJobs();
@@ -331,18 +369,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#warnOf(await this.#project.caveats());
   }
 
-  /** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
-  #mayFinish(node: string): boolean {
-    const isPortless = this.#ports.get(node)?.named.length === 0;
-    return this.#parts.areNodesGuessed && isPortless && this.#project.isSetUp(node) === undefined;
-  }
-
   /** Decided once, so that a later exit with 0 counts as a crash, and no fault runs a job again. */
   async #dropFinishedJobs(): Promise<void> {
-    const candidates = this.#nodes.filter(({ id }) => this.#mayFinish(id));
-    const finished = await Promise.all(candidates.map(({ container }) => hasSucceeded(container.name)));
-    const jobs = candidates.filter((_, index) => finished[index]);
-    for (const { id } of jobs) {
+    for (const id of await findFinishedJobs(this.#parts, this.#nodes)) {
       this.#ports.delete(id);
       this.#volumes.delete(id);
       const text = `${id} has exited with code 0, and is taken for a set-up, not a node; see setUpServices`;
@@ -351,41 +380,23 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.routes = this.routes.filter(({ node }) => this.#ports.has(node));
   }
 
-  async #awaitNodes(): Promise<void> {
-    const waits = this.#nodes.map((node) => {
-      const hasHealthCheck = this.#project.declarationOf(node.id).healthcheck !== undefined;
-      const port = this.#ports.get(node.id)?.named[0]?.port ?? 0;
-      const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
-      const mayFinish = this.#mayFinish(node.id);
-      return [what, awaitStart({ node, hasHealthCheck, mayFinish, port }, this.stopped)] as const;
-    });
-    await this.#awaitAll(new Map(waits));
+  #dependenciesOf(node: string): Map<string, Condition> {
+    return nodeDependencies(this.#project.model, node, [...this.#ports.keys()]);
   }
 
-  async #awaitSetUps(
-    others: readonly ServiceContainer[],
-    holders: readonly ServiceContainer[],
-  ): Promise<void> {
-    const candidates = others.filter(({ service }) => this.#project.isSetUp(service) !== false);
-    const waits = candidates.map(({ service, id }) => {
-      const declared = this.#project.declarationOf(service);
-      const isGuessed = this.#project.isSetUp(service) === undefined;
-      const holder = holders.find((one) => one.service === service)?.id;
-      const what = `${service} to exit${isGuessed ? ' (a guess; see setUpServices)' : ''}`;
-      const wasLate = this.#parts.awaited?.includes(service) === true;
-      return [what, awaitSetUp({ service, id, declared, isGuessed, wasLate, holder }, this.stopped)] as const;
-    });
-    const guesses = await this.#awaitAll(new Map(waits));
-    this.#warnOf(guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' })));
-  }
-
-  /** Tells the user the names of those that are left. */
-  async #awaitAll<Result>(waits: Map<string, Promise<Result>>): Promise<Result[]> {
-    const tell = (): unknown => waits.size > 0 && this.#parts.onWaiting?.([...waits.keys()].join(', '));
-    tell();
-    return await Promise.all(
-      [...waits].map(([what, wait]) => wait.finally(() => waits.delete(what) && tell())),
-    );
+  async #changeAddress(id: string): Promise<AddressChange> {
+    const node = this.node(id);
+    if (this.fixedAddresses.includes(id))
+      throw new ChaosError('fault_refused', `the compose file fixes the address of ${id}`);
+    const [from = ''] = node.host.addresses;
+    try {
+      await this.#addresses.change(id, node.holder);
+    } finally {
+      const routes = nodeRoutes(this.#project, id, node.holder.id, this.#ports.get(id)?.all ?? []);
+      this.routes = replaceRoutes(this.routes, id, routes);
+      await this.network.attach([node.host]);
+    }
+    return { from, to: node.host.addresses[0] ?? '' };
   }
 
   #warnOf(caveats: readonly Caveat[]): void {
@@ -397,6 +408,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
 
   protected async stopNodes(): Promise<void> {
     this.#project.abort();
+    this.#restarts.close();
     try {
       await this.cpu.stop();
       await this.disks.thaw();
@@ -442,11 +454,6 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       pids: () => this.node(node).host.pids(),
       tail: (lines) => containerTail(container())(lines),
     };
-  }
-
-  #addressesOf(node: string): string[] {
-    const attachments = Object.values(this.#project.model.services[node]?.networks ?? {});
-    return attachments.flatMap((attachment) => attachment?.ipv4_address ?? []);
   }
 
   protected findNode(id: string): ComposeNode | undefined {

@@ -5,12 +5,15 @@ import { warn } from '../../../../util/unknown-names.ts';
 import { isStopped, type ContainerState } from '../container-state.ts';
 import type { ProcessCount, Shutdown } from '../../environment.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
+import type { Outages } from '../../process/exits/outages.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
-import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
+import { LOCAL_SHELL, runIn, type NodeHost } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
 import { Container } from '../container.ts';
 import { docker } from '../docker/docker-cli.ts';
 import { unescapeDollars, type Service } from './compose-model.ts';
+import { passesHealthCheck } from './health-check.ts';
+import type { Holder } from './node-addresses.ts';
 
 /** A restart that falls between two waits is noticed after this long. */
 const WAIT_MS = 5000;
@@ -23,14 +26,16 @@ const CLOSE_ORPHANS = 'ss --kill --tcp state fin-wait-1 state fin-wait-2 state c
 export interface ComposeNodeOptions {
   readonly id: string;
   readonly container: string;
-  readonly addresses: readonly string[];
+  readonly addresses: () => readonly string[];
   /** Undefined for a node without ports, such as a worker. */
   readonly clientPort: PortSpec | undefined;
   readonly tcpPorts: readonly number[];
   readonly exits: ExitReporter;
   readonly network: PacketNetwork;
-  /** Runs in the network namespace of the node's holder. */
-  readonly shell: Shell;
+  readonly outages: Outages;
+  readonly holder: Holder;
+  /** Whether its health check says when it is up. That of an image may not suit the file's command. */
+  readonly usesHealthCheck: boolean;
   readonly isPodman: boolean;
   readonly graceMs: number;
   /** Compose runs these, and not the engine, so the runner must when it stops or starts the container. */
@@ -41,7 +46,7 @@ export interface ComposeNodeOptions {
 export class ComposeNode {
   readonly id: string;
   readonly container: Container;
-  readonly host: NodeHost;
+  readonly holder: Holder;
   readonly #options: ComposeNodeOptions;
   readonly #closed = new AbortController();
   /** When the container started; undefined while it is down. */
@@ -55,13 +60,7 @@ export class ComposeNode {
   constructor(options: ComposeNodeOptions) {
     this.id = options.id;
     this.#options = options;
-    this.host = {
-      id: options.id,
-      addresses: options.addresses,
-      network: options.shell,
-      machine: LOCAL_SHELL,
-      pids: async () => (await this.#list()).pids,
-    };
+    this.holder = options.holder;
     this.container = new Container({
       name: options.container,
       isPodman: options.isPodman,
@@ -72,6 +71,17 @@ export class ComposeNode {
         pids: () => this.host.pids(),
       },
     });
+  }
+
+  /** With the addresses that it has now. */
+  get host(): NodeHost {
+    return {
+      id: this.id,
+      addresses: this.#options.addresses(),
+      network: this.holder.shell,
+      machine: LOCAL_SHELL,
+      pids: async () => (await this.#list()).pids,
+    };
   }
 
   get runs(): boolean {
@@ -93,10 +103,12 @@ export class ComposeNode {
     const follow = async (): Promise<void> => {
       while (!signal.aborted) {
         if (!this.#isKilled) {
-          const { runs, isRestarting } = await this.refresh();
+          const { runs, isRestarting, startedAt } = await this.refresh();
           // Both the timeout and Ctrl-C end the command early.
           if (runs) await this.container.awaitExit(WAIT_MS).catch(() => undefined);
           else if (!isRestarting) await pauseFor(WAIT_MS, signal);
+          else if (this.#options.outages.hasEndedSince(this.id, Date.parse(startedAt)))
+            await this.#skipBackOff(startedAt);
         }
         await pauseFor(POLL_MS, signal);
       }
@@ -173,6 +185,13 @@ export class ComposeNode {
     return listens;
   }
 
+  /** Whether it listens and is healthy, or else has exited for good. */
+  async hasFinishedStarting(signal: AbortSignal): Promise<boolean> {
+    if (!this.runs && isStopped(await this.refresh())) return true;
+    if (!(await this.listens())) return false;
+    return !this.#options.usesHealthCheck || (await passesHealthCheck(this.container.name, signal));
+  }
+
   /** Ends the watch, waits for what is under way, and reports the last exits. */
   async close(): Promise<void> {
     this.#closed.abort();
@@ -182,6 +201,21 @@ export class ComposeNode {
         await this.container.exits.update();
       })
       .catch(() => undefined);
+  }
+
+  /**
+   * The engine doubles its pause after each failed start, up to a minute. A node whose starts failed for lack of another would
+   * stay down long after that one is back, and the system would seem not to recover.
+   */
+  async #skipBackOff(failedStart: string): Promise<void> {
+    await this.container.enqueue(async () => {
+      if (this.#isKilled || this.#closed.signal.aborted) return;
+      const { isRestarting, startedAt } = await this.#refresh();
+      if (!isRestarting || startedAt !== failedStart) return;
+      await this.container.exits.update(undefined, await this.container.kill());
+      await this.container.exits.begin();
+      await this.container.change(['start'], ({ runs, isRestarting: waits }) => runs || waits);
+    });
   }
 
   async #runHooks(field: 'post_start' | 'pre_stop', signal?: AbortSignal): Promise<void> {

@@ -165,6 +165,14 @@ export class ComposeProject {
     return this.#replicas.get(service) ?? { service, number: 1, count: 1 };
   }
 
+  /** The service of the model that a name of the user's file stands for. Throws `bad_arguments` if there is none. */
+  firstReplicaOf(name: string): string {
+    const ids = Object.keys(this.model.services);
+    const id = ids.find((each) => each === name || this.replicaOf(each).service === name);
+    if (id === undefined) throw new ChaosError('bad_arguments', describeUnknown('service', name, ids));
+    return id;
+  }
+
   /** A service as the user wrote it. */
   declarationOf(service: string): Service {
     return this.#declared[this.replicaOf(service).service] ?? {};

@@ -51,7 +51,15 @@ export async function createNetworks(
       subnet.gateway,
       ...attachments.map((each) => each.ipv4_address),
     ]);
-    for (const attachment of nodes.flatMap(attachmentOf)) attachment.ipv4_address ??= free.next().value;
+    for (const attachment of nodes.flatMap(attachmentOf)) {
+      const address = attachment.ipv4_address ?? free.next().value;
+      if (address === undefined)
+        throw new ChaosError(
+          'bad_arguments',
+          `the subnet ${subnet.cidr} has too few addresses for the nodes`,
+        );
+      attachment.ipv4_address = address;
+    }
     own[key] = { name, external: true };
     subnets.push(subnet);
   }
@@ -89,13 +97,12 @@ async function createInFreeSubnet(flags: readonly string[]): Promise<Subnet> {
 }
 
 /** From the top of the subnet, since the engine gives the other containers theirs from the bottom. */
-function* highestAddresses(subnet: string, taken: readonly unknown[]): Generator<string, never> {
+export function* highestAddresses(subnet: string, taken: readonly unknown[]): Generator<string, undefined> {
   const { first, size } = rangeOf(subnet);
   for (let host = first + size - 2; host > first + 1; host--) {
     const address = toAddress(host);
     if (!taken.includes(address)) yield address;
   }
-  throw new ChaosError('bad_arguments', `the subnet ${subnet} has too few addresses for the nodes`);
 }
 
 function rangeOf(cidr: string): { readonly first: number; readonly size: number } {

@@ -26,3 +26,15 @@ export function nodeRoutes(
   }
   return routes;
 }
+
+/**
+ * All routes, with `fresh` ones for a node that has changed its addresses. Its former addresses keep their routes, without names,
+ * because the test's clients were given them at the start.
+ */
+export function replaceRoutes(routes: readonly Route[], node: string, fresh: readonly Route[]): Route[] {
+  const isReplaced = (route: Route): boolean => fresh.some(({ address }) => address === route.address);
+  const kept = routes.filter(
+    (route) => !isReplaced(route) || (route.node !== node && route.address === HOST.address),
+  );
+  return [...fresh, ...kept.map((route) => (route.node === node ? { ...route, names: [] } : route))];
+}

@@ -16,6 +16,14 @@ interface Death {
   readonly exitCode?: number;
 }
 
+/** The exits between two looks at a container. */
+interface Unreported {
+  readonly count: number;
+  /** When the first of these processes started. */
+  readonly firstStartMs: number;
+  readonly wasKilled: boolean;
+}
+
 const JUST_STARTED: Seen = { runs: true, isRestarting: false, restarts: 0 };
 
 /**
@@ -29,6 +37,8 @@ export class ContainerExits {
   #seen = JUST_STARTED;
   /** Every exit before this moment is accounted for. */
   #sinceMs = 0;
+  /** When `#seen` was noted. */
+  #seenAtMs = 0;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(node: string, container: string, exits: ExitReporter) {
@@ -41,24 +51,27 @@ export class ContainerExits {
   async begin(): Promise<void> {
     await this.#queue;
     this.#seen = JUST_STARTED;
-    this.#sinceMs = Date.now();
+    this.#sinceMs = this.#seenAtMs = Date.now();
   }
 
   /** Reports the exits since the last call. `wasKilled`: the runner has just ended the container. */
   async update(known?: ContainerState, wasKilled = false): Promise<void> {
     if (!this.#exits.isWatched) return;
+    const nowMs = Date.now();
     const done = this.#queue.then(async () => {
       const state = known ?? (await containerState(this.#container));
       const before = this.#seen;
-      this.#seen = state;
+      // A process that no call has seen has started since the last call.
+      const firstStartMs = (before.runs && Date.parse(before.startedAt ?? '')) || this.#seenAtMs;
+      [this.#seen, this.#seenAtMs] = [state, nowMs];
       const count = wasKilled ? state.restarts - before.restarts : countExits(before, state);
-      await this.#report(count, state, wasKilled);
+      await this.#report({ count, firstStartMs, wasKilled }, state);
     });
     this.#queue = done.catch(() => undefined);
     await done;
   }
 
-  async #report(count: number, state: ContainerState, wasKilled: boolean): Promise<void> {
+  async #report({ count, firstStartMs, wasKilled }: Unreported, state: ContainerState): Promise<void> {
     if (count <= 0) return;
     const deaths = await this.#readDeaths();
     for (let index = 0; index < count; index++) {
@@ -68,12 +81,14 @@ export class ContainerExits {
         epochMs: Date.parse(state.finishedAt) || Date.now(),
         ...(isDown && { exitCode: state.exitCode }),
       };
+      const startMs = isDown ? Date.parse(state.startedAt) : index === 0 ? firstStartMs : this.#sinceMs;
       this.#sinceMs = epochMs + 1;
       const exit = { node: this.#node, ...end };
       const isRestarted = !isDown || state.isRestarting;
       const description = `${describeExit(exit)}${isRestarted ? ', and was restarted by Docker' : ''}`;
       const log = await readContainerLog(this.#container, epochMs);
-      this.#exits.report({ ...exit, description, log, agoMs: Date.now() - epochMs });
+      const restart = isRestarted ? { ranMs: Math.max(0, epochMs - startMs) } : {};
+      this.#exits.report({ ...exit, ...restart, description, log, agoMs: Date.now() - epochMs });
     }
   }
 
@@ -95,9 +110,21 @@ export class ContainerExits {
 export async function readContainerLog(container: string, epochMs = Date.now()): Promise<readonly string[]> {
   const flags = ['--timestamps', '--tail', String(TAIL_LINES), '--until', seconds(epochMs)];
   const output = await docker(['logs', ...flags, container], { both: true }).catch(() => '');
-  // The timestamps restore the order of standard output and standard error.
-  const sorted = lines(output).sort();
-  return lastLines(sorted.map((line) => line.replace(/^\S+ ?/, '')).join('\n'));
+  return lastLines(inOrder(output));
+}
+
+/** All that a container has printed, in all of its starts. */
+export async function readWholeLog(container: string): Promise<string> {
+  return inOrder(await docker(['logs', '--timestamps', container], { both: true }));
+}
+
+/** The timestamps restore the order of standard output and standard error. They have a fixed width. */
+function inOrder(output: string): string {
+  const stamped = lines(output).map((line) => ({ time: line.split(' ', 1)[0] ?? '', line }));
+  return stamped
+    .sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time))
+    .map(({ time, line }) => `${line.slice(time.length + 1)}\n`)
+    .join('');
 }
 
 function countExits(before: Seen, now: ContainerState): number {

@@ -1,5 +1,17 @@
 import type { NodeExit } from '../../environment.ts';
 
+/** An exit after which a restart policy starts the node again. */
+export interface RestartedExit extends NodeExit {
+  /** How long the process had run. */
+  readonly ranMs: number;
+  /** Set if the process had started while the runner kept another node down, and has exited during or soon after that. */
+  readonly lackedPeer?: boolean;
+}
+
+export function isRestarted(exit: NodeExit): exit is RestartedExit {
+  return 'ranMs' in exit;
+}
+
 /** Passes the exits that an environment notices to the listeners of its `watchExits`. */
 export class ExitReporter {
   readonly #listeners: ((exit: NodeExit) => void)[] = [];

@@ -1,0 +1,76 @@
+// The end of a start: Compose has started the containers, and the runner waits until the nodes are up and the set-ups are done.
+import type { Caveat } from '../../environment.ts';
+import { awaitStart, hasSucceeded } from './await-start.ts';
+import type { NodePorts } from './choose-ports.ts';
+import type { ServiceContainer } from './compose-model.ts';
+import type { ComposeNode } from './compose-node.ts';
+import type { ComposeOptions } from './compose-options.ts';
+import type { ComposeProject } from './compose-project.ts';
+import { awaitSetUp } from './one-shot-services.ts';
+
+export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'awaited'> {
+  readonly project: ComposeProject;
+  readonly ports: ReadonlyMap<string, NodePorts>;
+  readonly areNodesGuessed: boolean;
+}
+
+/** Throws `environment_failed` if a node exits or never listens. */
+export async function awaitNodes(
+  start: Start,
+  nodes: readonly ComposeNode[],
+  signal: AbortSignal,
+): Promise<void> {
+  const waits = nodes.map((node) => {
+    const hasHealthCheck = start.project.declarationOf(node.id).healthcheck !== undefined;
+    const port = start.ports.get(node.id)?.named[0]?.port ?? 0;
+    const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
+    const mayFinish = mayBeJob(start, node.id);
+    return [what, awaitStart({ node, hasHealthCheck, mayFinish, port }, signal)] as const;
+  });
+  await awaitAll(start, new Map(waits));
+}
+
+/** Waits for those of the `others`, which are no nodes, that may prepare the system. Returns what it has guessed. */
+export async function awaitSetUps(
+  start: Start,
+  { others, holders }: Readonly<Record<'others' | 'holders', readonly ServiceContainer[]>>,
+  signal: AbortSignal,
+): Promise<Caveat[]> {
+  const { project, awaited = [] } = start;
+  const candidates = others.filter(({ service }) => project.isSetUp(service) !== false);
+  const waits = candidates.map(({ service, id }) => {
+    const declared = project.declarationOf(service);
+    const isGuessed = project.isSetUp(service) === undefined;
+    const holder = holders.find((one) => one.service === service)?.id;
+    const what = `${service} to exit${isGuessed ? ' (a guess; see setUpServices)' : ''}`;
+    const wasLate = awaited.includes(service);
+    return [what, awaitSetUp({ service, id, declared, isGuessed, wasLate, holder }, signal)] as const;
+  });
+  const guesses = await awaitAll(start, new Map(waits));
+  return guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' }));
+}
+
+/** The supposed nodes that have turned out to be jobs which run once. */
+export async function findFinishedJobs(start: Start, nodes: readonly ComposeNode[]): Promise<string[]> {
+  const candidates = nodes.filter(({ id }) => mayBeJob(start, id));
+  const finished = await Promise.all(candidates.map(({ container }) => hasSucceeded(container.name)));
+  return candidates.filter((_, index) => finished[index]).map(({ id }) => id);
+}
+
+/** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
+function mayBeJob({ project, ports, areNodesGuessed }: Start, node: string): boolean {
+  const isPortless = ports.get(node)?.named.length === 0;
+  return areNodesGuessed && isPortless && project.isSetUp(node) === undefined;
+}
+
+/** Tells the user the names of those that are left. */
+async function awaitAll<Result>(
+  { onWaiting }: Start,
+  waits: Map<string, Promise<Result>>,
+): Promise<Result[]> {
+  const tell = (): unknown => waits.size > 0 && onWaiting?.([...waits.keys()].join(', '));
+  tell();
+  return await Promise.all(
+    [...waits].map(([what, wait]) => wait.finally(() => waits.delete(what) && tell())),
+  );
+}

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+
+import { nodeDependencies } from './node-dependencies.ts';
+
+it('follows depends_on and links through the services that are no nodes, and keeps the strictest condition', () => {
+  const services = {
+    api: { depends_on: ['migrate', 'db', 'queue'], links: ['cache:redis'] },
+    migrate: { depends_on: { db: { condition: 'service_healthy' } } },
+    queue: { depends_on: ['disk'] },
+    db: {},
+    cache: {},
+    disk: {},
+  };
+  const found = nodeDependencies({ services }, 'api', ['api', 'db', 'cache', 'queue', 'disk']);
+  expect(Object.fromEntries(found)).toEqual({ db: 'healthy', cache: 'started', queue: 'started' });
+});

@@ -1,0 +1,28 @@
+import { dependenciesOf, type ComposeModel } from './compose-model.ts';
+
+/** What a node needs of another before it starts. */
+export type Condition = 'started' | 'healthy';
+
+/**
+ * The nodes that `node` needs by `depends_on` or `links`, also through services that are no nodes. Each has the condition that
+ * the last service on the way to it declares.
+ */
+export function nodeDependencies(
+  { services }: ComposeModel,
+  node: string,
+  nodes: readonly string[],
+): Map<string, Condition> {
+  const needed = new Map<string, Condition>();
+  const dependents = new Set([node]);
+  // Iterating a set also visits what is added meanwhile.
+  for (const dependent of dependents) {
+    const linked = (services[dependent]?.links ?? []).map((link) => link.replace(/:.*/, ''));
+    const direct = { ...dependenciesOf({ depends_on: linked }), ...dependenciesOf(services[dependent]) };
+    for (const [other, { condition }] of Object.entries(direct)) {
+      if (!nodes.includes(other)) dependents.add(other);
+      else if (other !== node && needed.get(other) !== 'healthy')
+        needed.set(other, condition === 'service_healthy' ? 'healthy' : 'started');
+    }
+  }
+  return needed;
+}
