@@ -6,28 +6,48 @@ import type { ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
 import type { ComposeOptions } from './compose-options.ts';
 import type { ComposeProject } from './compose-project.ts';
+import { GuessedPorts } from './guessed-ports.ts';
 import { awaitSetUp } from './one-shot-services.ts';
 
-export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'awaited'> {
+export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'awaited' | 'clientNodes'> {
   readonly project: ComposeProject;
   readonly ports: ReadonlyMap<string, NodePorts>;
   readonly areNodesGuessed: boolean;
 }
 
-/** Throws `environment_failed` if a node exits or never listens. */
+/**
+ * Throws `environment_failed` if a node exits or never listens. Returns the nodes that have turned out to have no port, each with
+ * a sentence about that guess.
+ */
 export async function awaitNodes(
   start: Start,
   nodes: readonly ComposeNode[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Map<string, string>> {
+  const { project, ports, clientNodes = [] } = start;
+  const withClients = [...ports.keys()].filter(
+    (id) => clientNodes.length === 0 || clientNodes.includes(project.replicaOf(id).service),
+  );
+  const guesses = new GuessedPorts(project.model, ports, withClients);
+  const portless = new Map<string, string>();
   const waits = nodes.map((node) => {
-    const hasHealthCheck = start.project.declarationOf(node.id).healthcheck !== undefined;
-    const port = start.ports.get(node.id)?.named[0]?.port ?? 0;
-    const what = `${node.id} to ${port === 0 ? 'run' : `listen on port ${port}`}${hasHealthCheck ? ' and be healthy' : ''}`;
-    const mayFinish = mayBeJob(start, node.id);
-    return [what, awaitStart({ node, hasHealthCheck, mayFinish, port }, signal)] as const;
+    const { id } = node;
+    const hasHealthCheck = project.declarationOf(id).healthcheck !== undefined;
+    const { named = [], isGuessed = false } = ports.get(id) ?? {};
+    const port = named[0]?.port ?? 0;
+    const what = `${id} to ${port === 0 ? 'run' : `listen on port ${port}`}${isGuessed ? ' (a guess from its image)' : ''}${hasHealthCheck ? ' and be healthy' : ''}`;
+    const patience = isGuessed ? () => guesses.patienceWith(id) : undefined;
+    const awaited = { node, hasHealthCheck, mayFinish: mayBeJob(start, id), port, patience };
+    const wait = awaitStart(awaited, signal).then((outcome) => {
+      if (outcome === 'listens' && port !== 0) guesses.confirm(id);
+      if (outcome !== 'runs') return;
+      const text = `${id} does not listen on port ${port}, which only its image names, and is taken for a worker without a port; if it is a server, name its port under expose`;
+      portless.set(id, text);
+    });
+    return [what, wait] as const;
   });
   await awaitAll(start, new Map(waits));
+  return portless;
 }
 
 /** Waits for those of the `others`, which are no nodes, that may prepare the system. Returns what it has guessed. */
@@ -57,10 +77,10 @@ export async function findFinishedJobs(start: Start, nodes: readonly ComposeNode
   return candidates.filter((_, index) => finished[index]).map(({ id }) => id);
 }
 
-/** Unless the test names its nodes, a service without a port may be a worker or a job that runs once. */
+/** Unless the test names its nodes, a service without a declared port may be a job that runs once. */
 function mayBeJob({ project, ports, areNodesGuessed }: Start, node: string): boolean {
-  const isPortless = ports.get(node)?.named.length === 0;
-  return areNodesGuessed && isPortless && project.isSetUp(node) === undefined;
+  const { named = [], isGuessed = false } = ports.get(node) ?? {};
+  return areNodesGuessed && (named.length === 0 || isGuessed) && project.isSetUp(node) === undefined;
 }
 
 /** Tells the user the names of those that are left. */

@@ -6,6 +6,8 @@ import { containerState, isStopped, type ContainerState } from '../container-sta
 import { docker, lines } from '../docker/docker-cli.ts';
 import type { ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
+import type { Patience } from './guessed-ports.ts';
+import { IdleWatch } from './idle-watch.ts';
 
 const LISTEN_MS = 60_000;
 const POLL_MS = 250;
@@ -14,6 +16,8 @@ const MAX_RESTARTS = 6;
 const RESTART_MS = 3000;
 const QUOTED_LINES = 5;
 
+type Outcome = 'listens' | 'runs' | 'finished';
+
 export interface AwaitedNode {
   readonly node: ComposeNode;
   readonly port: number;
@@ -21,30 +25,40 @@ export interface AwaitedNode {
   readonly hasHealthCheck: boolean;
   /** Whether it may be a job that runs once, so that an exit with 0 is no failure. */
   readonly mayFinish: boolean;
+  /** Set if the port is a guess. It answers undefined while the port must not be given up. */
+  readonly patience?: (() => Patience | undefined) | undefined;
 }
 
-/** Waits until the node listens, and its health check has a result. Throws `environment_failed` if it exits or never listens. */
+/**
+ * Waits until the node listens, and its health check has a result. Resolves with `runs` if it has given up a guessed port. Throws
+ * `environment_failed` if the node exits, or never listens on another port.
+ */
 export async function awaitStart(
-  { node, port, hasHealthCheck, mayFinish }: AwaitedNode,
+  { node, port, hasHealthCheck, mayFinish, patience }: AwaitedNode,
   signal: AbortSignal,
-): Promise<void> {
-  const end = performance.now() + LISTEN_MS;
-  const hasStarted = async (): Promise<boolean> => {
+): Promise<Outcome | undefined> {
+  const begin = performance.now();
+  const idle = new IdleWatch(node.container.name);
+  const check = async (): Promise<Outcome | undefined> => {
     signal.throwIfAborted();
     const state = await node.refresh();
-    if (mayFinish && isStopped(state) && state.exitCode === 0) return true;
+    if (mayFinish && isStopped(state) && state.exitCode === 0) return 'finished';
     if (!state.runs && (state.restarts >= MAX_RESTARTS || (await staysDown(node.container.name, state))))
       throw new ChaosError('environment_failed', await describeExit(node.id, node.container.name, state));
     // The compose file sets the time that a health check may take.
-    if (hasHealthCheck && state.health === 'starting' && !state.isRestarting) return false;
-    if (await node.listens()) return true;
-    if (performance.now() <= end) return false;
+    if (hasHealthCheck && state.health === 'starting' && !state.isRestarting) return undefined;
+    if (await node.listens()) return 'listens';
+    const waitedMs = performance.now() - begin;
+    const limits = patience?.();
+    if (limits !== undefined && state.runs)
+      return waitedMs >= limits.mostMs || (await idle.idleMs()) >= limits.idleMs ? 'runs' : undefined;
+    if (waitedMs <= LISTEN_MS) return undefined;
     throw new ChaosError(
       'environment_failed',
       `${node.id} does not listen on port ${port} after ${LISTEN_MS / 1000} s; if clients use another port, name it with --port, or, if the nodes' ports differ, leave the system's ports empty`,
     );
   };
-  await poll(hasStarted, { timeoutMs: Infinity, intervalMs: POLL_MS });
+  return await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
 }
 
 /** A sentence about the first of the containers that has failed for good. */

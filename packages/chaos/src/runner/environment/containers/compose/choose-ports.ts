@@ -17,10 +17,12 @@ export interface NodePorts {
   readonly named: readonly (PublishedPort & { readonly name: string })[];
   /** Followed by the others of the file and the image, since a node may advertise any. */
   readonly all: readonly PublishedPort[];
+  /** Set if only the image names the clients' port, so that the node may never listen on it. */
+  readonly isGuessed?: boolean;
 }
 
 interface PortOptions {
-  readonly system?: Pick<SystemUnderTest, 'ports' | 'portsOf'> | undefined;
+  readonly system?: (Pick<SystemUnderTest, 'ports' | 'portsOf'> & { isPortless?(node: string): boolean }) | undefined;
   readonly port?: number | undefined;
   readonly clientNodes?: readonly string[];
   readonly firstPort?: number;
@@ -38,7 +40,10 @@ export async function choosePorts(
     const ofRole = system?.portsOf?.(service);
     const declared = servicePorts(project.declarationOf(id), project.imageOf(id), ofRole ? undefined : port);
     const given = ofRole ?? (port === undefined ? system?.ports : undefined) ?? {};
-    const named = Object.entries(Object.keys(given).length > 0 ? given : declared);
+    const isGiven = Object.keys(given).length > 0;
+    const named = system?.isPortless?.(service) === true ? [] : Object.entries(isGiven ? given : declared);
+    const ofFile = Object.values(servicePorts(project.declarationOf(id), {}, ofRole ? undefined : port));
+    const isGuessed = !isGiven && named.length > 0 && ofFile.length === 0;
     const others = Object.values(declared).filter(
       (spec) => !named.some(([, other]) => portName(other) === portName(spec)),
     );
@@ -48,6 +53,7 @@ export async function choosePorts(
     ports.set(id, {
       named: named.map(([name, spec], index) => ({ ...spec, name, published: free[index] as number })),
       all: specs.map((spec, index) => ({ ...spec, published: free[index] as number })),
+      ...(isGuessed && { isGuessed }),
     });
   }
   if ([...ports.values()].some(({ named }) => named.length > 0)) return ports;

@@ -38,13 +38,13 @@ import { awaitNodes, awaitSetUps, findFinishedJobs } from './await-services.ts';
 import { findFailure } from './await-start.ts';
 import { expectLocalEngine } from './check-engine-access.ts';
 import { choosePorts, type NodePorts } from './choose-ports.ts';
-import { dependenciesOf, graceMsOf, type Mount, type ServiceContainer } from './compose-model.ts';
-import { ComposeNode } from './compose-node.ts';
+import type { Mount, ServiceContainer } from './compose-model.ts';
+import type { ComposeNode } from './compose-node.ts';
 import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
+import { createNode } from './create-node.ts';
 import { deriveSystem } from './derive-system.ts';
 import { helperImage } from './helper-image.ts';
-import { networkShell } from './network-access.ts';
 import { NodeAddresses } from './node-addresses.ts';
 import { nodeDependencies, type Condition } from './node-dependencies.ts';
 import { nodeRoutes, replaceRoutes } from './node-routes.ts';
@@ -301,7 +301,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   }
 
   protected async startNodes(): Promise<void> {
-    const { ports, runId, useHelper = false, directory } = this.#parts;
+    const { ports, runId, directory } = this.#parts;
     const signal = this.stopped;
     const project = this.#project;
     await mkdir(join(directory, 'logs'), { recursive: true });
@@ -323,37 +323,13 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     signal.throwIfAborted();
     const others = containers.filter(({ service }) => !ports.has(service));
     this.#reportLastExits = watchServiceExits(others, this.exits);
-    const nodes = [...ports].map(async ([id, { named: own, all }]) => {
-      const [clientPort] = own;
-      const container = containers.find(({ service }) => service === id)?.id;
-      const holder = holders.find(({ service }) => service === id)?.id;
-      if (container === undefined || holder === undefined)
-        throw new ChaosError('environment_failed', `Compose made no container for ${id}`);
-      this.routes = [...this.routes, ...nodeRoutes(project, id, holder, all)];
-      const tcpPorts = own.filter(({ protocol }) => protocol === 'tcp').map(({ port }) => port);
-      return new ComposeNode({
-        id,
-        container,
-        addresses: () => this.#addresses.of(id),
-        clientPort,
-        tcpPorts,
-        holder: { id: holder, shell: await networkShell(holder, useHelper) },
-        usesHealthCheck:
-          project.declarationOf(id).healthcheck !== undefined ||
-          Object.values(project.model.services).some(
-            (other) => dependenciesOf(other)[id]?.condition === 'service_healthy',
-          ),
-        outages: this.#outages,
-        network: this.network,
-        exits: this.exits,
-        isPodman: this.#parts.isPodman,
-        graceMs: graceMsOf(project.declarationOf(id)),
-        hooks: project.model.services[id] ?? {},
-      });
-    });
+    const parts = { ...this.#parts, addresses: this.#addresses, containers, holders };
+    const watchers = { network: this.network, exits: this.exits, outages: this.#outages };
+    const nodes = [...ports.keys()].map((id) => createNode(id, parts, watchers));
     this.#nodes = await Promise.all(nodes);
+    this.routes = this.#nodes.flatMap((node) => this.#routesOf(node));
     await this.network.attach(this.#nodes.map(({ host }) => host));
-    await awaitNodes(this.#parts, this.#nodes, signal);
+    this.#giveUpPorts(await awaitNodes(this.#parts, this.#nodes, signal));
     this.#warnOf(await awaitSetUps(this.#parts, { others, holders }, signal));
     const failure = await findFailure(containers);
     if (failure !== undefined) throw new ChaosError('environment_failed', failure);
@@ -367,6 +343,15 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#running = containers.filter(({ id }) => !stopped.includes(id));
     if (this.#running.length === this.#ports.size) this.bypasses = () => Promise.resolve([]);
     this.#warnOf(await this.#project.caveats());
+  }
+
+  /** `guesses` has a sentence for each node. Decided once, so that clients and faults see the same nodes throughout. */
+  #giveUpPorts(guesses: ReadonlyMap<string, string>): void {
+    for (const [id, text] of guesses) {
+      this.node(id).giveUpPort();
+      this.#ports.set(id, { named: [], all: this.#ports.get(id)?.all ?? [] });
+      this.#warnOf([{ text, doubts: 'nothing' }]);
+    }
   }
 
   /** Decided once, so that a later exit with 0 counts as a crash, and no fault runs a job again. */
@@ -384,6 +369,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return nodeDependencies(this.#project.model, node, [...this.#ports.keys()]);
   }
 
+  #routesOf({ id, holder }: ComposeNode): Route[] {
+    return nodeRoutes(this.#project, id, holder.id, this.#ports.get(id)?.all ?? []);
+  }
+
   async #changeAddress(id: string): Promise<AddressChange> {
     const node = this.node(id);
     if (this.fixedAddresses.includes(id))
@@ -392,8 +381,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     try {
       await this.#addresses.change(id, node.holder);
     } finally {
-      const routes = nodeRoutes(this.#project, id, node.holder.id, this.#ports.get(id)?.all ?? []);
-      this.routes = replaceRoutes(this.routes, id, routes);
+      this.routes = replaceRoutes(this.routes, id, this.#routesOf(node));
       await this.network.attach([node.host]);
     }
     return { from, to: node.host.addresses[0] ?? '' };

@@ -51,6 +51,7 @@ export class ComposeNode {
   readonly #closed = new AbortController();
   /** When the container started; undefined while it is down. */
   #startedAt: string | undefined;
+  #clientPort: PortSpec | undefined;
   #hasListened = false;
   #isKilled = false;
   #isPaused = false;
@@ -61,6 +62,7 @@ export class ComposeNode {
     this.id = options.id;
     this.#options = options;
     this.holder = options.holder;
+    this.#clientPort = options.clientPort;
     this.container = new Container({
       name: options.container,
       isPodman: options.isPodman,
@@ -176,13 +178,18 @@ export class ComposeNode {
 
   /** True for a running container that has no ports, or whose sockets cannot be listed. */
   async listens(): Promise<boolean> {
-    const { network, clientPort } = this.#options;
+    const [{ network }, clientPort] = [this.#options, this.#clientPort];
     if (this.#startedAt === undefined) return false;
     if (clientPort === undefined || !network.capability.available) return true;
     const startedAt = this.#startedAt;
     const listens = this.#hasListened || (await network.listens(this.id, clientPort));
     if (this.#startedAt === startedAt) this.#hasListened = listens;
     return listens;
+  }
+
+  /** From now on it is up while its container runs. */
+  giveUpPort(): void {
+    this.#clientPort = undefined;
   }
 
   /** Whether it listens and is healthy, or else has exited for good. */

@@ -1,0 +1,13 @@
+import { stripVTControlCharacters } from 'node:util';
+
+/** `Step 2/5 : RUN make` of the classic builder, `STEP 2/5: RUN make` of Podman, `#7 [api 2/5] RUN make` of BuildKit. */
+const STEP = /^(?:(?:\[\d+\/\d+\] )?step (\d+\/\d+) ?:|#\d+ \[(?:[^\]]* )?(\d+\/\d+)\]) (.+)/i;
+const SHOWN_LENGTH = 60;
+
+/** The step that a line of a build's output begins, such as `step 2/5: RUN make`. */
+export function readBuildStep(line: string): string | undefined {
+  const [, classic, position = classic, instruction] = STEP.exec(stripVTControlCharacters(line).trim()) ?? [];
+  if (instruction === undefined) return undefined;
+  const text = instruction.replaceAll(/[\s\p{Cc}]+/gu, ' ');
+  return `step ${position}: ${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}`;
+}
