@@ -11,3 +11,21 @@ export function readBuildStep(line: string): string | undefined {
   const text = instruction.replaceAll(/[\s\p{Cc}]+/gu, ' ');
   return `step ${position}: ${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}`;
 }
+
+/** Runs a build, and tells `onStep` its current step at intervals, so that the steps which the cache serves are left out. */
+export async function followBuild(
+  build: (onLine: (line: string) => void) => Promise<unknown>,
+  onStep: (step: string) => void,
+  intervalMs: number,
+): Promise<void> {
+  let current: string | undefined;
+  let told: string | undefined;
+  const timer = setInterval(() => {
+    if (current !== undefined && current !== told) onStep((told = current));
+  }, intervalMs);
+  try {
+    await build((line) => (current = readBuildStep(line) ?? current));
+  } finally {
+    clearInterval(timer);
+  }
+}

@@ -1,9 +1,10 @@
+import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 
 import { ChaosError } from '../../../../errors.ts';
+import { Child } from '../../process/child.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { ProcessTree } from '../../process/process-tree.ts';
-import { runCommand } from '../../process/run-command.ts';
 import { LOCAL_SHELL, runIn } from '../../shell.ts';
 
 /** The plugin, and the separate program of version 1 or 2. */
@@ -12,6 +13,13 @@ const ERROR_LINES = 6;
 /** Progress and warnings, which would hide the cause of a failure. */
 const NOISE =
   /level=warning|^(Creating|Starting|Building) |^(Container|Network|Volume|Image) \S+ +(Creat|Start|Wait|Health|Build|Runn)/;
+
+export interface ComposeCallOptions {
+  /** Added to the environment of this process. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Gets each line of both outputs as it is printed. */
+  readonly onLine?: (line: string) => void;
+}
 
 /** The `docker compose` command. */
 export class ComposeCli {
@@ -35,17 +43,21 @@ export class ComposeCli {
   }
 
   /** Resolves with the standard output; rejects with the end of the standard error. */
-  async run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
-    let release = (): void => undefined;
-    const { code, stdout, failure } = await runCommand([...this.#command, ...args], {
+  async run(args: readonly string[], { env, onLine }: ComposeCallOptions = {}): Promise<string> {
+    const child = new Child([...this.#command, ...args], {
       env: { ...process.env, COMPOSE_HTTP_TIMEOUT: '300', ...env },
       detached: false,
-      timeoutMs: Infinity,
       stderrLength: 8000,
-      onSpawn: (pid) => (release = this.#track(pid)),
     });
-    release();
-    if (failure === undefined) return stdout;
+    const release = child.pid === undefined ? undefined : this.#track(child.pid);
+    let stdout = '';
+    child.onOutput((text) => (stdout += text));
+    for (const input of [child.process.stdout, child.process.stderr])
+      if (input && onLine) createInterface({ input }).on('line', onLine);
+    const end = await child.close();
+    release?.();
+    if (end.code === 0) return stdout;
+    const [{ code }, failure] = [end, child.explain(end)];
     // The classic builder prints the output of the failed step on the standard output.
     throw new Error(
       causeIn(args.includes('build') ? stripVTControlCharacters(`${stdout}\n${failure}`) : failure) ||

@@ -7,7 +7,7 @@ export interface ComposeModel {
   services: Record<string, Service>;
   networks?: Record<string, Network | null>;
   volumes?: Record<string, Volume | null>;
-  secrets?: Record<string, { file?: string }>;
+  secrets?: Record<string, { file?: string; environment?: string }>;
   configs?: Record<string, { file?: string }>;
   models?: unknown;
 }

@@ -11,12 +11,13 @@ import { docker, lines } from '../docker/docker-cli.ts';
 import { labelsOf, projectName, removeLeftovers, removeRun } from '../docker/labels.ts';
 import { howToAllow } from './allow-outside.ts';
 import { checkMounts, checkPublishedPorts } from './check-engine-access.ts';
-import { ComposeCli } from './compose-cli.ts';
+import { ComposeCli, type ComposeCallOptions } from './compose-cli.ts';
 import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from './compose-model.ts';
 import { createNetworks, type Subnet } from './create-networks.ts';
 import { findDifferences, withholdUnknownSections } from './find-differences.ts';
 import { createFolderVolume, describeOldData, type FolderVolume } from './folder-volumes.ts';
 import { helperImage } from './helper-image.ts';
+import { resolveIncludedSecrets } from './included-secrets.ts';
 import { isolateMounts } from './isolate-mounts.ts';
 import { isolateServices } from './isolate-services.ts';
 import { confine, describeBlocked, holdersOf, joinHolders } from './network-holders.ts';
@@ -60,6 +61,8 @@ export class ComposeProject {
   /** The settings and mounts that each service has lost. */
   readonly #withheld = new Map<string, string[]>();
   #folders: readonly FolderVolume[] = [];
+  /** The values of the secrets that included files take from their own variables. */
+  #secrets: Readonly<Record<string, string>> = {};
   #copiedAtMs: number | undefined;
   #helperImage = '';
   #subnets: readonly Subnet[] = [];
@@ -127,12 +130,17 @@ export class ComposeProject {
     this.notes.push(...isolateServices(model, isolation));
     if (allowOutside.length > 0) this.notes.push(`${allowOutside.join(', ')} may reach outside the run`);
     const scratch = await this.#scratchPath();
+    this.#secrets = await resolveIncludedSecrets(model, {
+      cli: this.#cli,
+      files: this.#options.files,
+      scratch,
+    });
     const images = prepareImages(model, {
       ...this.#options,
       project: ownName,
       scratch,
       onCaveat: (caveat) => this.#caveats.push(caveat),
-      compose: (args, env) => this.#compose(this.#name, model, args, env),
+      compose: (args, options) => this.#compose(this.#name, model, args, options),
     });
     const helper = helperImage();
     await settleAll([helper, images]);
@@ -299,14 +307,14 @@ export class ComposeProject {
     name: string,
     model: ComposeModel,
     args: readonly string[],
-    env?: Readonly<Record<string, string>>,
+    options: ComposeCallOptions = {},
   ): Promise<string> {
     const file = join(await this.#scratchPath(), 'compose.json');
     await writeFile(file, JSON.stringify(model, null, 1));
     this.#options.signal?.throwIfAborted();
     return await this.#cli.run(
       ['--project-name', name, '--file', file, '--project-directory', this.#folder, ...args],
-      env,
+      { ...options, env: { ...this.#secrets, ...options.env } },
     );
   }
 

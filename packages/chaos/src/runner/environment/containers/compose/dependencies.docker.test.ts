@@ -11,6 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { monitored, type Monitored } from '../../../run/crash-monitor.test.support.ts';
 import type { Environment, NodeAddress } from '../../environment.ts';
 import { runIn } from '../../shell.ts';
+import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
 import { escapeDollars } from './compose-model.ts';
 import { helperImage } from './helper-image.ts';
@@ -34,6 +35,8 @@ const perl = (script: string, ...args: string[]): string[] => [
 describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
   'an application (SEAWORTHY_TEST_DOCKER=1)',
   () => {
+    const runId = randomBytes(4).toString('hex');
+    const image = `seaworthy-dependencies:${runId}`;
     let directory: string;
     let monitor: Monitored;
     let environment: Environment;
@@ -52,7 +55,8 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 
     beforeAll(async () => {
       directory = mkdtempSync(join(tmpdir(), 'seaworthy-dependencies-'));
-      const image = await helperImage();
+      writeFileSync(join(directory, 'Dockerfile'), `FROM ${await helperImage()}\nEXPOSE 7000\n`);
+      await docker(['build', '--quiet', '--tag', image, directory]);
       const program = (...args: Parameters<typeof perl>): object => ({
         image,
         entrypoint: perl(...args).map(escapeDollars),
@@ -61,6 +65,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       const services = {
         db: {
           ...program(DATABASE),
+          expose: [],
           networks: { default: {}, back: { aliases: ['store'] } },
           healthcheck: { test: ['CMD', ...perl(DIAL, 'localhost')], interval: '2100ms', retries: 100 },
         },
@@ -76,11 +81,11 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
           depends_on: { migrate: { condition: 'service_completed_successfully' } },
         },
         eager: { ...program(`${DIAL} ${SERVE}`, 'db'), restart: 'always' },
+        worker: { image, entrypoint: 'tail -f /dev/null' },
       };
       const compose = join(directory, 'compose.yml');
       writeFileSync(compose, JSON.stringify({ services, networks: { back: { internal: true } } }));
-      const runId = randomBytes(4).toString('hex');
-      const nodes = ['api', 'eager', 'db'];
+      const nodes = ['api', 'eager', 'db', 'worker'];
       monitor = monitored(await createComposeEnvironment({ compose, nodes, runId, directory }));
       environment = monitor.environment;
       await environment.start();
@@ -88,12 +93,20 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 
     afterAll(async () => {
       await environment.stop();
+      await dockerQuietly(['image', 'rm', image]);
       rmSync(directory, { recursive: true });
     }, 60_000);
 
     it('names the dependencies of its nodes, and reads the log of any service in order', async () => {
-      expect(environment.nodes.map(({ dependsOn }) => dependsOn)).toEqual([['db'], [], []]);
+      expect(environment.nodes.map(({ dependsOn }) => dependsOn)).toEqual([['db'], [], [], []]);
       expect(await environment.readLog?.('migrate')).toBe('one\ntwo\nthree\n');
+    });
+
+    it("gives up the image's port for the worker alone, and says so", () => {
+      expect([node('worker').ports, Object.keys(node('db').ports ?? {})]).toEqual([{}, ['client']]);
+      expect(environment.caveats?.map(({ text: said }) => said).join()).toContain(
+        'worker does not listen on port 7000',
+      );
     });
 
     it('restarts a node after its dependency, and excuses the exits of one that declares none', async () => {

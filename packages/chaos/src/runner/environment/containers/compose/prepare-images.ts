@@ -3,10 +3,14 @@ import type { EnvironmentOptions } from '../../environment.ts';
 import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { ownedTag } from '../docker/image-tags.ts';
 import { builderSettings } from '../docker/image.ts';
+import { followBuild } from './build-steps.ts';
+import type { ComposeCallOptions } from './compose-cli.ts';
 import type { ComposeModel, Service } from './compose-model.ts';
 import { planBuilds, type BuildOptions } from './plan-builds.ts';
 
 const PULL_TIMEOUT_MS = 600_000;
+/** How often the step of a build is shown: through `onWaiting`, and without that on the standard error. */
+const STEP_MS = { told: 1000, printed: 5000 };
 
 /** What an image declares. */
 export interface ImageConfig {
@@ -20,7 +24,7 @@ const REFRESHING = /^(always|refresh|daily|weekly|every_)/;
 
 interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
   /** Runs a command of Compose on the model as it is now. */
-  compose(args: readonly string[], env: Readonly<Record<string, string>>): Promise<unknown>;
+  compose(args: readonly string[], options: ComposeCallOptions): Promise<unknown>;
 }
 
 /**
@@ -55,7 +59,10 @@ async function build(
   images: readonly string[],
   options: ImageOptions,
 ): Promise<void> {
-  options.onWaiting?.(`the build of ${names.join(', ')}`);
+  const what = `the build of ${names.join(', ')}`;
+  options.onWaiting?.(what);
+  // A scripted test has no status line, and would seem to hang.
+  const { onWaiting = (text) => void process.stderr.write(`Waiting for ${text}.\n`) } = options;
   // Removing these tags afterwards deletes the previous images, unless the build kept them or they have other tags.
   const previous = images.map(() => ownedTag('seaworthy-compose'));
   const [settings] = await Promise.all([
@@ -63,7 +70,11 @@ async function build(
     ...images.map((image, at) => dockerQuietly(['tag', image, previous[at] as string])),
   ]);
   try {
-    await options.compose(['build', '--force-rm', ...names], settings);
+    await followBuild(
+      (onLine) => options.compose(['build', '--force-rm', ...names], { env: settings, onLine }),
+      (step) => onWaiting(`${what} (${step})`),
+      options.onWaiting === undefined ? STEP_MS.printed : STEP_MS.told,
+    );
   } catch (cause) {
     const text = `the image of the service ${names.join(' or ')} cannot be built: ${messageOf(cause)}`;
     throw new ChaosError('environment_unavailable', text, { cause });

@@ -16,3 +16,11 @@ services:
     scale: 1,
   });
 });
+
+it('says that include needs a newer Compose', async () => {
+  const cli = { run: () => Promise.reject(new Error("'include' does not match any of the regexes: '^x-'")) };
+  await expect(readModel(cli, [fileURLToPath(import.meta.url)], [])).rejects.toMatchObject({
+    code: 'environment_unavailable',
+    message: expect.stringContaining('Compose 2.20 or later') as unknown,
+  });
+});

@@ -6,6 +6,9 @@ import { ChaosError, messageOf } from '../../../../errors.ts';
 import type { ComposeCli } from './compose-cli.ts';
 import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
+/** How a Compose that is older than `include` refuses it. */
+const NO_INCLUDE = /'include'.* do(es)? not match|service 'include' must|property include is not allowed/i;
+
 /** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
 export async function readModel(
   cli: Pick<ComposeCli, 'run'>,
@@ -23,6 +26,10 @@ export async function readModel(
       const text = await cli.run([...files.flatMap((file) => ['--file', file]), ...flags, 'config']);
       return { services: {}, ...parseModel(text) };
     } catch (cause) {
+      if (NO_INCLUDE.test(messageOf(cause))) {
+        const advice = `the compose file ${files.join(', ')} uses include, which needs Compose 2.20 or later; install a newer \`docker compose\``;
+        throw new ChaosError('environment_unavailable', advice, { cause });
+      }
       const text = `the compose file ${files.join(', ')} is invalid: ${messageOf(cause)}`;
       throw new ChaosError('bad_arguments', text, { cause });
     }
