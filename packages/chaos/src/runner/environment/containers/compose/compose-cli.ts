@@ -7,8 +7,9 @@ import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { ProcessTree } from '../../process/process-tree.ts';
 import { LOCAL_SHELL, runIn } from '../../shell.ts';
 
-/** The plugin, and the separate program of version 1 or 2. */
-const COMMANDS = [['docker', 'compose'], ['docker-compose']] as const;
+const PLUGIN = ['docker', 'compose'];
+/** Of version 1 or 2. */
+const SEPARATE_PROGRAM = ['docker-compose'];
 const ERROR_LINES = 6;
 /** Progress and warnings, which would hide the cause of a failure. */
 const NOISE =
@@ -30,12 +31,14 @@ export class ComposeCli {
     this.#command = command;
   }
 
-  /** Throws `environment_unavailable` if Compose is not installed. */
+  /** The plugin, or else the separate program. That is not tried yet, since version 1 takes a second to start. */
   static async find(): Promise<ComposeCli> {
-    for (const command of COMMANDS) {
-      const version = await runIn(LOCAL_SHELL, [...command, 'version', '--short']).catch(() => undefined);
-      if (version !== undefined) return new ComposeCli(command);
-    }
+    return new ComposeCli((await works(PLUGIN)) ? PLUGIN : SEPARATE_PROGRAM);
+  }
+
+  /** Throws `environment_unavailable` if Compose is not installed. To be called when the first command has failed. */
+  async expectInstalled(): Promise<void> {
+    if (await works(this.#command)) return;
     throw new ChaosError(
       'environment_unavailable',
       'neither `docker compose` nor `docker-compose` is installed; on Debian: apt-get install docker-compose',
@@ -80,6 +83,10 @@ export class ComposeCli {
       cancelRemoval();
     };
   }
+}
+
+async function works(command: readonly string[]): Promise<boolean> {
+  return (await runIn(LOCAL_SHELL, [...command, 'version', '--short']).catch(() => undefined)) !== undefined;
 }
 
 function causeIn(stderr: string): string {

@@ -44,6 +44,7 @@ import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
 import { createNode } from './create-node.ts';
 import { deriveSystem } from './derive-system.ts';
+import { passesHealthCheck } from './health-check.ts';
 import { helperImage } from './helper-image.ts';
 import { NodeAddresses } from './node-addresses.ts';
 import { nodeDependencies, type Condition } from './node-dependencies.ts';
@@ -241,7 +242,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
 
   async isHealthy(node: string): Promise<boolean> {
     if (this.#project.declarationOf(node).healthcheck === undefined) return true;
-    return ((await this.node(node).container.state()).health || 'healthy') === 'healthy';
+    const { container } = this.node(node);
+    const { health } = await container.state();
+    if (health === 'starting') return await passesHealthCheck(container.name, this.stopped);
+    return health !== 'unhealthy';
   }
 
   actions(node: string): NodeActions {
@@ -322,7 +326,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     const [containers, holders] = await Promise.all([project.containers(), project.holders()]);
     signal.throwIfAborted();
     const others = containers.filter(({ service }) => !ports.has(service));
-    this.#reportLastExits = watchServiceExits(others, this.exits);
+    this.#reportLastExits = watchServiceExits(others, this.exits, this.#outages);
     const parts = { ...this.#parts, addresses: this.#addresses, containers, holders };
     const watchers = { network: this.network, exits: this.exits, outages: this.#outages };
     const nodes = [...ports.keys()].map((id) => createNode(id, parts, watchers));
@@ -411,10 +415,14 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       // Those that have exited refuse the kill.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
-      this.#warnOf(await this.#project.caveats());
-      this.doubts = [...lateExits.values(), ...(await this.#project.suspectedOldData())];
+      const logs = Promise.allSettled(
+        containers.map(({ id, service }) => saveLogs(id, this.logFile(service))),
+      );
+      const findings = Promise.all([this.#project.caveats(), this.#project.suspectedOldData()]);
+      const [caveats, oldData] = await findings.finally(() => logs);
+      this.#warnOf(caveats);
+      this.doubts = [...lateExits.values(), ...oldData];
       for (const sentence of this.doubts) warn(sentence);
-      await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));
       if (this.#parts.keepData) await Promise.allSettled(this.#nodes.map((node) => this.#keepData(node)));
     } finally {
       await this.#project.remove().finally(() => this.disks.remove());

@@ -94,7 +94,10 @@ export class ComposeProject {
     const cli = await ComposeCli.find();
     const run = (args: readonly string[]): Promise<string> =>
       cli.run(['--project-name', projectName(runId), ...args]);
-    const model = await readModel({ run }, files, nodes);
+    const model = await readModel({ run }, files, nodes).catch(async (error: unknown) => {
+      await cli.expectInstalled();
+      throw error;
+    });
     for (const [field, names] of Object.entries({ allowOutside, setUpServices })) {
       const unknown = names.find((service) => !Object.hasOwn(model.services, service));
       if (unknown !== undefined)

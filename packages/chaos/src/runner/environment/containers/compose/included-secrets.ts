@@ -55,7 +55,7 @@ export async function resolveIncludedSecrets(
         );
         // Compose reports a missing variable by the user's name for it.
         if (isSet !== 'set') continue;
-        secret.environment = `SEAWORTHY_SECRET_${Object.keys(variables).length}`;
+        secret.environment = `CHAOS_SECRET_${Object.keys(variables).length}`;
         variables[secret.environment] = value;
       }
       for (const entry of include ?? []) {
