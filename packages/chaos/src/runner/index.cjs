@@ -8,9 +8,9 @@ const runner = real.getBuiltinModule('node:module').createRequire(__filename)('.
 
 module.exports = {
   ...runner,
-  startSystem(options) {
+  startSystem(...args) {
     // Jest gives each test file a copy of the variables, and a compose file may use those that the test has set.
     Object.assign(real.env, process.env);
-    return runner.startSystem(options);
+    return runner.startSystem(...args);
   },
 };

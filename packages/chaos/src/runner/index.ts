@@ -9,12 +9,9 @@ export type { Duration, TestDefinition } from './test-file/test-definition.ts';
 export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
 export { ChaosError, type ChaosErrorCode } from '../errors.ts';
 
-export {
-  startSystem,
-  type InjectedFault,
-  type RunningSystem,
-  type StartOptions,
-} from './scripted/start-system.ts';
+export { startSystem, type StartOptions } from './scripted/start-system.ts';
+export type { InjectedFault, RunningSystem } from './scripted/running-system.ts';
+export { connectSystem } from './scripted/connect-system.ts';
 export type { FaultTarget } from './scripted/aim-fault.ts';
 
 export {
@@ -57,7 +54,7 @@ export type { JitterOptions } from './nemesis/faults/jitter.ts';
 export type { LatencyOptions } from './nemesis/faults/latency.ts';
 export type { LossOptions } from './nemesis/faults/loss.ts';
 export type { NarrowOptions } from './nemesis/faults/narrow.ts';
-export type { TrafficFaultOptions } from './nemesis/traffic-fault.ts';
+export type { TrafficFaultOptions } from './nemesis/choose-links.ts';
 export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
 export type { Evidence, Measured } from './nemesis/injection.ts';
 

@@ -1,5 +1,7 @@
 import type { NodeAddress, Route } from './environment.ts';
 
+export const LOOPBACK_ADDRESS = '127.0.0.1';
+
 /** Where a client reaches a node. */
 export interface Endpoint<Port extends string = string> {
   readonly id: string;
@@ -39,6 +41,14 @@ export function endpointOf({
     ...(role && { role }),
     ...(openChannel && { openChannel }),
   };
+}
+
+/** The port on which a node listens behind a port of this computer. `routes`: those of that node. */
+export function listenPortOf(routes: readonly Route[], published: number): number {
+  return (
+    routes.find((route) => route.published === published && route.address !== LOOPBACK_ADDRESS)?.port ??
+    published
+  );
 }
 
 /** The ports on which a node listens at its `peerHost`. */

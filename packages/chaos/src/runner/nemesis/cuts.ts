@@ -1,13 +1,21 @@
+import { endsAtTest, type PortLink } from '../environment/controls/network/link-rules.ts';
 import type { Environment, Link } from '../environment/environment.ts';
 import { keyOf } from '../environment/link-key.ts';
+import { addRule, removeRule } from './link-controls.ts';
 import type { PartitionTraffic, Traffic } from './partition-evidence.ts';
 
 const byEnvironment = new WeakMap<Environment, Cuts>();
+
+/** Whether a cut of these links ends at the test or hits only a port. `Environment.cut` can do neither. */
+export function isPartial(links: readonly PortLink[]): boolean {
+  return links.some((link) => link.port !== undefined || endsAtTest(link));
+}
 
 /** The links that are cut now, by all faults together, and what they have carried. */
 export class Cuts {
   readonly #environment: Environment;
   readonly #byFault = new Map<string, readonly Link[]>();
+  readonly #partial = new Map<string, readonly PortLink[]>();
   #total: Traffic = new Map();
   #recent: Traffic = new Map();
   #saved: Traffic = new Map();
@@ -22,7 +30,17 @@ export class Cuts {
     return cuts;
   }
 
-  async set(fault: string, links: readonly Link[]): Promise<void> {
+  async set(fault: string, links: readonly PortLink[]): Promise<void> {
+    if (isPartial(links)) {
+      this.#partial.set(fault, links);
+      return await addRule(this.#environment, fault, { action: 'drop', links });
+    }
+    const partial = this.#partial.get(fault);
+    if (partial !== undefined) {
+      await removeRule(this.#environment, fault, partial);
+      this.#partial.delete(fault);
+      if (links.length === 0) return;
+    }
     if (links.length === 0) this.#byFault.delete(fault);
     else this.#byFault.set(fault, links);
     await this.apply();

@@ -43,7 +43,7 @@ const schema = z.strictObject({
     .optional(),
   effects: z.array(z.enum(EFFECTS)).optional(),
   minNodes: z.number().int().positive().optional(),
-  facilities: z.array(z.enum(['disk', 'cpu', 'clock'])).optional(),
+  facilities: z.array(z.enum(['disk', 'cpu', 'clock', 'clients'])).optional(),
   occupies: z.array(z.string()).optional(),
   isSlow: z.boolean().optional(),
   timeoutMs: z.number().positive().optional(),

@@ -94,7 +94,7 @@ export function sparedLinks({ cut, recent, during }: PartitionTraffic): Link[] {
 }
 
 export function nameLinks(links: readonly Link[]): string {
-  const names = links.map(({ from, to }) => `${from}→${to}`);
+  const names = [...new Set(links.map(({ from, to }) => `${from}→${to}`))];
   if (names.length <= MAX_LINKS_NAMED) return names.join(', ');
   return `${names.slice(0, MAX_LINKS_NAMED - 1).join(', ')} and ${names.length - MAX_LINKS_NAMED + 1} more links`;
 }

@@ -1,11 +1,13 @@
 import { warn } from '../../util/unknown-names.ts';
+import type { PortLink } from '../environment/controls/network/link-rules.ts';
 import type { Environment, Link } from '../environment/environment.ts';
 import { pollRoles } from '../environment/role-poller.ts';
 import { BypassWatch } from './bypass-watch.ts';
-import { combine, Cuts } from './cuts.ts';
+import { combine, Cuts, isPartial } from './cuts.ts';
 import type { Fault, FaultContext, FaultState } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
 import { lacking } from './lacking.ts';
+import { countRule } from './link-controls.ts';
 import {
   describeRelayedCut,
   includes,
@@ -21,7 +23,7 @@ import { peersOf } from './nodes.ts';
 
 /** `nodes` are those that the partition affects most. */
 export interface PartitionState extends FaultState {
-  readonly links: readonly Link[];
+  readonly links: readonly PortLink[];
   /** The leader, if it is separated from all others: the others must not follow it for long. */
   readonly leader?: string | undefined;
   past?: Cuts['past'];
@@ -43,7 +45,7 @@ export const PARTITION = {
     await cuts.set(id, state.links);
     state.past = cuts.past;
     context.begins();
-    if (environment.relay !== undefined) return;
+    if (environment.relay !== undefined || isPartial(state.links)) return;
     state.bypassWatch = new BypassWatch(environment);
     [state.probes] = await Promise.all([
       probe(environment, allLinks(environment)),
@@ -51,6 +53,7 @@ export const PARTITION = {
     ]);
   },
   evidence: async (state, context): Promise<Evidence> => {
+    if (isPartial(state.links)) return await judgePartialCut(state.links, context);
     if (context.environment.relay !== undefined)
       return describeRelayedCut(
         state.links,
@@ -69,11 +72,29 @@ export const PARTITION = {
     await Cuts.of(environment).set(id, []);
   },
   leftOver: async ({ links }, { environment }) => {
+    if (isPartial(links)) return undefined;
     const healed = links.filter((link) => !includes(Cuts.of(environment).links(), link));
     const silent = (await probe(environment, healed)).filter(({ passes }) => passes === false);
     return silent.length === 0 ? undefined : `still no messages from ${nameLinks(silent)}`;
   },
 } satisfies Omit<Fault<object, PartitionState>, 'name' | 'plan' | 'prepare'>;
+
+async function judgePartialCut(
+  links: readonly PortLink[],
+  { id, environment }: FaultContext,
+): Promise<Evidence> {
+  const packetsLost = await countRule(environment, id, links);
+  if (packetsLost === 0)
+    return indeterminate(
+      `nothing was sent over ${nameLinks(links)}; make the fault longer or the workload busier`,
+      { packetsLost },
+    );
+  return {
+    status: 'installed',
+    evidence: `${packetsLost} packets did not pass over ${nameLinks(links)}`,
+    measured: { packetsLost },
+  };
+}
 
 async function judgePartition(
   state: PartitionState,

@@ -1,54 +1,29 @@
-import { z } from 'zod';
-
-import type { Environment, Link } from '../environment/environment.ts';
+import { endsAtTest, type PortLink } from '../environment/controls/network/link-rules.ts';
 import { needsQueue } from '../environment/controls/network/link-shape.ts';
-import type { LinkShape, ShapedTraffic, TrafficControl } from '../environment/controls/network/traffic.ts';
-import { ChaosError } from '../../errors.ts';
-import type { Fault, FaultContext, FaultState, PlanContext, Target } from './fault.ts';
-import { targetsOf } from './nodes.ts';
+import type { LinkShape, ShapedTraffic } from '../environment/controls/network/traffic.ts';
+import {
+  chooseLinks,
+  fieldsFor,
+  fixedLinks,
+  type LinkPlan,
+  type TrafficFaultOptions,
+} from './choose-links.ts';
+import type { Fault, FaultContext, FaultState, PlanContext } from './fault.ts';
+import { withRecipe } from './faults/recipes.ts';
+import { NO_TRAFFIC_CONTROL, shapersFor } from './link-controls.ts';
 import { nameLinks } from './partition-evidence.ts';
 
 const LEADER_SHARE = 0.6;
 const ALL_LINKS_SHARE = 0.3;
-const NO_TRAFFIC_CONTROL =
-  'packets cannot be delayed or dropped in this environment; use --env docker, or --env namespaces on Linux';
+const COUNTS = ['packets', 'bytes', 'dropped', 'delayed', 'delayedMs', 'throttled', 'overflowed'] as const;
 
-/** What the faults `latency`, `jitter`, `loss` and `narrow` have in common. */
-export interface TrafficFaultOptions {
-  /**
-   * `node`: all links to and from one node, mostly the leader. `link`: both directions between the leader, if there
-   * is one, and one other node. `all`: every link. Or a list of one-way links. Default: `node` or `all`, by the seed.
-   */
-  readonly on?: 'node' | 'link' | 'all' | readonly Link[];
-  /** For a run with several faults of one kind. */
-  readonly name?: string;
-}
-
-const linkSchema = z
-  .strictObject({ from: z.string(), to: z.string() })
-  .refine(({ from, to }) => from !== to, 'expected two different nodes');
-
-export const trafficOptionsSchema = z.strictObject({
-  on: z
-    .union(
-      [z.enum(['node', 'link', 'all']), z.array(linkSchema).min(1)],
-      "expected 'node', 'link', 'all' or a list of { from, to }",
-    )
-    .optional(),
-  name: z.string().min(1).optional(),
-});
-
-interface TrafficPlan {
+interface TrafficPlan extends LinkPlan {
   readonly shape: LinkShape;
-  readonly on: NonNullable<TrafficFaultOptions['on']>;
-  readonly target: Target;
-  /** In [0, 1); chooses the other end of a `link`. */
-  readonly peerDraw: number;
 }
 
 interface TrafficState extends FaultState {
   readonly shape: LinkShape;
-  readonly links: readonly Link[];
+  readonly links: readonly PortLink[];
 }
 
 /** What distinguishes one fault that shapes links from another. */
@@ -76,18 +51,27 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
     occupies: [needsQueue(kind.sample) ? 'traffic' : 'loss'],
     unsupported: ({ traffic }) =>
       traffic === undefined ? NO_TRAFFIC_CONTROL : traffic.unsupported(kind.sample),
+    ...fieldsFor(options.on),
     plan: (context) => {
-      const on = options.on ?? (context.random.chance(ALL_LINKS_SHARE) ? 'all' : 'node');
+      const on = fixedLinks(options) ?? (context.random.chance(ALL_LINKS_SHARE) ? 'all' : 'node');
       const target = context.target(on === 'link' ? 1 : LEADER_SHARE);
-      return { shape: kind.plan(context), on, target, peerDraw: context.random.fraction() };
+      return {
+        shape: kind.plan(context),
+        on,
+        target,
+        peerDraw: context.random.fraction(),
+        ...(options.port !== undefined && { port: options.port }),
+      };
     },
     prepare: async (plan, context) => {
       const { links, nodes, where } = await chooseLinks(plan, context);
       return { shape: plan.shape, links, nodes, description: `${kind.describe(plan.shape)} ${where}` };
     },
-    start: ({ links, shape }, { id, environment }) => trafficOf(environment).shape(id, links, shape),
-    evidence: async ({ links }, { id, environment }) => {
-      const traffic = await trafficOf(environment).measure(id);
+    start: async ({ links, shape }, { id, environment }) => {
+      for (const [traffic, own] of shapersFor(environment, links)) await traffic.shape(id, own, shape);
+    },
+    evidence: async ({ links }, context) => {
+      const traffic = await measure(links, context);
       const { method, delayedMs, ...counts } = traffic;
       const measured = {
         links: links.length,
@@ -97,7 +81,7 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
       };
       const effect = traffic.packets === 0 ? undefined : kind.effect(traffic);
       if (effect !== undefined) return { status: 'installed', evidence: effect, measured };
-      if (traffic.packets === 0 && environment.relay !== undefined)
+      if (traffic.packets === 0 && context.environment.relay !== undefined)
         return { status: 'installed', evidence: `the nodes sent nothing over ${nameLinks(links)}`, measured };
       const reason =
         traffic.packets === 0
@@ -105,9 +89,12 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
           : `none of the ${traffic.packets} packets on ${nameLinks(links)} ${kind.advice}`;
       return { status: 'indeterminate', reason, measured };
     },
-    stop: async (_, { id, environment }) => await environment.traffic?.unshape(id),
+    stop: async ({ links }, { id, environment }) => {
+      if (links.some(endsAtTest)) await environment.clientLinks?.traffic.unshape(id);
+      if (!links.every(endsAtTest)) await environment.traffic?.unshape(id);
+    },
   };
-  return fault;
+  return withRecipe({ factory: kind.name, options }, fault);
 }
 
 /** The effect of `latency` and `jitter`. */
@@ -119,43 +106,14 @@ export function describeDelays({ delayed, delayedMs, method }: ShapedTraffic): s
     : `${delayed} packets of the nodes were held for ${mean} ms on average`;
 }
 
-function trafficOf({ traffic }: Environment): TrafficControl {
-  if (traffic === undefined) throw new ChaosError('fault_unsupported', NO_TRAFFIC_CONTROL);
-  return traffic;
-}
-
-async function chooseLinks(
-  { on, target, peerDraw }: TrafficPlan,
-  context: FaultContext,
-): Promise<{ links: readonly Link[]; nodes: readonly string[]; where: string }> {
-  const ids = context.environment.nodes.map(({ id }) => id);
-  const all = ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => ({ from, to })));
-  if (on === 'all') {
-    const nodes = targetsOf(context.environment);
-    const links = all.filter(({ from, to }) => nodes.includes(from) || nodes.includes(to));
-    return {
-      links,
-      nodes,
-      where: nodes.length < ids.length ? `to and from ${nodes.join(', ')}` : 'between all nodes',
-    };
-  }
-  if (typeof on !== 'string') {
-    const nodes = [...new Set(on.flatMap(({ from, to }) => [from, to]))];
-    const unknown = nodes.find((node) => !ids.includes(node));
-    if (unknown !== undefined)
-      throw new ChaosError('bad_arguments', `expected one of the nodes ${ids.join(', ')}, found ${unknown}`);
-    return { links: on, nodes, where: `on ${nameLinks(on)}` };
-  }
-  const { node, note } = await context.choose(target);
-  const touching = (links: readonly Link[], id: string): Link[] =>
-    links.filter(({ from, to }) => from === id || to === id);
-  if (on === 'node')
-    return { links: touching(all, node), nodes: [node], where: `to and from ${node}${note}` };
-  const others = ids.filter((id) => id !== node);
-  const peer = others[Math.floor(peerDraw * others.length)] as string;
-  return {
-    links: touching(touching(all, node), peer),
-    nodes: [node, peer],
-    where: `between ${node}${note} and ${peer}`,
-  };
+/** The sum over the links between nodes and those to the test. */
+async function measure(
+  links: readonly PortLink[],
+  { id, environment }: FaultContext,
+): Promise<ShapedTraffic> {
+  const parts = await Promise.all(shapersFor(environment, links).map(([traffic]) => traffic.measure(id)));
+  return parts.reduce((sum, part) => ({
+    ...sum,
+    ...Object.fromEntries(COUNTS.map((count) => [count, sum[count] + part[count]])),
+  }));
 }

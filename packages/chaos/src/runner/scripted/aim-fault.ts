@@ -1,19 +1,32 @@
 // A test that scripts its faults names their nodes or links, where a run would draw them. The faults are the same.
 import { z } from 'zod';
 
-import { ChaosError } from '../../errors.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
 import { showValue } from '../../util/show-value.ts';
 import { describeUnknown } from '../../util/unknown-names.ts';
+import { endsAtTest, TEST } from '../environment/controls/network/link-rules.ts';
+import { nodesOf, type TrafficFaultOptions } from '../nemesis/choose-links.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
 import type { Fault, FaultState } from '../nemesis/fault.ts';
 import type { Environment, Link, NodeAddress } from '../environment/environment.ts';
+import { clientLatency, clientPartition } from '../nemesis/faults/client-links.ts';
+import { duplicate } from '../nemesis/faults/duplicate.ts';
+import { latency } from '../nemesis/faults/latency.ts';
+import { partition } from '../nemesis/faults/partition-links.ts';
+import { partitionOneWay } from '../nemesis/faults/partition-one-way.ts';
 import { partitionOne } from '../nemesis/faults/partition-one.ts';
+import { recipeOf } from '../nemesis/faults/recipes.ts';
 import { between } from '../nemesis/grudge.ts';
 import { idsOf } from '../nemesis/nodes.ts';
 import { selectFaults } from '../nemesis/select-faults.ts';
 
-/** A node, both directions between two nodes, or one direction. A service or a role stands for all of its nodes. */
+/**
+ * A node, both directions between two nodes, or one direction. A service or a role stands for all of its nodes, and `'@test'`
+ * for the test itself.
+ */
 export type FaultTarget = string | { readonly between: readonly [string, string] } | Link;
+
+export const WHERE_OPTIONS_GO = 'options belong to the fault, as in faults.latency({ ms: 200, port: 5432 })';
 
 const targetSchema = z.union([
   z.string(),
@@ -21,8 +34,14 @@ const targetSchema = z.union([
   z.strictObject({ from: z.string(), to: z.string() }),
 ]);
 
+/** A run samples its clients' traffic to choose a node for these. A test names the node, and gets the plain fault on its link. */
+const ON_THE_TESTS_LINK: ReadonlyMap<Fault, Fault> = new Map<Fault, Fault>([
+  [clientPartition, partition({ name: clientPartition.name })],
+  [clientLatency, latency({ name: clientLatency.name, ms: 100 })],
+]);
+
 /** Throws `bad_arguments` for an unknown name, and for that of a group other than `partition`. */
-export function faultOf(given: string | ListedFault): Fault {
+function faultOf(given: string | ListedFault): Fault {
   // Errors name the fault as the test does.
   if (given === 'partition') return { ...partitionOne, name: given };
   const { faults } = selectFaults([given], []);
@@ -34,7 +53,7 @@ export function faultOf(given: string | ListedFault): Fault {
 }
 
 /** Throws `bad_arguments` if there are none. */
-export function nodesNamed({ nodes }: Environment, name: string): string[] {
+export function nodesNamed({ nodes }: Pick<Environment, 'nodes'>, name: string): string[] {
   const namesOf = ({ id, service, role }: NodeAddress): string[] => [id, service ?? id, role ?? id];
   const found = nodes.filter((node) => namesOf(node).includes(name)).map(({ id }) => id);
   if (found.length > 0) return found;
@@ -45,27 +64,68 @@ export function nodesNamed({ nodes }: Environment, name: string): string[] {
 }
 
 /** The faults that together hit the target. Throws `bad_arguments`, as does `prepare` of a fault that cannot be aimed so. */
-export function aimFault(fault: Fault, target: FaultTarget | undefined, environment: Environment): Fault[] {
-  if (target === undefined) return [unaimed(fault)];
-  if (!targetSchema.safeParse(target).success)
+export function aimFault(
+  given: string | ListedFault,
+  target: FaultTarget | undefined,
+  environment: Environment,
+): Fault[] {
+  const fault = faultOf(given);
+  if (target !== undefined && !targetSchema.safeParse(target).success)
     throw new ChaosError(
       'bad_arguments',
-      `expected the name of a node, { between: [a, b] } or { from, to }, found ${showValue(target)}`,
+      `expected the name of a node, { between: [a, b] } or { from, to }, found ${showValue(target)}${typeof target === 'object' ? `; ${WHERE_OPTIONS_GO}` : ''}`,
     );
-  if (typeof target === 'string') {
+  const plain = ON_THE_TESTS_LINK.get(fault);
+  if (plain !== undefined) return [atLinks(plain, linksOfTest(fault, target, environment))];
+  if (target === undefined) return [unaimed(fault)];
+  const recipe = recipeOf(typeof given === 'string' ? fault : given);
+  if ((recipe?.options as TrafficFaultOptions | undefined)?.on !== undefined)
+    throw new ChaosError('bad_arguments', `${fault.name} has both the option on and a target; leave one out`);
+  if (typeof target === 'string' && target !== TEST) {
     const nodes = nodesNamed(environment, target);
     return fault.effects?.includes('restarts-in-turn') === true
       ? [inTurn(fault, nodes)]
       : nodes.map((node) => atNode(fault, node));
   }
+  const links = linksOf(target, environment);
+  const isOneWay = typeof target === 'object' && 'from' in target;
+  if (fault === partitionOneWay && !isOneWay)
+    throw new ChaosError('bad_arguments', `${fault.name} needs a direction: name its link as { from, to }`);
+  if (recipe?.factory === 'connectionReset' && isOneWay)
+    throw new ChaosError(
+      'bad_arguments',
+      'a reset hits both ends of a connection: name its link as { between: [a, b] }',
+    );
+  if (links.some(endsAtTest) && (fault === duplicate || (typeof given !== 'string' && recipe === undefined)))
+    throw new ChaosError('bad_arguments', `${fault.name} cannot act on a link to ${TEST}`);
+  return [atLinks(fault, links)];
+}
+
+function linksOf(target: Exclude<FaultTarget, string> | typeof TEST, environment: Environment): Link[] {
+  if (target === TEST) return between([TEST], idsOf(environment));
   const ends = 'between' in target ? target.between : [target.from, target.to];
-  const [left = [], right = []] = ends.map((name) => nodesNamed(environment, name));
+  const [left = [], right = []] = ends.map((name) => (name === TEST ? [TEST] : endNamed(environment, name)));
   const links = between(left, right).filter(
     ({ from, to }) => from !== to && ('between' in target || left.includes(from)),
   );
   if (links.length === 0)
     throw new ChaosError('bad_arguments', `expected two different nodes, found ${ends.join(' and ')}`);
-  return [atLinks(fault, links)];
+  return links;
+}
+
+function endNamed(environment: Environment, name: string): string[] {
+  try {
+    return nodesNamed(environment, name);
+  } catch (error) {
+    throw new ChaosError('bad_arguments', `${messageOf(error)}; the test itself is '${TEST}'`);
+  }
+}
+
+function linksOfTest({ name }: Fault, target: FaultTarget | undefined, environment: Environment): Link[] {
+  const ids = idsOf(environment);
+  const node = target ?? (ids.length === 1 ? ids[0] : undefined);
+  if (typeof node === 'string') return between([TEST], nodesNamed(environment, node));
+  throw new ChaosError('bad_arguments', `${name} needs a target: add the name of a node (${ids.join(', ')})`);
 }
 
 /** A test should not depend on a node that chance has picked. */
@@ -92,6 +152,11 @@ function inTurn(fault: Fault, nodes: readonly string[]): Fault {
   return { ...fault, prepare: async (plan, context) => ({ ...(await fault.prepare(plan, context)), nodes }) };
 }
 
+/** Whether it is the plan of a network fault, whose `on` names its links. */
+function takesLinks(plan: object): boolean {
+  return 'peerDraw' in plan;
+}
+
 function atNode(fault: Fault, node: string): Fault {
   return {
     ...fault,
@@ -103,7 +168,7 @@ function atNode(fault: Fault, node: string): Fault {
       };
       const target = { prefer: 'anybody', draw: 0, node };
       const state = await fault.prepare(
-        { ...plan, target, ...('shape' in plan && { on: 'node' }) },
+        { ...plan, target, ...(takesLinks(plan) && { on: 'node' }) },
         { ...context, choose },
       );
       if (isAimed && state.nodes.includes(node)) return state;
@@ -116,15 +181,17 @@ function atNode(fault: Fault, node: string): Fault {
 }
 
 function atLinks(fault: Fault, links: readonly Link[]): Fault {
-  const nodes = [...new Set(links.flatMap(({ from, to }) => [from, to]))];
+  const nodes = nodesOf(links);
   return {
     ...fault,
-    prepare: async (plan, context): Promise<FaultState & { readonly links: readonly Link[] }> => {
-      const state = await fault.prepare(plan, {
+    // The proxies of the test need nothing of the environment.
+    ...(links.every(endsAtTest) && { minNodes: 1, unsupported: () => undefined }),
+    prepare: async (plan, context): Promise<FaultState & { readonly links?: unknown }> => {
+      const state = await fault.prepare(takesLinks(plan) ? { ...plan, on: links } : plan, {
         ...context,
         choose: () => Promise.resolve({ node: nodes[0] as string, note: '' }),
       });
-      if ('links' in state) return { ...state, nodes, links };
+      if ('links' in state) return takesLinks(plan) ? state : { ...state, nodes, links };
       throw new ChaosError('bad_arguments', `${fault.name} acts on a node, and not on a link`);
     },
   };

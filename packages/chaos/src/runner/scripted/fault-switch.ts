@@ -2,6 +2,7 @@ import { SeededRandom } from '@seaworthy/core';
 
 import { ChaosError } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
+import { TEST } from '../environment/controls/network/link-rules.ts';
 import type { Environment } from '../environment/environment.ts';
 import { callFault, findUnsupported } from '../nemesis/call-fault.ts';
 import { Cuts } from '../nemesis/cuts.ts';
@@ -66,7 +67,7 @@ export class FaultSwitch {
     const { name, minNodes = 1 } = fault;
     const obstacle =
       environment.nodes.length < minNodes
-        ? `it needs at least ${minNodes} nodes`
+        ? `it needs at least ${minNodes} nodes${isOfNetwork(fault) ? `, or a link such as { between: ['${TEST}', '${idsOf(environment)[0]}'] }` : ''}`
         : (await findUnsupported([fault], environment, undefined)).get(name);
     if (obstacle !== undefined)
       throw new ChaosError('fault_unsupported', `cannot inject ${name}: ${obstacle}`);

@@ -3,7 +3,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { HAS_NAMESPACES } from '../environment/controls/network/echo-cluster.test.support.ts';
 import { shop } from '../environment/testing/shop.test.support.ts';
 import type { FaultTarget } from './aim-fault.ts';
-import { startSystem, type RunningSystem } from './start-system.ts';
+import { startSystem } from './start-system.ts';
+import type { RunningSystem } from './running-system.ts';
 
 describe.runIf(HAS_NAMESPACES)('a system in an ordinary test', () => {
   let system: RunningSystem;

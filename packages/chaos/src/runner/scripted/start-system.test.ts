@@ -2,7 +2,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
 import { FakeCluster } from '../run/fake-system.test.support.ts';
-import { ScriptedSystem, type RunningSystem } from './start-system.ts';
+import { ScriptedSystem } from './start-system.ts';
+import type { RunningSystem } from './running-system.ts';
 
 async function startFake(members: Partial<Environment> = {}): Promise<RunningSystem> {
   const cluster = Object.assign(await FakeCluster.create(), members);
@@ -37,4 +38,14 @@ it.each([
 ])('says what to add to %s without a target', async (fault, message) => {
   const system = await startFake();
   await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
+});
+
+it('reads a log through the environment where its file lags, also that of a service that is no node', async () => {
+  const readLog = async (name: string): Promise<string> => {
+    if (name === 'typo') throw new Error('no such container');
+    return `${name} is up\n`;
+  };
+  const system = await startFake({ name: 'compose', readLog });
+  expect([await system.logs('n2'), await system.logs('mailer')]).toEqual(['n2 is up\n', 'mailer is up\n']);
+  await expect(system.logs('typo')).rejects.toMatchObject({ code: 'bad_arguments' });
 });

@@ -1,20 +1,23 @@
 // Faults in an ordinary test: the environments and the faults of a run, without its workload, plan and verdict.
 import { randomBytes } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 
 import { z } from 'zod';
 
-import { ChaosError } from '../../errors.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { warn } from '../../util/unknown-names.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
+import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment, Facility } from '../environment/environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../environment/process/cleanup/temporary-folder.ts';
 import { pollRoles } from '../environment/role-poller.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
+import type { Fault } from '../nemesis/fault.ts';
+import { recipeOf } from '../nemesis/faults/recipes.ts';
 import { awaitHealth, idsOf } from '../nemesis/nodes.ts';
 import { selectFaults } from '../nemesis/select-faults.ts';
 import { awaitNodes } from '../run/await-nodes.ts';
@@ -25,7 +28,10 @@ import { guardEnvironment } from '../run/guard-environment.ts';
 import { readRoles } from '../test-file/roles.ts';
 import { parsePlacement, type PlacementField, type TestDefinition } from '../test-file/test-definition.ts';
 import { FaultSwitch, type Injection } from './fault-switch.ts';
-import { aimFault, faultOf, nodesNamed, type FaultTarget } from './aim-fault.ts';
+import { aimFault, nodesNamed, WHERE_OPTIONS_GO, type FaultTarget } from './aim-fault.ts';
+import { asSystem, asTest, Background } from './background.ts';
+import { refuseSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
+import { SystemServer } from './system-server.ts';
 import { place } from '../test-file/place.ts';
 import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
 
@@ -36,36 +42,29 @@ export interface StartOptions<Port extends string = string> extends Pick<
   TestDefinition<Port>,
   PlacementField
 > {
-  /** The faults of disks, clocks and clients that the test will inject. These must be set up before the nodes start. */
+  /** The faults of disks and clocks that the test will inject. These must be set up before the nodes start. */
   readonly prepare?: readonly (string | ListedFault)[];
   /** A folder in whose `logs/` the output of the nodes is kept. Default: a temporary one, which `stop` removes. */
   readonly directory?: string;
 }
 
-export interface InjectedFault extends AsyncDisposable {
-  /** Resolves when the fault is undone, and its nodes answer again. Further calls do nothing. */
-  heal(): Promise<void>;
-}
-
-/** A system that runs for a test. Its methods fail with a `ChaosError`. */
-export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
-  /** Where the test reaches the nodes. The addresses survive every fault. */
-  readonly nodes: readonly Endpoint<Port>[];
-  /** The node of this name, or the first of this service or role. */
-  node(name: string): Endpoint<Port>;
-  /** Resolves when the fault is in force. A fault such as `kill-all` needs no target. */
-  inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
-  /** Heals all faults. */
-  heal(): Promise<void>;
-  /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
-  stop(): Promise<void>;
-}
-
 /** Starts a system or a compose file, and resolves when its nodes answer. */
-export async function startSystem<Port extends string = string>(
+export function startSystem<Port extends string = string>(
   options: StartOptions<Port>,
-): Promise<RunningSystem<Port>> {
+): Promise<RunningSystem<Port>>;
+export async function startSystem(options: StartOptions, ...surplus: unknown[]): Promise<RunningSystem> {
   expectRealTimers();
+  refuseSurplus('startSystem', surplus, 'all options belong in the first');
+  const background = new Background();
+  return await background
+    .run(() => start(options, background))
+    .catch((error: unknown) => {
+      background.close();
+      throw error;
+    });
+}
+
+async function start(options: StartOptions, background: Background): Promise<RunningSystem> {
   const more = { prepare: z.array(z.unknown()).optional(), directory: z.string().min(1).optional() };
   const placement = parsePlacement('startSystem', options, more);
   const { compose, nodes = compose === undefined ? undefined : [], startTimeoutMs = 30_000 } = placement;
@@ -87,7 +86,11 @@ export async function startSystem<Port extends string = string>(
       facilities,
       startTimeoutMs,
     });
-    system = new ScriptedSystem(environment, { facilities, startTimeoutMs, temporary });
+    system = new ScriptedSystem(
+      environment,
+      { facilities, startTimeoutMs, temporary, prepared: options.prepare ?? [] },
+      background,
+    );
     await system.start();
     return system;
   } catch (error) {
@@ -101,6 +104,7 @@ interface Settings {
   readonly facilities: readonly Facility[];
   readonly startTimeoutMs: number;
   readonly temporary: TemporaryFolder | undefined;
+  readonly prepared?: readonly (string | ListedFault)[];
 }
 
 /** @internal */
@@ -111,13 +115,19 @@ export class ScriptedSystem implements RunningSystem {
   readonly #network: ClientNetwork;
   readonly #faults: FaultSwitch;
   readonly #stopped = new AbortController();
+  readonly #background: Background;
+  #server: Promise<SystemServer> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
-  constructor(environment: Environment, settings: Settings) {
+  constructor(environment: Environment, settings: Settings, background: Background = new Background()) {
+    this.#background = background;
     this.#settings = settings;
     this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS, settings);
-    this.#network = new ClientNetwork(this.#environment, settings.facilities.includes('clients'));
+    EnvironmentWrapper.of(this.#environment).interceptAll((name, call) =>
+      name.startsWith('system.') ? asTest(call) : asSystem(call),
+    );
+    this.#network = new ClientNetwork(this.#environment, true);
     this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
   }
 
@@ -142,36 +152,94 @@ export class ScriptedSystem implements RunningSystem {
     if (!(await poll(isLed, { timeoutMs: startTimeoutMs, intervalMs: 100 })))
       throw new ChaosError('no_leader', `no node became the leader within ${formatDuration(startTimeoutMs)}`);
     await environment.disks?.sync();
+    this.#background.onIdle(() => this.stop());
   }
 
-  node(name: string): Endpoint {
+  node(name: string, ...surplus: unknown[]): Endpoint {
+    refuseSurplus('node', surplus);
     const [first] = nodesNamed(this.#environment, name);
     return this.nodes.find(({ id }) => id === first) as Endpoint;
   }
 
-  async inject(given: string | ListedFault, target?: FaultTarget): Promise<InjectedFault> {
-    const fault = faultOf(given);
-    const aimed = aimFault(fault, target, this.#environment);
-    if (fault.facilities?.some((facility) => !this.#settings.facilities.includes(facility)) === true)
+  async inject(
+    given: string | ListedFault,
+    target?: FaultTarget,
+    ...surplus: unknown[]
+  ): Promise<InjectedFault> {
+    refuseSurplus('inject', surplus, WHERE_OPTIONS_GO);
+    const isOwn = typeof given === 'object' && recipeOf(given) === undefined;
+    const aimed = aimFault(given, target, this.#environment).map((fault) => (isOwn ? ofTest(fault) : fault));
+    const provided = [...this.#settings.facilities, 'clients'];
+    const unprepared = aimed.find(({ facilities = [] }) => facilities.some((one) => !provided.includes(one)));
+    if (unprepared !== undefined)
       throw new ChaosError(
         'fault_unsupported',
-        `${fault.name} must be set up before the start, if the environment has it at all: list it in the option prepare`,
+        `${unprepared.name} must be set up before the start, if the environment has it at all: list it in the option prepare`,
       );
-    const injections = await this.#inTurn(() => {
+    const injections = await this.#inTurn(async () => {
       this.#stopped.signal.throwIfAborted();
-      return this.#faults.start(aimed);
+      const started = await this.#faults.start(aimed);
+      const stopping = started.filter(({ fault }) =>
+        fault.effects?.some((one) => one === 'stops' || one === 'shuts-down'),
+      );
+      await this.#network.links.follow(stopping.flatMap(({ state }) => state.nodes));
+      return started;
     });
     const heal = (): Promise<void> => this.#heal(() => injections);
     return { heal, [Symbol.asyncDispose]: heal };
   }
 
-  heal(): Promise<void> {
-    return this.#heal(() => [...this.#faults.active]);
+  async heal(...surplus: unknown[]): Promise<void> {
+    refuseSurplus('heal', surplus);
+    await this.#heal(() => [...this.#faults.active]);
   }
 
-  stop(): Promise<void> {
+  async logs(name: string, ...surplus: unknown[]): Promise<string> {
+    refuseSurplus('logs', surplus);
+    this.#stopped.signal.throwIfAborted();
+    const environment = this.#environment;
+    const read = (id: string): Promise<string> =>
+      environment.readLog?.(id) ?? readFile(environment.logFile(id), 'utf8');
+    return await this.#background.run(async () => {
+      let ids: string[];
+      try {
+        ids = nodesNamed(environment, name);
+      } catch (unknown) {
+        // A service of a compose file need not be a node.
+        if (environment.name !== 'compose') throw unknown;
+        return await read(name).catch(() => Promise.reject(unknown as Error));
+      }
+      const logs = await Promise.all(ids.map(read)).catch((cause: unknown) => {
+        throw new ChaosError('environment_failed', `cannot read the log of ${name}: ${messageOf(cause)}`, {
+          cause,
+        });
+      });
+      return logs.join('');
+    });
+  }
+
+  async share(...surplus: unknown[]): Promise<string> {
+    refuseSurplus('share', surplus);
+    this.#stopped.signal.throwIfAborted();
+    const parts = {
+      system: this,
+      network: this.#network,
+      prepared: this.#settings.prepared ?? [],
+      heal: async (faults: readonly InjectedFault[]): Promise<void> => {
+        for (const fault of faults.toReversed()) await fault.heal();
+        // Even without a fault, this restarts the nodes that have crashed.
+        if (faults.length === 0) await this.#heal(() => []);
+      },
+    };
+    return (await (this.#server ??= this.#background.run(() => SystemServer.listen(parts)))).address;
+  }
+
+  async stop(...surplus: unknown[]): Promise<void> {
+    refuseSurplus('stop', surplus);
     this.#stopped.abort(new ChaosError('interrupted', 'the system was stopped'));
-    return (this.#stopping ??= this.#queue.then(() => this.#stop()));
+    await (this.#stopping ??= this.#background
+      .run(() => this.#queue.then(() => this.#stop()))
+      .finally(() => this.#background.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -183,6 +251,7 @@ export class ScriptedSystem implements RunningSystem {
       if (this.#stopped.signal.aborted) return;
       const restarted = await this.#faults.stop(select());
       await this.#awaitAnswers([...restarted, ...(await this.#restartCrashed(restarted))]);
+      await this.#network.links.follow([]);
     });
   }
 
@@ -202,6 +271,7 @@ export class ScriptedSystem implements RunningSystem {
 
   async #stop(): Promise<void> {
     try {
+      (await this.#server?.catch(() => undefined))?.close();
       // A fault may have timers, or have changed something outside the environment.
       await this.#faults.stop([...this.#faults.active]).catch(() => undefined);
       await this.#network.close().finally(() => this.#environment.stop());
@@ -234,10 +304,18 @@ export class ScriptedSystem implements RunningSystem {
 
   async #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
     expectRealTimers();
-    const done = this.#queue.then(act);
+    const done = this.#background.run(() => this.#queue.then(act));
     this.#queue = done.catch(() => undefined);
     return await done;
   }
+}
+
+function ofTest(fault: Fault): Fault {
+  return {
+    ...fault,
+    start: (state, context) => asTest(() => fault.start(state, context)),
+    stop: (state, context) => asTest(() => fault.stop(state, context)),
+  };
 }
 
 /** A poll would wait for ever. The fake timers of Vitest and Sinon mark their functions so. */

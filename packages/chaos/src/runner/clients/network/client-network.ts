@@ -6,7 +6,6 @@ import type { Socket } from 'node:net';
 
 import { ChaosError, describeClientError, messageOf } from '../../../errors.ts';
 import { warn } from '../../../util/unknown-names.ts';
-import type { ClientLinks } from '../../environment/controls/network/client-link.ts';
 import { EnvironmentWrapper } from '../../environment/environment-wrapper.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import type { Outcome } from '../../history/operation.ts';
@@ -33,8 +32,8 @@ export class ClientNetwork {
   readonly environment: Environment;
   /** Missing where programs need no routes. */
   programs: ProgramNetwork | undefined;
+  readonly links: LinkProxies = new LinkProxies();
   readonly #hasLinks: boolean;
-  readonly #proxies = new LinkProxies();
   readonly #unreachable = new UnreachableAddresses();
   /** The connections that took a route, with the host that each asked for. */
   readonly #sockets = new Map<Socket, string>();
@@ -60,6 +59,7 @@ export class ClientNetwork {
       (host, isForThread = false) => {
         // Nothing tells for which client a worker thread connects.
         const owner = isForThread && networks.size === 1 ? [...networks][0] : ClientNetwork.#ownerOf(host);
+        for (const network of networks) network.links.hiddenNames.check(host);
         return owner === undefined ? [] : owner.#routesTo(host);
       },
       (socket, host, port, route) => {
@@ -81,7 +81,9 @@ export class ClientNetwork {
     const owners = [...networks].filter((network) =>
       network.#routesTo(host).some(({ address }) => address !== LOOPBACK),
     );
-    if (owners.length < 2) return owners[0] ?? ClientNetwork.current;
+    // Several handles of one shared system have the same routes.
+    if (new Set(owners.map((network) => network.#routesTo(host)[0]?.published)).size < 2)
+      return owners[0] ?? ClientNetwork.current;
     // `fetch` and other drivers share their connections by name, so operations could reach the nodes of another run.
     const conflict = new ChaosError(
       'bad_client',
@@ -92,16 +94,12 @@ export class ClientNetwork {
     throw conflict;
   }
 
-  get links(): ClientLinks {
-    return this.#proxies.links;
-  }
-
   /** The nodes that clients connect to, at the addresses that they are given. */
   get nodes(): readonly NodeAddress[] {
     const nodes = this.environment.nodes.filter(
       ({ hasClients = true, ports }) => hasClients && (ports === undefined || Object.keys(ports).length > 0),
     );
-    return this.#hasLinks ? nodes.map((node) => this.#proxies.addressOf(node)) : nodes;
+    return this.#hasLinks ? nodes.map((node) => this.links.addressOf(node)) : nodes;
   }
 
   /** To be called once the nodes run. */
@@ -111,8 +109,8 @@ export class ClientNetwork {
         'bad_arguments',
         'clientRoles: no node of these roles has a port; name one with --port',
       );
-    if (this.#hasLinks) await this.#proxies.open(this.environment);
-    const routes = this.#routes;
+    if (this.#hasLinks) await this.links.open(this.environment);
+    const { routes } = this;
     if (routes.length === 0) return;
     ClientNetwork.installHook();
     for (const other of networks)
@@ -128,8 +126,7 @@ export class ClientNetwork {
     tellThreads?.(networks.size > 0);
     // Tracking calls slows every promise of the process down.
     if (networks.size === 0) calls.disable();
-    this.#proxies.close();
-    await this.programs?.close();
+    await Promise.all([this.links.close(), this.programs?.close()]);
   }
 
   /** The same connector, whose clients are in this network. */
@@ -178,13 +175,13 @@ export class ClientNetwork {
   }
 
   #watch(socket: Socket, host: string, port: number): void {
-    if (this.#routes.some(({ published }) => published === port)) return;
+    if (this.routes.some(({ published }) => published === port)) return;
     const name = this.#unreachable.noteAttempt(host, port, performance.now());
     calls.getStore()?.tried.add(name);
     socket.once('connect', () => {
       this.#unreachable.noteResult(name);
       const isLocal = [LOOPBACK, '::1'].includes(socket.remoteAddress ?? '');
-      if (this.#hasWarned || !isLocal || !this.#routes.some((route) => route.port === port)) return;
+      if (this.#hasWarned || !isLocal || !this.routes.some((route) => route.port === port)) return;
       this.#hasWarned = true;
       warn(
         `a client has connected to ${name}, which is a server of this computer and no node; ${ADDRESS_REMEDY}`,
@@ -195,11 +192,12 @@ export class ClientNetwork {
     });
   }
 
-  get #routes(): readonly Route[] {
-    return this.#proxies.reroute(this.environment.routes ?? []);
+  /** The routes of the environment, through the proxies if there are any. */
+  get routes(): readonly Route[] {
+    return this.links.reroute(this.environment.routes ?? []);
   }
 
   #routesTo(host: string): Route[] {
-    return routeHook().routesTo(this.#routes, host);
+    return routeHook().routesTo(this.routes, host);
   }
 }

@@ -1,22 +1,52 @@
-import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
-
-import { ClientLink } from '../../environment/controls/network/client-link.ts';
-import { endpointOf } from '../../environment/endpoint.ts';
+import { ChaosError } from '../../../errors.ts';
+import type { ClientBytes, ClientLinks } from '../../environment/controls/network/client-link.ts';
+import {
+  coversConnection,
+  TEST,
+  type LinkRule,
+  type LinkRules,
+  type PortLink,
+} from '../../environment/controls/network/link-rules.ts';
+import type { TrafficControl } from '../../environment/controls/network/traffic.ts';
+import { endpointOf, listenPortOf } from '../../environment/endpoint.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import { freePorts } from '../../environment/free-ports.ts';
 import { portsOf } from '../../environment/node-context.ts';
-import { Forwarder } from './forwarder.ts';
+import { HiddenNames } from './hidden-names.ts';
+import { ProxyProcess } from './proxy-process.ts';
+import type { ProxyPlan } from './proxy-program.ts';
 import { LOOPBACK } from './route-hook.ts';
 
-/** Puts a proxy in front of every TCP port of the nodes, so that the clients' traffic passes a {@link ClientLink}. */
-export class LinkProxies {
-  readonly links: Map<string, ClientLink> = new Map();
-  readonly #forwarders: Forwarder[] = [];
-  /** The port of each proxy, by node and the port that it leads to. */
-  readonly #ports = new Map<string, number>();
+/** Puts a proxy in front of every TCP port of the nodes, so that faults can act on the traffic of the test or its clients. */
+export class LinkProxies implements ClientLinks {
+  readonly hiddenNames: HiddenNames = new HiddenNames();
+  readonly rules: LinkRules = {
+    unsupported: () => Promise.resolve(undefined),
+    add: async (id, rule) => {
+      if (rule.action === 'hide-name') this.#hideNames(id, rule);
+      else await this.#carrier(rule.links).call('addRule', id, rule);
+    },
+    count: async (id) => this.hiddenNames.count(id) + ((await this.#process?.call('countRule', id)) ?? 0),
+    remove: async (id) => {
+      this.hiddenNames.reveal(id);
+      await this.#process?.call('removeRule', id);
+    },
+  };
+  readonly traffic: TrafficControl = {
+    unsupported: () => Promise.resolve(undefined),
+    shape: async (id, links, shape) => await this.#carrier(links).call('shape', id, links, shape),
+    measure: async (id) => {
+      const traffic = await this.#process?.call('measure', id);
+      if (traffic === undefined)
+        throw new RangeError(`expected the id of a shape that is in force, found ${id}`);
+      return traffic;
+    },
+    unshape: async (id) => await this.#process?.call('unshape', id),
+  };
+  readonly #plans: ProxyPlan[] = [];
   /** A node may also advertise the very address that clients would use without proxies. */
   readonly #direct: Route[] = [];
+  #process: ProxyProcess | undefined;
 
   async open({ nodes, system, routes = [] }: Environment): Promise<void> {
     const endpoints = nodes.map(endpointOf);
@@ -24,9 +54,8 @@ export class LinkProxies {
       ...routes.map(({ published }) => published),
       ...endpoints.flatMap(({ ports }) => Object.values(ports)),
     ];
+    const plans: ProxyPlan[] = [];
     for (const { id: node, host, peerHost, ports } of endpoints) {
-      const link = new ClientLink();
-      this.links.set(node, link);
       const own = routes.filter((route) => route.node === node);
       const specs =
         own.length > 0
@@ -37,20 +66,36 @@ export class LinkProxies {
       );
       for (const port of targets) {
         const [proxy] = (await freePorts(1, taken)) as [number];
-        const forwarder = new Forwarder(() => listen(proxy), { host, port }, link);
-        this.#forwarders.push(forwarder);
-        await forwarder.open();
-        this.#ports.set(`${node} ${port}`, proxy);
+        const listenAt = { host: LOOPBACK, port: proxy };
+        plans.push({ node, port: listenPortOf(own, port), listenAt, target: { host, port } });
         const [address, name] = host === LOOPBACK ? [host, 'localhost'] : [peerHost, host];
         this.#direct.push({ node, address, names: [name], port, protocol: 'tcp', published: proxy });
       }
     }
+    if (plans.length === 0) return;
+    this.#process = new ProxyProcess();
+    await this.#process.call('open', plans);
+    this.#plans.push(...plans);
+  }
+
+  async bytes(): Promise<Record<string, ClientBytes>> {
+    return (await this.#process?.call('bytes')) ?? {};
+  }
+
+  async breakConnections(node: string): Promise<void> {
+    await this.#process?.call('breakConnections', node);
+  }
+
+  /** A proxy otherwise learns from the next connection that its node has `stopped`, and by a poll that it is back. */
+  async follow(stopped: readonly string[]): Promise<void> {
+    await this.#process?.call('follow', stopped);
   }
 
   /** Where clients reach a node. */
   addressOf(node: NodeAddress): NodeAddress {
-    const { id, port, ports, peerHost } = endpointOf(node);
-    if (!this.#ports.has(`${id} ${port}`)) return node;
+    const { id, host, port, ports, peerHost } = endpointOf(node);
+    // All ports of a node share one host, and a first port for UDP stays where it is.
+    if (host !== LOOPBACK && this.#through(id, port) === port) return node;
     const through = Object.entries(ports).map(([name, each]) => [name, this.#through(id, each)] as const);
     const clientUrl = node.clientUrl.replace(/\/\/[^/]*/, `//${LOOPBACK}:${this.#through(id, port)}`);
     return { ...node, clientUrl, peerHost, ...(node.ports && { ports: Object.fromEntries(through) }) };
@@ -64,17 +109,27 @@ export class LinkProxies {
     ];
   }
 
-  close(): void {
-    for (const forwarder of this.#forwarders) forwarder.close();
+  async close(): Promise<void> {
+    await this.#process?.stop();
   }
 
   #through(node: string, port: number): number {
-    return this.#ports.get(`${node} ${port}`) ?? port;
+    return this.#plans.find((plan) => plan.node === node && plan.target.port === port)?.listenAt.port ?? port;
   }
-}
 
-async function listen(port: number): Promise<Server> {
-  const server = createServer().listen(port, LOOPBACK);
-  await once(server, 'listening');
-  return server;
+  /** Throws `fault_unsupported` unless a proxy carries one of the links. */
+  #carrier(links: readonly PortLink[]): ProxyProcess {
+    const isCarried = this.#plans.some(({ node, port }) =>
+      coversConnection(links, { from: TEST, to: node, port }),
+    );
+    if (isCarried && this.#process !== undefined) return this.#process;
+    throw new ChaosError('fault_unsupported', 'faults between the test and a node act only on TCP ports');
+  }
+
+  #hideNames(id: string, { links, names = {} }: LinkRule): void {
+    this.hiddenNames.hide(
+      id,
+      links.flatMap(({ to }) => names[to] ?? []),
+    );
+  }
 }

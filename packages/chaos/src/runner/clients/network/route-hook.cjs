@@ -34,7 +34,7 @@ function install(find, onConnect) {
     try {
       answer = { routes: find(host, true).map((route) => ({ ...route, names: [] })) };
     } catch (error) {
-      answer = { error: error.message };
+      answer = { error: { ...error, message: error.message } };
     }
     const length = new Int32Array(shared, 0, 1);
     Atomics.store(length, 0, Buffer.from(shared, 4).write(JSON.stringify(answer)));
@@ -56,7 +56,7 @@ function askForRoutes({ name, hasRoutes }, host) {
   // A synchronous driver blocks the other thread meanwhile.
   if (Atomics.wait(length, 0, 0, ANSWER.withinMs) === 'timed-out') return [];
   const { routes, error } = JSON.parse(Buffer.from(shared, 4, length[0]).toString());
-  if (error !== undefined) throw new Error(error);
+  if (error !== undefined) throw Object.assign(new Error(error.message), error);
   return routes;
 }
 
@@ -106,18 +106,23 @@ function redirect(find, onConnect) {
   for (const resolver of [dns, dns.promises]) {
     const { lookup } = resolver;
     resolver.lookup = new Proxy(lookup, {
-      apply: (_, self, [host, ...rest]) => lookup.call(self, addressOf(find, host), ...rest),
+      apply(_, self, [host, ...rest]) {
+        const { address, error } = resolve(find, host);
+        if (error === undefined) return lookup.call(self, address, ...rest);
+        return resolver === dns ? process.nextTick(rest.at(-1), error) : Promise.reject(error);
+      },
     });
   }
   preloadInThreads();
   syncBuiltinESMExports();
 }
 
-function addressOf(find, host) {
+function resolve(find, host) {
   try {
-    return (host !== 'localhost' && find(host)[0]?.address) || host;
-  } catch {
-    return host;
+    return { address: (host !== 'localhost' && find(host)[0]?.address) || host };
+  } catch (error) {
+    // A fault hides the name.
+    return error.code === 'ENOTFOUND' ? { error } : { address: host };
   }
 }
 

@@ -1,7 +1,7 @@
 // Runs one node on each of several Linux machines. All commands for a machine share one SSH connection,
 // and the machine cleans up by itself when that connection ends. Packet filters on the machines cut
 // links. Nodes are detached from the connection, so their exits and logs are found by polling.
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 
@@ -234,6 +234,11 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   logFile(node: string): string {
     return this.node(node).logFile;
+  }
+
+  async readLog(node: string): Promise<string> {
+    await this.node(node).fetchLog();
+    return await readFile(this.logFile(node), 'utf8');
   }
 
   async #start(): Promise<void> {

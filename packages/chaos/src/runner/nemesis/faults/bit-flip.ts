@@ -1,9 +1,10 @@
 import { damageFault, type DamageOptions } from '../disk/damage-fault.ts';
 import type { Fault } from '../fault.ts';
+import { withRecipe } from './recipes.ts';
 
 /** While a node is down, one bit flips in one of its files. Throws `bad_arguments` for invalid options. */
 export function bitFlip(options: DamageOptions = {}): Fault {
-  return damageFault(
+  const fault = damageFault(
     {
       name: 'bit-flip',
       colour: '#b0458a',
@@ -17,4 +18,5 @@ export function bitFlip(options: DamageOptions = {}): Fault {
     },
     options,
   );
+  return withRecipe({ factory: 'bitFlip', options }, fault);
 }

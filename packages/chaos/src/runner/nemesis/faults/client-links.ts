@@ -1,8 +1,12 @@
 // Faults between the clients and a node. The links between the nodes stay intact, so only a driver notices them.
 import { ChaosError } from '../../../errors.ts';
-import type { ClientLink } from '../../environment/controls/network/client-link.ts';
+import type { ClientBytes, ClientLinks } from '../../environment/controls/network/client-link.ts';
+import { TEST } from '../../environment/controls/network/link-rules.ts';
 import type { Fault, FaultContext, FaultState, Target, TargetPlan } from '../fault.ts';
+import { between } from '../grudge.ts';
 import { indeterminate, type Evidence } from '../injection.ts';
+import { NO_CLIENT_LINKS } from '../link-controls.ts';
+import { idsOf } from '../nodes.ts';
 
 /** The links are watched for so long, to find those that are in use. */
 const SAMPLE_MS = 500;
@@ -14,8 +18,9 @@ const RECONNECT_MS = 1000;
 const LEAST_CUT_MS = 3000;
 
 interface LinkState extends FaultState {
-  readonly link: ClientLink;
-  readonly before: ClientLink['bytes'];
+  readonly node: string;
+  readonly clientLinks: ClientLinks;
+  readonly before: ClientBytes;
 }
 
 interface Delay {
@@ -26,9 +31,9 @@ const LINK_FAULT = {
   facilities: ['clients'],
   effects: [],
   occupies: ['clients'],
-  unsupported: ({ clientLinks }) =>
-    clientLinks === undefined ? 'the clients do not connect through the runner' : undefined,
-  evidence: ({ link: { bytes }, before, nodes: [node] }): Evidence => {
+  unsupported: ({ clientLinks }) => (clientLinks === undefined ? NO_CLIENT_LINKS : undefined),
+  evidence: async ({ clientLinks, before, node }): Promise<Evidence> => {
+    const bytes = (await clientLinks.bytes())[node] ?? before;
     const measured = {
       bytesBefore: before.sent,
       bytesHeld: bytes.held - before.held,
@@ -42,7 +47,10 @@ const LINK_FAULT = {
     const evidence = `the link between the clients and ${node} carried ${before.sent} bytes before, and held ${measured.bytesHeld} and lost ${measured.bytesLost} during the fault`;
     return { status: 'installed', evidence, measured };
   },
-  stop: async ({ link }) => link.delay(0),
+  stop: async ({ clientLinks }, { id }) => {
+    await clientLinks.rules.remove(id);
+    await clientLinks.traffic.unshape(id);
+  },
 } satisfies Partial<Fault<object, LinkState>>;
 
 /** The connections break first, so that writes take effect and their clients never learn of it. */
@@ -51,11 +59,11 @@ export const clientPartition: Fault<TargetPlan, LinkState> = {
   name: 'client-partition',
   plan: (context) => ({ target: context.target(0.5) }),
   prepare: ({ target }, context) => chooseLink(target, context, 'the clients separated from'),
-  start: async ({ link }, context) => {
-    link.breakConnections();
+  start: async ({ clientLinks, node }, context) => {
+    await clientLinks.breakConnections(node);
     context.begins();
     await context.wait(RECONNECT_MS);
-    link.delay(Infinity);
+    await clientLinks.rules.add(context.id, { action: 'drop', links: between([TEST], [node]) });
     await context.wait(LEAST_CUT_MS);
   },
 };
@@ -68,22 +76,26 @@ export const clientLatency: Fault<TargetPlan & Delay, LinkState & Delay> = {
     ...(await chooseLink(target, context, `a delay of ${delayMs} ms between the clients and`)),
     delayMs,
   }),
-  start: async ({ link, delayMs }) => link.delay(delayMs),
+  start: ({ clientLinks, node, delayMs }, { id }) =>
+    clientLinks.traffic.shape(id, between([TEST], [node]), { delayMs }),
 };
 
 /** The link to the target, or to another node if the clients do not use that one. `what` begins the description. */
 async function chooseLink(target: Target, context: FaultContext, what: string): Promise<LinkState> {
-  const links = [...(context.environment.clientLinks ?? [])].map(([node, link]) => ({
-    node,
-    link,
-    before: link.bytes.sent,
-  }));
+  const { clientLinks } = context.environment;
+  if (clientLinks === undefined) throw new ChaosError('fault_unsupported', NO_CLIENT_LINKS);
+  const earlier = await clientLinks.bytes();
   const [wanted] = await Promise.all([context.choose(target), context.wait(SAMPLE_MS)]);
-  const least = IDLE_SHARE * Math.max(...links.map(({ link, before }) => link.bytes.sent - before));
-  const used = links.filter(({ link: { bytes }, before }) => bytes.sent > 0 && bytes.sent - before >= least);
+  const bytes = await clientLinks.bytes();
+  const links = idsOf(context.environment).flatMap((node) => {
+    const before = bytes[node];
+    return before === undefined ? [] : { node, before, recent: before.sent - (earlier[node]?.sent ?? 0) };
+  });
+  const least = IDLE_SHARE * Math.max(...links.map(({ recent }) => recent));
+  const used = links.filter(({ before, recent }) => before.sent > 0 && recent >= least);
   const chosen = used.find(({ node }) => node === wanted.node) ?? used[Math.floor(target.draw * used.length)];
   if (chosen === undefined) throw new ChaosError('fault_refused', 'no client has used a TCP port of a node');
-  const { node, link } = chosen;
+  const { node, before } = chosen;
   const description = `${what} ${node}${node === wanted.node ? wanted.note : ''}`;
-  return { nodes: [node], description, link, before: { ...link.bytes } };
+  return { nodes: [node], node, description, clientLinks, before };
 }

@@ -12,6 +12,7 @@ import { gracefulStop, rollingRestart } from './deployments.ts';
 import { diskFreeze } from './disk-freeze.ts';
 import { diskFull } from './disk-full.ts';
 import { diskSlow } from './disk-slow.ts';
+import { dnsFailure } from './dns-failure.ts';
 import { duplicate } from './duplicate.ts';
 import { jitter } from './jitter.ts';
 import { kill } from './kill.ts';
@@ -114,7 +115,8 @@ export const FAULTS: readonly Listing[] = [
   { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
   { fault: sequenceDelays, group: 'sequence', builtOn: [defaultLatency] },
   { fault: newAddress, builtOn: [kill], isOfApplications: true },
-  { fault: connectionReset, builtOn: [], isOfApplications: true },
+  { fault: connectionReset(), builtOn: [], isOfApplications: true },
+  { fault: dnsFailure() },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -1,12 +1,8 @@
 import { delaySchema } from '../../environment/controls/network/link-shape.ts';
 import { parseDefinition } from '../../../util/parse-definition.ts';
+import { trafficOptionsSchema, type TrafficFaultOptions } from '../choose-links.ts';
 import type { Fault } from '../fault.ts';
-import {
-  describeDelays,
-  trafficFault,
-  trafficOptionsSchema,
-  type TrafficFaultOptions,
-} from '../traffic-fault.ts';
+import { describeDelays, trafficFault } from '../traffic-fault.ts';
 
 export interface JitterOptions extends TrafficFaultOptions {
   /** The longest delay in each direction. Default: a fifth or half of the election timeout, by the seed. */

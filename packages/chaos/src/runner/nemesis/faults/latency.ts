@@ -1,12 +1,8 @@
 import { delaySchema } from '../../environment/controls/network/link-shape.ts';
 import { parseDefinition } from '../../../util/parse-definition.ts';
+import { trafficOptionsSchema, type TrafficFaultOptions } from '../choose-links.ts';
 import type { Fault } from '../fault.ts';
-import {
-  describeDelays,
-  trafficFault,
-  trafficOptionsSchema,
-  type TrafficFaultOptions,
-} from '../traffic-fault.ts';
+import { describeDelays, trafficFault } from '../traffic-fault.ts';
 
 export interface LatencyOptions extends TrafficFaultOptions {
   /** The delay in each direction. Default: a tenth, a fifth or half of the election timeout, by the seed. */

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 
 import { parseDefinition } from '../../../util/parse-definition.ts';
+import { trafficOptionsSchema, type TrafficFaultOptions } from '../choose-links.ts';
 import type { Fault } from '../fault.ts';
-import { trafficFault, trafficOptionsSchema, type TrafficFaultOptions } from '../traffic-fault.ts';
+import { trafficFault } from '../traffic-fault.ts';
 
 export interface LossOptions extends TrafficFaultOptions {
   /** The probability that a packet is dropped, above 0 and up to 1. Default: 0.1, 0.2 or 0.4, by the seed. */

@@ -1,7 +1,8 @@
 import { rateSchema } from '../../environment/controls/network/link-shape.ts';
 import { parseDefinition } from '../../../util/parse-definition.ts';
+import { trafficOptionsSchema, type TrafficFaultOptions } from '../choose-links.ts';
 import type { Fault } from '../fault.ts';
-import { trafficFault, trafficOptionsSchema, type TrafficFaultOptions } from '../traffic-fault.ts';
+import { trafficFault } from '../traffic-fault.ts';
 
 export interface NarrowOptions extends TrafficFaultOptions {
   /** The rate of each link, headers included; at least 8,000. Default: 32,000 or 128,000, by the seed. */

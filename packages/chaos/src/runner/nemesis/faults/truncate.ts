@@ -1,9 +1,10 @@
 import { damageFault, type DamageOptions } from '../disk/damage-fault.ts';
 import type { Fault } from '../fault.ts';
+import { withRecipe } from './recipes.ts';
 
 /** While a node is down, one of its files loses up to 64 KiB of data at its end. Throws `bad_arguments` for invalid options. */
 export function truncate(options: DamageOptions = {}): Fault {
-  return damageFault(
+  const fault = damageFault(
     {
       name: 'truncate',
       colour: '#8a2f63',
@@ -17,4 +18,5 @@ export function truncate(options: DamageOptions = {}): Fault {
     },
     options,
   );
+  return withRecipe({ factory: 'truncate', options }, fault);
 }

@@ -1,9 +1,11 @@
-import { appendFile } from 'node:fs/promises';
+import { appendFile, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 
 import { ChaosError } from '../../../../errors.ts';
 import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
 import { emptiedLine } from '../../emptied.ts';
 import type { ProcessCount, ProcessStatus, Shutdown, WipeResult } from '../../environment.ts';
+import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { nodeActions } from '../../node-actions.ts';
@@ -316,6 +318,19 @@ export class ContainerNode {
   /** Undefined if the container has ended. */
   async hasAny(paths: readonly string[]): Promise<boolean | undefined> {
     return await this.#live?.exists(paths).catch(() => undefined);
+  }
+
+  /** What it has printed so far, also in the containers that it has replaced. */
+  async readLog(): Promise<string> {
+    const folder = await temporaryFolder('seaworthy-log-');
+    try {
+      // Through a file, standard output and standard error keep their order.
+      const unsaved = join(folder.path, 'log');
+      await saveLogs(this.name, unsaved, this.#savedUntil);
+      return (await readFile(this.logFile, 'utf8').catch(() => '')) + (await readFile(unsaved, 'utf8'));
+    } finally {
+      await folder.remove();
+    }
   }
 
   /** Adds to its log file what it has printed; nothing is lost or doubled if it does not run. */

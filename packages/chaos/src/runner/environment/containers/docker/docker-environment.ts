@@ -348,6 +348,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     return this.node(node).logFile;
   }
 
+  async readLog(node: string): Promise<string> {
+    return await this.node(node).readLog();
+  }
+
   protected async stopNodes(): Promise<void> {
     await this.cpu.stop();
     // A paused container ends at once when it is killed; nothing has to be undone first.

@@ -1,6 +1,6 @@
 # A delay line for kernels without netem. The packet filter hands packets to a netfilter queue, where they stay in the
 # kernel; this program reads their IP headers and releases each one when it is due. It needs only perl-base.
-# Requests, one a line: "set [SOURCE DELAY_MS JITTER_MS BITS_PER_SECOND]..." and "count". It ends with its input.
+# Requests, one a line: "set [SOURCE:[PORT] DELAY_MS JITTER_MS BITS_PER_SECOND]..." and "count". It ends with its input.
 use strict;
 use Config;
 use Socket;
@@ -31,8 +31,8 @@ sub verdict { message($VERDICT, $REQUEST, attribute(2, pack 'N N', @_)) }
 socket(my $netlink, 16, SOCK_RAW, 12) or die "no netfilter socket: $!\n";
 # SO_RCVBUFFORCE, which a user namespace refuses.
 setsockopt($netlink, SOL_SOCKET, 33, 1 << 23) or setsockopt($netlink, SOL_SOCKET, SO_RCVBUF, 1 << 23);
-# Binds the queue and asks for 20 bytes of each packet. Packets that find the socket full pass at once.
-my @settings = ([1, pack 'C x n', 1, 0], [2, pack 'N C', 20, 2], [3, pack 'N', 1 << 16], map [$_, pack 'N', $FAIL_OPEN], 4, 5);
+# Binds the queue and asks for the headers of each packet. Packets that find the socket full pass at once.
+my @settings = ([1, pack 'C x n', 1, 0], [2, pack 'N C', 64, 2], [3, pack 'N', 1 << 16], map [$_, pack 'N', $FAIL_OPEN], 4, 5);
 send($netlink, message($CONFIG, $REQUEST | $ACK, join '', map attribute(@$_), @settings), 0) or die "no netfilter queue: $!\n";
 recv($netlink, my $answer, 4096, 0);
 my ($answer_type, $error) = unpack 'x4 S x10 l', $answer;
@@ -41,8 +41,9 @@ if ($answer_type == 2 && $error) { $! = -$error; die "no netfilter queue: $!\n" 
 sub hold {
   my ($id, $header, $now) = @_;
   my ($length, $source) = unpack 'x2 n x8 a4', $header;
-  my $link = $links{$source};
-  return send($netlink, verdict($ACCEPT, $id), 0) unless $link && $link->{is_set};
+  my @ports = $header =~ /^.{9}[\x06\x11]/s ? unpack 'n n', substr $header, 4 * (ord($header) & 15) : ();
+  my ($link) = grep $_ && $_->{is_set}, map $links{ inet_ntoa($source) . ":$_" }, @ports, '';
+  return send($netlink, verdict($ACCEPT, $id), 0) unless $link;
   if ($link->{held} >= $MAX_PACKETS || $link->{free_at} > $now + $MAX_BACKLOG_SECONDS) {
     $link->{overflowed}++;
     return send($netlink, verdict($DROP, $id), 0);
@@ -93,7 +94,7 @@ sub answer {
   my ($request, @words) = split ' ', shift;
   if ($request eq 'set') {
     my %asked;
-    while (my ($source, @shape) = splice @words, 0, 4) { $asked{ inet_aton($source) } = \@shape }
+    while (my ($source, @shape) = splice @words, 0, 4) { $asked{$source} = \@shape }
     for my $source (keys %{ { %links, %asked } }) {
       my ($delay, $jitter, $rate) = @{ $asked{$source} || [0, 0, 0] };
       my $link = $links{$source} ||= {};
@@ -108,7 +109,7 @@ sub answer {
     release(0);
   }
   while (my ($source, $link) = each %links) {
-    printf "%s %d %.6f %d %d\n", inet_ntoa($source), @$link{qw(delayed seconds throttled overflowed)};
+    printf "%s %d %.6f %d %d\n", $source, @$link{qw(delayed seconds throttled overflowed)};
   }
   print "$end_of_answer 0\n";
 }

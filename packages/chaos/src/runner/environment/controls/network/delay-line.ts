@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { END_OF_ANSWER, LineSession } from '../../process/line-session.ts';
 import type { NodeHost } from '../../shell.ts';
-import type { CombinedShape } from './link-shape.ts';
+import type { ShapedAddresses } from './link-shape.ts';
 import { QUEUE_NUMBER } from './packet-filter.ts';
 
 const PROGRAM = new URL(
@@ -13,6 +13,7 @@ const PROGRAM = new URL(
 /** The packets from one address, since the delay line started. */
 export interface DelayCount {
   readonly source: string;
+  readonly port: number | undefined;
   readonly delayed: number;
   readonly delayedMs: number;
   readonly throttled: number;
@@ -33,11 +34,14 @@ export class DelayLine {
   }
 
   /** Packets from all other addresses pass at once. */
-  async set(
-    peers: readonly { readonly addresses: readonly string[]; readonly shape: CombinedShape }[],
-  ): Promise<void> {
-    const words = peers.flatMap(({ addresses, shape }) =>
-      addresses.flatMap((address) => [address, shape.delayMs, shape.jitterMs, shape.bitsPerSecond]),
+  async set(peers: readonly ShapedAddresses[]): Promise<void> {
+    const words = peers.flatMap(({ addresses, port = '', shape }) =>
+      addresses.flatMap((address) => [
+        `${address}:${port}`,
+        shape.delayMs,
+        shape.jitterMs,
+        shape.bitsPerSecond,
+      ]),
     );
     await this.#session.request(['set', ...words].join(' '));
   }
@@ -45,9 +49,16 @@ export class DelayLine {
   async count(): Promise<DelayCount[]> {
     const lines = (await this.#session.request('count')).split('\n').filter((line) => line !== '');
     return lines.map((line) => {
-      const [source = '', ...numbers] = line.split(' ');
+      const [source = '', port, ...numbers] = line.split(/[: ]/);
       const [delayed = 0, seconds = 0, throttled = 0, overflowed = 0] = numbers.map(Number);
-      return { source, delayed, delayedMs: seconds * 1000, throttled, overflowed };
+      return {
+        source,
+        port: port ? Number(port) : undefined,
+        delayed,
+        delayedMs: seconds * 1000,
+        throttled,
+        overflowed,
+      };
     });
   }
 

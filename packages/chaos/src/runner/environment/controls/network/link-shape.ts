@@ -16,6 +16,13 @@ export const linkShapeSchema = z.strictObject({
 /** All shapes of one link together. A `bitsPerSecond` of 0 is no limit. */
 export type CombinedShape = Required<Omit<LinkShape, 'duplication'>>;
 
+/** The shape of what is exchanged with some addresses. In a list, those with a port precede the one for all other ports. */
+export interface ShapedAddresses {
+  readonly addresses: readonly string[];
+  readonly port?: number | undefined;
+  readonly shape: CombinedShape;
+}
+
 export function combineShapes(shapes: readonly LinkShape[]): CombinedShape {
   const rates = shapes.flatMap(({ bitsPerSecond }) => bitsPerSecond ?? []);
   return {

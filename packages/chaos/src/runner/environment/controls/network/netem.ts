@@ -1,4 +1,4 @@
-import type { CombinedShape } from './link-shape.ts';
+import type { CombinedShape, ShapedAddresses } from './link-shape.ts';
 import { PROBE_PORT } from './packet-filter.ts';
 
 /** The handle by which the runner knows its own root qdisc. */
@@ -24,12 +24,6 @@ shape_towards() {
 export const SHOW_NETEM =
   'for device in $(shaped_devices); do tc -s qdisc show dev $device; tc -s class show dev $device; done';
 
-export interface NetemLink {
-  /** The addresses of the receiver. */
-  readonly addresses: readonly string[];
-  readonly shape: CombinedShape;
-}
-
 export interface NetemCount {
   readonly sent: number;
   readonly dropped: number;
@@ -40,24 +34,29 @@ export interface NetemCount {
  * A script that replaces the shaping of what a node sends: an htb class per link for the rate, with a netem for the
  * delay. Packets that no filter puts into a class pass htb unshaped.
  */
-export function netemScript(links: readonly NetemLink[], sparedPorts: readonly number[]): string {
+export function netemScript(links: readonly ShapedAddresses[], sparedPorts: readonly number[]): string {
   const spared = [
     `match ip protocol 17 0xff match ip dport ${PROBE_PORT} 0xffff`,
     ...sparedPorts.flatMap((port) =>
       ['sport', 'dport'].map((end) => `match ip protocol 6 0xff match ip ${end} ${port} 0xffff`),
     ),
   ];
-  const commands = links.flatMap(({ addresses, shape }, index) => {
+  const commands = links.flatMap(({ addresses, port, shape }, index) => {
     const rate = shape.bitsPerSecond || UNLIMITED_BITS_PER_SECOND;
     const burst = Math.max(1600, Math.min(1e6, Math.round(rate / 800)));
     const id = handleOf(index);
+    const ports =
+      port === undefined ? [''] : ['sport', 'dport'].map((end) => ` match ip ${end} ${port} 0xffff`);
+    const matches = addresses.flatMap((address) =>
+      ports.map((match) => `match ip dst ${address}/32${match}`),
+    );
     return [
       `shape_towards ${addresses[0]} ${spared.map((match) => `'${match}'`).join(' ')}`,
       `tc class add dev $device parent ${ROOT}: classid ${ROOT}:${id} htb rate ${rate}bit burst ${burst} cburst ${burst} quantum 1514`,
       `tc qdisc add dev $device parent ${ROOT}:${id} handle ${id}: ${queueOf(shape, rate)}`,
-      ...addresses.map(
-        (address) =>
-          `tc filter add dev $device parent ${ROOT}: protocol ip prio 2 u32 match ip dst ${address}/32 flowid ${ROOT}:${id}`,
+      ...matches.map(
+        (match) =>
+          `tc filter add dev $device parent ${ROOT}: protocol ip prio 2 u32 ${match} flowid ${ROOT}:${id}`,
       ),
     ];
   });

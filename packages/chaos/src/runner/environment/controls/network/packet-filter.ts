@@ -1,4 +1,4 @@
-import type { CombinedShape } from './link-shape.ts';
+import type { ShapedAddresses } from './link-shape.ts';
 import { needsQueue } from './link-shape.ts';
 
 /** The UDP port to which probes are sent. Nothing listens there: the packet filter counts them. */
@@ -32,6 +32,8 @@ export interface ExtraRules {
 
 export interface RuleCount {
   readonly source: string;
+  /** Set for a rule that matches only this port. */
+  readonly port?: number;
   /** `node`: the rule for the nodes' own packets. `loss`: the one that drops at random. */
   readonly kind: 'node' | 'probe' | 'loss';
   readonly drops: boolean;
@@ -93,19 +95,21 @@ export function cutScript(
  * while no delay line runs.
  */
 export function shapeScript(
-  peers: readonly { readonly addresses: readonly string[]; readonly shape: CombinedShape }[],
+  peers: readonly ShapedAddresses[],
   sparedPorts: readonly number[],
   queues: boolean,
 ): string {
-  const rules = peers.flatMap(({ addresses, shape }) => {
+  const rules = peers.flatMap(({ addresses, port, shape }) => {
     const targets = [
       '',
       ...(shape.loss > 0
         ? [` -m statistic --mode random --probability ${shape.loss.toFixed(9)} -j DROP`]
         : []),
       ...(queues && needsQueue(shape) ? [` -j NFQUEUE --queue-num ${QUEUE_NUMBER} --queue-bypass`] : []),
+      ...(port === undefined ? [] : [' -j RETURN']),
     ];
-    return addresses.flatMap((address) => targets.map((target) => `-s ${address}${target}`));
+    const matches = addresses.flatMap((address) => portMatches(port).map((match) => `-s ${address}${match}`));
+    return matches.flatMap((match) => targets.map((target) => `${match}${target}`));
   });
   const spared = [
     ...spare(sparedPorts),
@@ -154,16 +158,25 @@ export function portMatches(
 /** The counters of the runner's rules for peers. `saved`: the output of `iptables-save -c`. */
 export function readCounters(saved: string): RuleCount[] {
   const pattern = /^\[(\d+):(\d+)\] -A SEAWORTHY_[A-Z]+ -s ([\da-f.:]+)\/(?:32|128)(.*)$/gm;
-  return [...saved.matchAll(pattern)].flatMap(([, packets, bytes, source = '', rest = '']) => {
-    const kind = kindOf(rest.trim());
-    if (kind === undefined) return [];
-    return { source, kind, drops: rest.includes('-j DROP'), packets: Number(packets), bytes: Number(bytes) };
-  });
+  return [...saved.matchAll(pattern)].flatMap(
+    ([, packets, bytes, source = '', rest = '']): RuleCount | RuleCount[] => {
+      const counts = {
+        source,
+        drops: rest.includes('-j DROP'),
+        packets: Number(packets),
+        bytes: Number(bytes),
+      };
+      if (rest.includes(`--dport ${PROBE_PORT} `)) return { ...counts, kind: 'probe' };
+      const [, port, rule = ''] = /^(?: -p \w+ -m \w+ --[sd]port (\d+))? ?(.*)$/.exec(rest) ?? [];
+      // The rule that ends those of a port sees packets that were counted already.
+      const kind = port !== undefined && rule === '-j RETURN' ? undefined : kindOf(rule);
+      return kind === undefined ? [] : { ...counts, kind, ...(port !== undefined && { port: Number(port) }) };
+    },
+  );
 }
 
 function kindOf(rule: string): RuleCount['kind'] | undefined {
   if (/^(-j \w+)?$/.test(rule)) return 'node';
-  if (rule.includes(`--dport ${PROBE_PORT} `)) return 'probe';
   return rule.startsWith('-m statistic') ? 'loss' : undefined;
 }
 

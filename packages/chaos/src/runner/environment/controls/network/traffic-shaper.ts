@@ -4,7 +4,8 @@ import { keyOf } from '../../link-key.ts';
 import { Counters, type Reading } from './counters.ts';
 import { DelayLine } from './delay-line.ts';
 import type { HostSession } from './host-session.ts';
-import { combineShapes, needsQueue, type CombinedShape } from './link-shape.ts';
+import { covers, type PortLink } from './link-rules.ts';
+import { combineShapes, needsQueue, type CombinedShape, type ShapedAddresses } from './link-shape.ts';
 import { netemScript, readNetem, SHOW_NETEM } from './netem.ts';
 import { readCounters, SAVE_SHAPES, shapeScript } from './packet-filter.ts';
 import { settleAll } from './settle-all.ts';
@@ -20,11 +21,9 @@ const TRIAL = combineShapes([{ delayMs: 0.001, loss: 0.5 }]);
 /** An address of RFC 5737, for rules that shall match no packet. */
 const NO_NODE = ['192.0.2.255'];
 
-interface ShapedPeer {
+interface ShapedPeer extends ShapedAddresses {
   /** The key of the link. */
   readonly link: string;
-  readonly addresses: readonly string[];
-  readonly shape: CombinedShape;
 }
 
 /** What is in force in one namespace: rules for what it receives, and netem for what it sends. */
@@ -39,7 +38,7 @@ const NOTHING: Applied = { incoming: [], outgoing: [] };
 export class TrafficShaper {
   readonly #sessions: () => readonly HostSession[];
   readonly #sparedPorts: readonly number[];
-  readonly #shapes = new Map<string, { links: readonly string[]; shape: LinkShape; before: Totals }>();
+  readonly #shapes = new Map<string, { links: readonly PortLink[]; shape: LinkShape; before: Totals }>();
   readonly #counters = new Counters<Count>();
   readonly #applied = new Map<string, Applied>();
   readonly #delayLines = new Map<string, DelayLine>();
@@ -65,12 +64,11 @@ export class TrafficShaper {
     return await this.#lossSupport;
   }
 
-  async shape(id: string, links: readonly Link[], shape: LinkShape): Promise<void> {
+  async shape(id: string, links: readonly PortLink[], shape: LinkShape): Promise<void> {
     const reason = await this.unsupported(shape);
     if (reason !== undefined) throw new ChaosError('fault_unsupported', reason);
-    const keys = [...new Set(links.map(keyOf))];
     await this.#readAll();
-    this.#shapes.set(id, { links: keys, shape, before: this.#totals(keys) });
+    this.#shapes.set(id, { links, shape, before: this.#totals(links) });
     await this.apply();
   }
 
@@ -115,14 +113,14 @@ export class TrafficShaper {
     if (incoming.length + outgoing.length === 0) return;
     const shown = await session.run(outgoing.length === 0 ? SAVE_SHAPES : `${SAVE_SHAPES}\n${SHOW_NETEM}`);
     if (shown === undefined) return;
-    const filtered = readCounters(shown).flatMap(({ source, kind, packets, bytes }) => {
+    const filtered = readCounters(shown).flatMap(({ source, port, kind, packets, bytes }) => {
       const link = incoming.find(({ addresses }) => addresses.includes(source))?.link;
-      return readings(link, kind === 'loss' ? { dropped: packets } : { packets, bytes });
+      return readings(link, port, kind === 'loss' ? { dropped: packets } : { packets, bytes });
     });
-    const sent = outgoing.flatMap(({ link, shape }, index) => {
+    const sent = outgoing.flatMap(({ link, port, shape }, index) => {
       const { sent: delayed, dropped, overlimits } = readNetem(shown, index);
       const delayedMs = delayed * Math.max(shape.delayMs, shape.jitterMs / 4);
-      return readings(link, { delayed, delayedMs, throttled: overlimits, overflowed: dropped });
+      return readings(link, port, { delayed, delayedMs, throttled: overlimits, overflowed: dropped });
     });
     this.#counters.update(`rules ${id}`, filtered);
     this.#counters.update(`netem ${id}`, sent);
@@ -134,9 +132,9 @@ export class TrafficShaper {
       ?.count()
       .catch(() => undefined);
     if (held === undefined) return;
-    const delayed = held.flatMap(({ source, ...counts }) => {
+    const delayed = held.flatMap(({ source, port, ...counts }) => {
       const from = this.#sessions().find(({ host }) => host.addresses.includes(source))?.id;
-      return readings(from && keyOf({ from, to: id }), counts);
+      return readings(from && keyOf({ from, to: id }), port, counts);
     });
     this.#counters.update(`delay line ${id}`, delayed);
   }
@@ -181,10 +179,14 @@ export class TrafficShaper {
 
   #peers(session: HostSession, linkWith: (peer: string) => Link): ShapedPeer[] {
     return this.#sessions().flatMap(({ id, host: { addresses } }) => {
-      const link = keyOf(linkWith(id));
-      const shapes = [...this.#shapes.values()].filter(({ links }) => links.includes(link));
-      if (id === session.id || shapes.length === 0 || addresses.length === 0) return [];
-      return { link, addresses, shape: combineShapes(shapes.map(({ shape }) => shape)) };
+      if (id === session.id || addresses.length === 0) return [];
+      const [link, all] = [linkWith(id), [...this.#shapes.values()]];
+      const named = all.flatMap(({ links }) => links).filter((each) => keyOf(each) === keyOf(link));
+      // `sort` puts undefined, which stands for all other ports, last.
+      return [...new Set(named.map(({ port }) => port))].sort().map((port) => {
+        const shapes = all.filter(({ links }) => covers(links, { ...link, port })).map(({ shape }) => shape);
+        return { link: keyOf(link), port, addresses, shape: combineShapes(shapes) };
+      });
     });
   }
 
@@ -245,14 +247,26 @@ trap unshape EXIT\n${netemScript(links, this.#sparedPorts)}`);
     await settleAll(this.#live.map((session) => this.read(session)));
   }
 
-  #totals(links: readonly string[]): Totals {
+  #totals(links: readonly PortLink[]): Totals {
+    const keys = [...new Set(links.map((link) => counterKey(keyOf(link), link.port)))];
     const total = (count: Count): number =>
-      links.reduce((sum, link) => sum + this.#counters.total(link, count), 0);
+      keys.reduce((sum, key) => sum + this.#counters.total(key, count), 0);
     return Object.fromEntries(COUNTS.map((count) => [count, total(count)])) as Totals;
   }
 }
 
-function readings(link: string | undefined, counts: Partial<Totals>): Reading<Count>[] {
+function counterKey(link: string, port: number | undefined): string {
+  return port === undefined ? link : `${link}:${port}`;
+}
+
+/** The packets of a port also count for their whole link. */
+function readings(
+  link: string | undefined,
+  port: number | undefined,
+  counts: Partial<Totals>,
+): Reading<Count>[] {
   if (link === undefined) return [];
-  return Object.entries(counts).map(([count, value]) => [link, count as Count, value]);
+  return [...new Set([link, counterKey(link, port)])].flatMap((key) =>
+    Object.entries(counts).map(([count, value]): Reading<Count> => [key, count as Count, value]),
+  );
 }

@@ -1,0 +1,202 @@
+// Applies rules and shapes to the connections between the test and the nodes. A proxy sees streams and no packets, so it does
+// to a stream what TCP would make of the fault: the bytes keep their order, and a lost packet arrives late.
+import type { Socket } from 'node:net';
+
+import type { ClientBytes } from '../../environment/controls/network/client-link.ts';
+import {
+  covers,
+  coversConnection,
+  TEST,
+  type LinkRule,
+  type PortLink,
+} from '../../environment/controls/network/link-rules.ts';
+import { combineShapes, needsQueue } from '../../environment/controls/network/link-shape.ts';
+import type { LinkShape, ShapedTraffic } from '../../environment/controls/network/traffic.ts';
+import { keyOf } from '../../environment/link-key.ts';
+import { reset } from '../../environment/local/proxy/connection.ts';
+import { Pipe, type Conditions, type Packet } from './pipe.ts';
+
+/** The payload of a TCP segment on Ethernet. */
+const SEGMENT_BYTES = 1460;
+/** Linux waits at least this long before it sends a segment again, and twice as long each further time. */
+const RETRANSMIT_MS = 200;
+const MAX_RETRANSMIT_MS = 120_000;
+
+interface RuleEntry extends LinkRule {
+  count: number;
+}
+
+interface ShapeEntry {
+  readonly links: readonly PortLink[];
+  readonly shape: LinkShape;
+  readonly counts: Record<'packets' | 'bytes' | 'dropped' | 'delayed' | 'delayedMs' | 'throttled', number>;
+  /** When each link has sent what it was given, if the shape limits its rate. */
+  readonly freeAt: Map<string, number>;
+}
+
+interface Carried {
+  /** From the test to the node. */
+  readonly link: PortLink;
+  readonly sockets: readonly Socket[];
+  readonly pipes: readonly Pipe[];
+}
+
+export class ImpairedLinks {
+  readonly #rules = new Map<string, RuleEntry>();
+  readonly #shapes = new Map<string, ShapeEntry>();
+  readonly #connections = new Set<Carried>();
+  readonly #bytes = new Map<string, Record<keyof ClientBytes, number>>();
+  /** The node's end of each connection that loses its next response. */
+  #breaking = new WeakSet<Socket>();
+  #changedAt = 0;
+
+  /** `port`: where the node listens. `dial` connects to it. */
+  carry(node: string, port: number, client: Socket, dial: () => Socket): void {
+    const link = { from: TEST, to: node, port };
+    const resets = [...this.#rules.values()].filter(
+      ({ action, links }) => action === 'reset' && coversConnection(links, link),
+    );
+    for (const rule of resets) rule.count += 1;
+    if (resets.length > 0) return reset(client);
+    const sockets = [client, dial()] as const;
+    const pipes = [
+      new Pipe(sockets[0], sockets[1], this.#conditions(link, sockets)),
+      new Pipe(
+        sockets[1],
+        sockets[0],
+        this.#conditions({ from: node, to: TEST, port }, [sockets[1], client]),
+      ),
+    ];
+    const connection = { link, sockets, pipes };
+    this.#connections.add(connection);
+    for (const socket of sockets)
+      socket.once(
+        'close',
+        () => sockets.every(({ closed }) => closed) && this.#connections.delete(connection),
+      );
+  }
+
+  addRule(id: string, rule: LinkRule): void {
+    const entry = { ...rule, count: this.countRule(id) };
+    this.#rules.set(id, entry);
+    if (rule.action === 'drop') return this.#changed();
+    for (const connection of this.#connections) {
+      if (!coversConnection(rule.links, connection.link)) continue;
+      this.#connections.delete(connection);
+      connection.sockets.forEach(reset);
+      entry.count += 1;
+    }
+  }
+
+  countRule(id: string): number {
+    return this.#rules.get(id)?.count ?? 0;
+  }
+
+  removeRule(id: string): void {
+    this.#rules.delete(id);
+    this.#changed();
+  }
+
+  shape(id: string, links: readonly PortLink[], shape: LinkShape): void {
+    const counts = { packets: 0, bytes: 0, dropped: 0, delayed: 0, delayedMs: 0, throttled: 0 };
+    this.#shapes.set(id, { links, shape, counts, freeAt: new Map() });
+    this.#changed();
+  }
+
+  /** Undefined for an unknown `id`. */
+  measure(id: string): ShapedTraffic | undefined {
+    const entry = this.#shapes.get(id);
+    return (
+      entry && { ...entry.counts, overflowed: 0, method: needsQueue(entry.shape) ? 'delay line' : undefined }
+    );
+  }
+
+  unshape(id: string): void {
+    if (this.#shapes.delete(id)) this.#changed();
+  }
+
+  breakConnections(node: string): void {
+    const own = [...this.#connections].filter(({ link }) => link.to === node);
+    this.#breaking = new WeakSet(own.flatMap(({ sockets }) => sockets.slice(1)));
+  }
+
+  bytes(): Record<string, ClientBytes> {
+    return Object.fromEntries(this.#bytes);
+  }
+
+  #changed(): void {
+    this.#changedAt = performance.now();
+    this.#breaking = new WeakSet();
+    for (const { freeAt } of this.#shapes.values()) freeAt.clear();
+    for (const { pipes } of this.#connections) for (const pipe of pipes) pipe.reschedule();
+  }
+
+  #conditions(link: PortLink, sockets: readonly [from: Socket, to: Socket]): Conditions {
+    const node = link.from === TEST ? link.to : link.from;
+    const bytes = this.#bytes.get(node) ?? { sent: 0, held: 0, lost: 0 };
+    this.#bytes.set(node, bytes);
+    return {
+      split: (chunk) => {
+        bytes.sent += chunk.length;
+        if (this.#breaking.has(sockets[0])) {
+          bytes.lost += chunk.length;
+          sockets.forEach(reset);
+          return [];
+        }
+        const [cuts, shapes] = [this.#cutsOf(link), this.#shapesOf(link)];
+        if (cuts.length + shapes.length > 0) bytes.held += chunk.length;
+        const isSegmented = shapes.some(({ shape }) => (shape.bitsPerSecond ?? shape.loss) !== undefined);
+        const packets = isSegmented ? segmentsOf(chunk) : [chunk];
+        for (const cut of cuts) cut.count += packets.length;
+        for (const { counts } of shapes) {
+          counts.packets += packets.length;
+          counts.bytes += chunk.length;
+        }
+        return packets;
+      },
+      schedule: (packet) => (this.#cutsOf(link).length > 0 ? Infinity : this.#schedule(link, packet)),
+      onDelivered: ({ sentAt, length }) => {
+        for (const { shape, counts } of this.#shapesOf(link)) {
+          if (length === 0 || !needsQueue(shape)) continue;
+          counts.delayed += 1;
+          counts.delayedMs += performance.now() - sentAt;
+        }
+      },
+    };
+  }
+
+  #schedule(link: PortLink, { sentAt, length }: Packet): number {
+    const shapes = this.#shapesOf(link);
+    let [leavesAt, lateMs] = [sentAt, 0];
+    for (const { shape, counts, freeAt } of shapes) {
+      const { bitsPerSecond, loss = 0 } = shape;
+      if (bitsPerSecond !== undefined) {
+        const beginsAt = Math.max(sentAt, freeAt.get(keyOf(link)) ?? this.#changedAt);
+        const endsAt = beginsAt + (8000 * length) / bitsPerSecond;
+        if (beginsAt > sentAt) counts.throttled += 1;
+        freeAt.set(keyOf(link), endsAt);
+        leavesAt = Math.max(leavesAt, endsAt);
+      }
+      for (let waitMs = RETRANSMIT_MS; lateMs < Infinity && Math.random() < loss; waitMs *= 2) {
+        counts.dropped += 1;
+        lateMs += loss === 1 ? Infinity : Math.min(waitMs, MAX_RETRANSMIT_MS);
+      }
+    }
+    const { delayMs, jitterMs } = combineShapes(shapes.map(({ shape }) => shape));
+    return leavesAt + lateMs + delayMs + jitterMs * (2 * Math.random() - 1);
+  }
+
+  #cutsOf(link: PortLink): RuleEntry[] {
+    return [...this.#rules.values()].filter(({ action, links }) => action === 'drop' && covers(links, link));
+  }
+
+  #shapesOf(link: PortLink): ShapeEntry[] {
+    return [...this.#shapes.values()].filter(({ links }) => covers(links, link));
+  }
+}
+
+function segmentsOf(chunk: Buffer): Buffer[] {
+  return Array.from({ length: Math.ceil(chunk.length / SEGMENT_BYTES) }, (_, index) =>
+    chunk.subarray(index * SEGMENT_BYTES, (index + 1) * SEGMENT_BYTES),
+  );
+}

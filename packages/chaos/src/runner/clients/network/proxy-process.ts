@@ -1,0 +1,54 @@
+import { fileURLToPath } from 'node:url';
+
+import { ChaosError } from '../../../errors.ts';
+import { nodeProgram } from '../../environment/local/namespaces/namespace-holder.ts';
+import { Child } from '../../environment/process/child.ts';
+import type { ProxyCalls, ProxyRequest, ProxyResponse } from './proxy-program.ts';
+
+const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
+const SUBJECT = 'the proxy between the test and the nodes';
+
+/** The runner's side of `proxy-program.ts`. */
+export class ProxyProcess {
+  readonly #child = new Child(nodeProgram('./proxy-program', import.meta.url), {
+    // `--import tsx` is looked up from here.
+    cwd: PACKAGE,
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    env: { ...process.env, NODE_OPTIONS: '' },
+  });
+  readonly #pending = new Map<number, (response: Omit<ProxyResponse, 'id'>) => void>();
+  #count = 0;
+  #endReason: string | undefined;
+
+  constructor() {
+    this.#child.process.on('message', (response: ProxyResponse) =>
+      this.#pending.get(response.id)?.(response),
+    );
+    void this.#child.ended.then((end) => {
+      const error = (this.#endReason = this.#child.explain(end));
+      for (const settle of this.#pending.values()) settle({ error });
+    });
+  }
+
+  /** Fails with `environment_failed`. */
+  async call<Method extends keyof ProxyCalls>(
+    method: Method,
+    ...args: Parameters<ProxyCalls[Method]>
+  ): Promise<Awaited<ReturnType<ProxyCalls[Method]>>> {
+    const request: ProxyRequest = { id: ++this.#count, method, args };
+    const { result, error } = await new Promise<Omit<ProxyResponse, 'id'>>((resolve) => {
+      if (this.#endReason !== undefined) return resolve({ error: this.#endReason });
+      this.#pending.set(request.id, resolve);
+      // A request that cannot be sent fails through the end of the process.
+      this.#child.process.send(request, () => undefined);
+    });
+    this.#pending.delete(request.id);
+    if (error !== undefined) throw new ChaosError('environment_failed', `${SUBJECT}: ${error}`);
+    return result as Awaited<ReturnType<ProxyCalls[Method]>>;
+  }
+
+  async stop(): Promise<void> {
+    this.#child.kill();
+    await this.#child.ended;
+  }
+}

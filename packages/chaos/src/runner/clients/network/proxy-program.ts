@@ -1,0 +1,74 @@
+// The process that holds the proxies between the test and the nodes. In the test's own process they would stall whenever the test
+// blocks, as in `execSync('psql …')`, or fakes its timers. It ends with the runner, as the kernel then closes their channel.
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:net';
+
+import { messageOf } from '../../../errors.ts';
+import type { HostPort } from '../../environment/local/proxy/link-proxy.ts';
+import { Forwarder } from './forwarder.ts';
+import { ImpairedLinks } from './impaired-links.ts';
+
+export interface ProxyPlan {
+  readonly node: string;
+  /** Where the node listens, which is how faults name the port. */
+  readonly port: number;
+  readonly listenAt: HostPort;
+  readonly target: HostPort;
+}
+
+class Proxies extends ImpairedLinks {
+  readonly #forwarders = new Map<Forwarder, string>();
+
+  async open(plans: readonly ProxyPlan[]): Promise<void> {
+    for (const { node, port, listenAt, target } of plans) {
+      const forwarder = new Forwarder(
+        () => listen(listenAt),
+        target,
+        (client, dial) => this.carry(node, port, client, dial),
+      );
+      this.#forwarders.set(forwarder, node);
+      await forwarder.open();
+    }
+  }
+
+  /** Lets the ports of these nodes refuse connections if the nodes do, and opens those whose nodes are back. */
+  async follow(stopped: readonly string[]): Promise<void> {
+    const due = [...this.#forwarders].filter(([{ isOpen }, node]) => !isOpen || stopped.includes(node));
+    await Promise.all(due.map(([forwarder]) => forwarder.follow()));
+  }
+}
+
+export type ProxyCalls = Omit<Proxies, 'carry'>;
+
+export interface ProxyRequest {
+  readonly id: number;
+  readonly method: keyof ProxyCalls;
+  readonly args: readonly unknown[];
+}
+
+export interface ProxyResponse {
+  readonly id: number;
+  readonly result?: unknown;
+  readonly error?: string;
+}
+
+async function listen({ host, port }: HostPort): Promise<Server> {
+  const server = createServer().listen(port, host);
+  await once(server, 'listening');
+  return server;
+}
+
+const proxies = new Proxies();
+
+async function answer({ id, method, args }: ProxyRequest): Promise<ProxyResponse> {
+  try {
+    return { id, result: (await Reflect.apply(proxies[method], proxies, args)) as unknown };
+  } catch (error) {
+    return { id, error: messageOf(error) };
+  }
+}
+
+process.on('message', (request: ProxyRequest) => {
+  void answer(request).then((response) => process.send?.(response, undefined, undefined, () => undefined));
+});
+process.once('disconnect', () => process.exit());

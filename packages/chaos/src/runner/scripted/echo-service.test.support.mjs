@@ -1,0 +1,25 @@
+// A service with two ports that echo, and one for HTTP. `/echo/NODE/PORT` makes it open a connection to another node, which
+// stays open, and answers with the milliseconds of one echo or with the error. `/errors` lists the errors of its sockets
+// since the last such request. Its arguments are its name, and the host and ports of every node as JSON.
+import { createServer as createHttpServer } from 'node:http';
+import { connect, createServer } from 'node:net';
+
+const [id, json] = process.argv.slice(2);
+const nodes = JSON.parse(json);
+const errors = [];
+const note = ({ code }) => errors.push(code);
+
+for (const name of ['echo', 'other'])
+  createServer((socket) => socket.on('error', note).pipe(socket)).listen(nodes[id].ports[name]);
+
+createHttpServer(({ url }, response) => {
+  console.log(`${id} was asked for ${url}`);
+  const answer = (value) => response.writableEnded || response.end(JSON.stringify(value));
+  const [, f, node, port] = url.split('/');
+  if (f !== 'echo') return answer(errors.splice(0));
+  const begin = performance.now();
+  connect(nodes[node].ports[port], nodes[node].host)
+    .on('error', (error) => (note(error), answer(error.code)))
+    .on('data', () => answer(performance.now() - begin))
+    .write('x');
+}).listen(nodes[id].ports.http);

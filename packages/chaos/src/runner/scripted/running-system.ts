@@ -1,0 +1,55 @@
+import { ChaosError } from '../../errors.ts';
+import { showValue } from '../../util/show-value.ts';
+import type { Endpoint } from '../environment/endpoint.ts';
+import type { ListedFault } from '../nemesis/define-fault.ts';
+import type { FaultTarget } from './aim-fault.ts';
+
+export interface InjectedFault extends AsyncDisposable {
+  /** Resolves when the fault is undone, and its nodes answer again. Further calls do nothing. */
+  heal(): Promise<void>;
+}
+
+/** A system that runs for a test. Its methods fail with a `ChaosError`. It does not keep the process alive. */
+export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
+  /** Where the test reaches the nodes. The addresses survive every fault. */
+  readonly nodes: readonly Endpoint<Port>[];
+  /** The node of this name, or the first of this service or role. */
+  node(name: string): Endpoint<Port>;
+  /** Resolves when the fault is in force. A fault such as `kill-all` needs no target. */
+  inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
+  /** Heals all faults. */
+  heal(): Promise<void>;
+  /** What a node has printed so far, or all nodes of a service or role, one after the other. */
+  logs(name: string): Promise<string>;
+  /** An address by which `connectSystem` reaches this system from another process of this computer. */
+  share(): Promise<string>;
+  /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
+  stop(): Promise<void>;
+}
+
+const ADVICE: Readonly<Record<string, string>> = {
+  node: 'it takes one name, and its result has all ports',
+  heal: 'it heals all faults, and the result of inject has a heal() for one',
+  logs: 'it takes one name',
+  stop: "it stops the whole system, and inject('kill', name) one node",
+};
+
+/**
+ * Throws `bad_arguments` for an argument that would be ignored. A function or an instance of a class passes, since a test
+ * runner calls a hook such as `afterEach(system.heal.bind(system))` with its context.
+ */
+export function refuseSurplus(
+  call: string,
+  surplus: readonly unknown[],
+  advice: string | undefined = ADVICE[call],
+): void {
+  const isContext = (value: unknown): boolean =>
+    typeof value === 'function' ||
+    (typeof value === 'object' &&
+      value !== null &&
+      !['Object', 'Array'].includes(value.constructor?.name ?? 'Object'));
+  const ignored = surplus.find((value) => value !== undefined && !isContext(value));
+  if (ignored === undefined) return;
+  const text = `${call}() would ignore the argument ${showValue(ignored)}`;
+  throw new ChaosError('bad_arguments', advice === undefined ? text : `${text}; ${advice}`);
+}
