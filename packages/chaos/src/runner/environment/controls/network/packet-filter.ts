@@ -9,8 +9,8 @@ export const QUEUE_NUMBER = 17_499;
 const IN = 'SEAWORTHY_INPUT';
 const OUT = 'SEAWORTHY_OUTPUT';
 const SHAPE = 'SEAWORTHY_SHAPE';
-const RULES_IN = 'SEAWORTHY_RULES_IN';
-const RULES_OUT = 'SEAWORTHY_RULES_OUT';
+const RULES_IN = `${IN}_RULES`;
+const RULES_OUT = `${OUT}_RULES`;
 const PROBE = `-p udp --dport ${PROBE_PORT}`;
 /** Neighbour discovery is to IPv6 what ARP is to IPv4; dropping it would turn a one-way cut into a two-way cut. */
 const NEIGHBOUR_DISCOVERY = [135, 136].map((type) => `-p ipv6-icmp --icmpv6-type ${type} -j RETURN`);
