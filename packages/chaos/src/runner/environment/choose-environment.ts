@@ -88,6 +88,7 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
     leadership: true,
     ports: true,
     portsOf: true,
+    isPortless: true,
     rolesWithoutStatus: true,
     form: true,
     forRoles: true,

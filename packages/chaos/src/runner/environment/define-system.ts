@@ -66,12 +66,17 @@ export interface RoleDefinition<Port extends string = string> {
   status?(node: Endpoint<Port>, signal: AbortSignal): Promise<SystemStatus | void>;
 }
 
+interface Role extends Omit<RoleDefinition, 'ports'> {
+  /** With a compose file, `none` declares that the services of the role listen on no port, whatever their image exposes. */
+  readonly ports?: NonNullable<RoleDefinition['ports']> | 'none';
+}
+
 /** A system under test. */
 export interface SystemDescription<Port extends string = string>
   extends RoleDefinition<Port>, Partial<StopSettings> {
   readonly name: string;
   /** What differs between the roles of the test's `nodes`. A role has the system's value of each field that it lacks. */
-  readonly roles?: Readonly<Record<string, RoleDefinition>>;
+  readonly roles?: Readonly<Record<string, Role>>;
   /** Forms the cluster. Called once, when all nodes listen and before the runner waits for a leader. */
   form?(nodes: readonly RunningNode<Port>[], signal: AbortSignal): unknown;
   /** Default: `elected` with `status`, else `none`. With `fixed` and no `status`, the first node is the primary. */
@@ -116,9 +121,14 @@ const roleSchema = z.strictObject({
   status: functionSchema.optional(),
 });
 
+/** Reads `none` as null. A union would hide which port is wrong. */
+const rolePortsSchema = z
+  .preprocess((given) => (given === 'none' ? null : given), roleSchema.shape.ports.nullable())
+  .optional();
+
 const schema = roleSchema.extend({
   name: z.string().min(1),
-  roles: z.record(z.string(), roleSchema).default({}),
+  roles: z.record(z.string(), roleSchema.extend({ ports: rolePortsSchema })).default({}),
   form: functionSchema.optional(),
   leadership: z.enum(['elected', 'fixed', 'none']).optional(),
   user: z.string().min(1).optional(),
@@ -138,7 +148,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   const { name, user, requires, runtime, electionTimeoutMs, roles } = parsed;
   const names = Object.keys(roles);
   const portsOf = (role = ''): SystemUnderTest['ports'] => {
-    const ports = roles[role]?.ports ?? parsed.ports ?? {};
+    const ports = roles[role]?.ports === null ? {} : (roles[role]?.ports ?? parsed.ports ?? {});
     return Object.keys(ports).length > 0 ? ports : undefined;
   };
   const kinds = names.length > 0 ? names : [''];
@@ -180,6 +190,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
       return {
         ...startersOf(own, byNode),
         rolesWithoutStatus,
+        isPortless: (node) => roles[byNode.get(node) ?? '']?.ports === null,
         portsOf: (node) => roles[byNode.get(node) ?? '']?.ports ?? portsOf(),
         // An environment reads clocks through `status`, and does not know the roles.
         status: async (clientUrl, signal, node = { id: clientUrl, clientUrl }) =>
@@ -190,11 +201,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
 }
 
 /** The role if it has this function, and else the system. */
-function ownerOf(
-  system: SystemDescription,
-  role: string | undefined,
-  field: keyof RoleDefinition,
-): RoleDefinition {
+function ownerOf(system: SystemDescription, role: string | undefined, field: keyof RoleDefinition): Role {
   const definition = system.roles?.[role ?? ''];
   return definition?.[field] === undefined ? system : definition;
 }

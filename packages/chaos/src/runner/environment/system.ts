@@ -171,6 +171,8 @@ export interface SystemUnderTest extends Partial<StopSettings> {
   readonly ports?: Readonly<Record<string, PortSpec>>;
   /** The ports of a node whose role has its own. They replace `ports`. */
   portsOf?(node: string): Readonly<Record<string, PortSpec>> | undefined;
+  /** @internal Whether the test declares that a service of a compose file listens on no port. */
+  isPortless?(node: string): boolean;
   /** Called before the first start of a node, and after its data was wiped. Earlier nodes are already running. */
   setUp?(context: NodeContext, actions: NodeActions): Promise<void>;
   /** Called once, when all nodes listen and before the runner waits for a leader. */

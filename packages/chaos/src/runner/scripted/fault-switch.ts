@@ -47,11 +47,12 @@ export class FaultSwitch {
     }
   }
 
-  /** Stops those that are active, the last first. Returns the nodes that should now answer again. */
+  /** Stops those that are active, the last first, but dependencies before the nodes that need them. Returns the nodes that should now answer again. */
   async stop(injections: readonly Injection[]): Promise<string[]> {
     const cuts = Cuts.of(this.#environment);
     const restarted: string[] = [];
-    for (const injection of injections.filter((one) => this.active.has(one)).reverse()) {
+    const active = injections.filter((one) => this.active.has(one)).reverse();
+    for (const injection of active.sort((a, b) => this.#rankOf(a) - this.#rankOf(b))) {
       const { fault, state, context } = injection;
       await callFault(fault, 'stop', undefined, () => fault.stop(state, context));
       this.active.delete(injection);
@@ -60,6 +61,14 @@ export class FaultSwitch {
       if (cuts.any) await cuts.apply();
     }
     return restarted;
+  }
+
+  /** A restart does not wait for a node that is still down, so dependencies must be restarted first. */
+  #rankOf({ fault, state }: Injection): number {
+    const { nodes } = this.#environment;
+    const depthOf = (node: string): number =>
+      Math.max(-1, ...(nodes.find(({ id }) => id === node)?.dependsOn ?? []).map(depthOf)) + 1;
+    return mayRestart(fault) ? Math.max(0, ...state.nodes.map(depthOf)) : 0;
   }
 
   async #prepare(fault: Fault): Promise<Injection> {

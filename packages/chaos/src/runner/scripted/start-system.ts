@@ -264,8 +264,9 @@ export class ScriptedSystem implements RunningSystem {
     for (const id of silent) {
       if ((await environment.processes?.(id))?.running === 0)
         warn(`${id} has exited by itself, and is started again`);
-      await environment.restart(id);
     }
+    // At once, so that the environment can start them in the order of their dependencies.
+    await Promise.all(silent.map((id) => environment.restart(id)));
     return silent;
   }
 

@@ -22,8 +22,7 @@ export interface NodePorts {
 }
 
 interface PortOptions {
-  readonly system?:
-    (Pick<SystemUnderTest, 'ports' | 'portsOf'> & { isPortless?(node: string): boolean }) | undefined;
+  readonly system?: Pick<SystemUnderTest, 'ports' | 'portsOf' | 'isPortless'> | undefined;
   readonly port?: number | undefined;
   readonly clientNodes?: readonly string[];
   readonly firstPort?: number;
