@@ -49,7 +49,10 @@ export async function findApplication(environment: Environment): Promise<Applica
     nodesOf(from).some(({ dependsOn = [] }) => dependsOn.some((node) => to.nodes.includes(node)));
   const sends = (a: Service, b: Service): boolean =>
     a.nodes.some((from) => b.nodes.some((to) => (traffic?.get(keyOf({ from, to }))?.arrived ?? 0) > 0));
-  // Traffic flows both ways. Requests go from workers, which have no port, and from the clients' services to the others.
+  const callers = (await environment.linkRules?.callers?.().catch(() => undefined)) ?? [];
+  const calls = (a: Service, b: Service): boolean =>
+    declares(a, b) || callers.some(({ from, to }) => a.nodes.includes(from) && b.nodes.includes(to));
+  // Where no connection is open now, requests are taken to go from workers, which have no port, and from the clients' services.
   const depthOf = (service: Service): number => {
     if (nodesOf(service).every(({ ports }) => ports !== undefined && Object.keys(ports).length === 0))
       return 0;
@@ -59,7 +62,7 @@ export async function findApplication(environment: Environment): Promise<Applica
     services.flatMap((to): Dependency[] => {
       if (from === to) return [];
       const [isDeclared, isSeen] = [declares(from, to), sends(from, to) || sends(to, from)];
-      const isCaller = !declares(to, from) && depthOf(from) <= depthOf(to);
+      const isCaller = calls(from, to) || (!calls(to, from) && depthOf(from) <= depthOf(to));
       return isDeclared || (isSeen && isCaller) ? [{ from: from.name, to: to.name, isDeclared, isSeen }] : [];
     }),
   );

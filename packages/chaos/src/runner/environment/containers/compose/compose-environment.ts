@@ -382,6 +382,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     if (this.fixedAddresses.includes(id))
       throw new ChaosError('fault_refused', `the compose file fixes the address of ${id}`);
     const [from = ''] = node.host.addresses;
+    this.#project.hasMovedService = true;
     try {
       await this.#addresses.change(id, node.holder);
     } finally {

@@ -51,6 +51,8 @@ export class ComposeProject {
   readonly model: ComposeModel;
   /** What differs from the user's file, as sentences. */
   readonly notes: string[] = [];
+  /** Set once a service has changed its address. */
+  hasMovedService = false;
   readonly #caveats: Caveat[];
   readonly #options: ProjectOptions;
   readonly #declared: ComposeModel['services'];
@@ -261,10 +263,12 @@ export class ComposeProject {
       doubts: 'a violation',
     }));
     // Many programs look for updates or send statistics.
-    const blocked = (await describeBlocked(this.#confined, this.#subnets)).map((text): Caveat => ({
-      text,
-      doubts: 'nothing',
-    }));
+    const blocked = (await describeBlocked(this.#confined, this.#subnets, this.hasMovedService)).map(
+      (text): Caveat => ({
+        text,
+        doubts: 'nothing',
+      }),
+    );
     return [...this.#caveats, ...withheld, ...blocked];
   }
 

@@ -52,10 +52,12 @@ export const LIST_BLOCKED = `${VARIANT}
 $v4-save -c -t filter; $v6-save -c -t filter
 cat /proc/net/ipt_hashlimit/${TABLE} /proc/net/ip6t_hashlimit/${TABLE}; true`;
 
+export const NAME_SERVER = 'the name server';
+
 /** The destinations that the filter has refused, as words for a sentence. */
 export function readBlocked(listed: string, subnets: readonly Subnet[]): string[] {
   const destinations = [...listed.matchAll(/->(\S+):(\d+) /g)].map(([, address = '', port]) => {
-    if (port === '53') return `the name server ${address}`;
+    if (port === '53') return `${NAME_SERVER} ${address}`;
     const host = subnets.some(({ gateway }) => gateway === address) ? 'this computer' : address;
     return port === '0' ? host : `port ${port} of ${host}`;
   });

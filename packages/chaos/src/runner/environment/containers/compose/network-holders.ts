@@ -4,7 +4,7 @@ import { settleAll } from '../../controls/network/settle-all.ts';
 import { howToAllow } from './allow-outside.ts';
 import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from './compose-model.ts';
 import type { Subnet } from './create-networks.ts';
-import { egressScript, LIST_BLOCKED, readBlocked } from './egress-filter.ts';
+import { egressScript, LIST_BLOCKED, NAME_SERVER, readBlocked } from './egress-filter.ts';
 
 // A container's own network namespace exists only once its program runs, which is too late for a packet filter, and each
 // restart makes a new one. So each service joins the namespace of a holder: an idle container, like the pause container of
@@ -86,13 +86,16 @@ export async function confine(
   );
 }
 
-/** A sentence for each service whose filter has refused a packet. */
+/** A sentence for each service whose filter has refused a packet. `hasMoved`: whether a service has changed its address. */
 export async function describeBlocked(
   holders: readonly ServiceContainer[],
   subnets: readonly Subnet[],
+  hasMoved = false,
 ): Promise<string[]> {
   const sentences = holders.map(async ({ service, id }) => {
-    const blocked = readBlocked(await dockerQuietly(['exec', id, 'sh', '-c', LIST_BLOCKED]), subnets);
+    const all = readBlocked(await dockerQuietly(['exec', id, 'sh', '-c', LIST_BLOCKED]), subnets);
+    // While a service moves, the engine does not know its name, and asks a name server outside.
+    const blocked = all.filter((what) => !hasMoved || !what.startsWith(NAME_SERVER));
     if (blocked.length === 0) return [];
     const shown = blocked.slice(0, SHOWN_DESTINATIONS).join(', ');
     return `the service ${service} was kept from reaching ${shown} outside the run; point it at a service of the file, or, ${howToAllow(service)}`;

@@ -35,6 +35,8 @@ export interface LinkRules {
   count(id: string): Promise<number>;
   /** Does nothing for an unknown `id`. */
   remove(id: string): Promise<void>;
+  /** From the end that has opened a TCP connection to the other. Packet filters know only the connections that are open now. */
+  callers?(): Promise<readonly Link[]>;
   /** Whether a node listens on a port that it has not declared. Missing where rules reach only declared ports. */
   listens?(node: string, port: number): Promise<boolean>;
 }

@@ -91,6 +91,7 @@ export class PacketNetwork {
         }),
       count: (id) => this.#serialized(() => rules.count(id)),
       remove: (id) => this.#serialized(() => rules.remove(id)),
+      callers: () => this.#serialized(() => rules.callers()),
       listens: async (node, port) =>
         (await this.listens(node, { port, protocol: 'tcp' })) ||
         this.listens(node, { port, protocol: 'udp' }),

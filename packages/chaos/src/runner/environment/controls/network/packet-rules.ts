@@ -1,4 +1,5 @@
 import { ChaosError, messageOf } from '../../../../errors.ts';
+import type { Link } from '../../environment.ts';
 import { Counters, type Reading } from './counters.ts';
 import type { HostSession } from './host-session.ts';
 import { coversConnection, type LinkAction, type LinkRule } from './link-rules.ts';
@@ -9,6 +10,7 @@ import {
   connectionKey,
   LIST_CONNECTIONS,
   provokeScript,
+  readAccepted,
   readConnections,
   RESET,
   type TcpConnection,
@@ -88,6 +90,16 @@ export class PacketRules {
   async remove(id: string): Promise<void> {
     this.#entries.delete(id);
     await this.apply();
+  }
+
+  async callers(): Promise<Link[]> {
+    const links = this.#live.map(async (session) =>
+      readAccepted((await session.run(LIST_CONNECTIONS)) ?? '').map(({ remote }) => ({
+        from: this.#ownerOf(remote.address),
+        to: session.id,
+      })),
+    );
+    return (await Promise.all(links)).flat().filter(({ from, to }) => from !== '' && from !== to);
   }
 
   /** Changes only the namespaces in which something else is in force. */
@@ -174,6 +186,11 @@ export class PacketRules {
     return { input, output };
   }
 
+  /** Empty for an address of no node. */
+  #ownerOf(address: string): string {
+    return this.#sessions().find(({ host }) => host.addresses.includes(address))?.id ?? '';
+  }
+
   #addressesOf(node: string): readonly string[] {
     return this.#sessions().find(({ id }) => id === node)?.host.addresses ?? [];
   }
@@ -182,11 +199,9 @@ export class PacketRules {
   async #connections({ links }: LinkRule): Promise<TcpConnection[]> {
     const ends = this.#live.filter(({ id }) => links.some(({ from, to }) => id === from || id === to));
     const tables = await Promise.all(ends.map((session) => session.run(LIST_CONNECTIONS)));
-    const ownerOf = (address: string): string =>
-      this.#sessions().find(({ host }) => host.addresses.includes(address))?.id ?? '';
     const found = readConnections(tables.join('\n')).filter(({ local, remote }) => {
       const [link, ports] = [
-        { from: ownerOf(local.address), to: ownerOf(remote.address) },
+        { from: this.#ownerOf(local.address), to: this.#ownerOf(remote.address) },
         [local.port, remote.port],
       ];
       return (

@@ -23,6 +23,8 @@ const END = String.raw`(?:0{16}FFFF0000)?(\w{8}):(\w{4})`;
 /** The states are ESTABLISHED and CLOSE_WAIT. */
 const OPEN_SOCKET = new RegExp(String.raw`^ *\d+: ${END} ${END} 0[18] `, 'gm');
 
+const LISTENING_SOCKET = /^ *\d+: \w+:(\w{4}) \w+:\w+ 0A /gm;
+
 const SEND_SYNS = `socket my $raw, AF_INET, SOCK_RAW, 255 or die "no raw socket: $!\\n";
 while (my ($to, $to_port, $from, $from_port) = splice @ARGV, 0, 4) {
   my $ends = inet_aton($from) . inet_aton($to);
@@ -43,6 +45,12 @@ export function readConnections(listed: string): TcpConnection[] {
     local: read(address, port),
     remote: read(remoteAddress, remotePort),
   }));
+}
+
+/** The connections that a listening socket has accepted. `listed`: the output of {@link LIST_CONNECTIONS}. */
+export function readAccepted(listed: string): TcpConnection[] {
+  const ports = [...listed.matchAll(LISTENING_SOCKET)].map(([, port = '']) => parseInt(port, 16));
+  return readConnections(listed).filter(({ local }) => ports.includes(local.port));
 }
 
 /** The same for both ends of a connection. */

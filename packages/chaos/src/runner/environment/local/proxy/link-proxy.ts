@@ -27,6 +27,7 @@ const REDIAL_MS = 20;
  * destination has listened before, it is down, and the connection is reset at once.
  */
 export class LinkProxy {
+  wasDialled = false;
   readonly #destination: Destination;
   readonly #channels: Channels;
   readonly #resetsNew: () => boolean;
@@ -97,6 +98,7 @@ export class LinkProxy {
   }
 
   #dial(dialling: Socket, giveUpAtMs = performance.now() + STARTUP_MS): void {
+    this.wasDialled = true;
     if (dialling.destroyed) return;
     if (this.#resetsNew()) return reset(dialling);
     const { forward, backward } = this.#channels;

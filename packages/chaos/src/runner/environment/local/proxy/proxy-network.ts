@@ -25,6 +25,7 @@ export class ProxyNetwork {
     unsupported: async (action) => (action === 'hide-name' ? 'the nodes look up no names' : undefined),
     add: async (id, rule) => this.#addRule(id, rule),
     count: async (id) => this.#rules.get(id)?.count ?? 0,
+    callers: async () => [...this.#links].flatMap(([proxy, link]) => (proxy.wasDialled ? link : [])),
     remove: async (id) => {
       if (this.#rules.delete(id)) this.#changed();
     },
