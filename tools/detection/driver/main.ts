@@ -8,6 +8,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { FAULTS } from '../../../packages/chaos/src/runner/nemesis/faults/index.ts';
 import { defaultStore } from '../../../packages/chaos/src/runner/run/run-folder.ts';
 import { WITHOUT, WORKLOAD_HEURISTICS } from '../../../packages/chaos/src/util/heuristics.ts';
+import { applicationSubjects } from '../applications/subjects.ts';
 import { jepsenSubjects } from '../jepsen/subjects.ts';
 import { WORKLOADS } from '../matrix/defects.ts';
 import { withMatrix, type Selection } from '../matrix/subjects.ts';
@@ -25,6 +26,7 @@ const SUITES = {
   'reported-bugs': { seeds: 1, jobs: 4 },
   jepsen: { seeds: 5, jobs: 1 },
   releases: { seeds: 3, jobs: 1 },
+  applications: { seeds: 1, jobs: 1 },
 };
 
 function count(text: string): number {
@@ -106,4 +108,5 @@ async function measure(all: readonly Subject[]): Promise<void> {
 if (suite === 'matrix') await withMatrix({ ...options, seeds }, store, measure);
 else if (suite === 'jepsen') await measure(await jepsenSubjects(seeds, store));
 else if (suite === 'releases') await measure(releaseSubjects(seeds, store));
+else if (suite === 'applications') await measure(applicationSubjects(seeds, store));
 else await measure(await reportedSubjects(seeds, store));

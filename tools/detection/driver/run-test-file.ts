@@ -17,8 +17,8 @@ const DEADLINE_MS = 15 * 60_000;
 interface TestRun {
   readonly file: string;
   readonly seed: number;
-  /** What counts as the bug. */
-  readonly anomaly: Anomaly;
+  /** What counts as the bug. Default: any violation. */
+  readonly anomaly?: Anomaly;
   /** Gets the command's output and results. */
   readonly folder: string;
   readonly flags?: readonly string[];
@@ -67,5 +67,6 @@ export async function runTestFile({
   }
   const results = JSON.parse(await readFile(resultsPath, 'utf8')) as Results;
   const { verdict, reasons } = results;
-  return { ...ended, verdict, isCaught: shows(results, anomaly), reason: reasons[0] };
+  const isCaught = anomaly === undefined ? verdict === 'invalid' : shows(results, anomaly);
+  return { ...ended, verdict, isCaught, reason: reasons[0] };
 }

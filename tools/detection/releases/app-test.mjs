@@ -19,7 +19,7 @@ const client = (node) => ({
   },
 });
 
-export function appTest(name, { database, user, workload = 'set' } = {}) {
+export function appTest(name, { database } = {}) {
   const { RELEASE_PREFIX } = process.env;
   if (!RELEASE_PREFIX) throw new Error(`Set RELEASE_PREFIX to the folder in which npm installed ${name}.`);
   const program = fileURLToPath(new URL(`apps/${name}.mjs`, import.meta.url));
@@ -32,7 +32,7 @@ export function appTest(name, { database, user, workload = 'set' } = {}) {
     ],
   };
   const nodes = database
-    ? { system: { name, user, roles: { db: database, app } }, nodes: { db: 1, app: 1 }, clientRoles: ['app'] }
+    ? { system: { name, roles: { db: database, app } }, nodes: { db: 1, app: 1 }, clientRoles: ['app'] }
     : { system: { name, runtime: 'node', ...app }, nodes: 1 };
-  return defineTest({ ...nodes, client, workload });
+  return defineTest({ ...nodes, client, workload: 'set' });
 }

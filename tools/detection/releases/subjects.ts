@@ -64,14 +64,6 @@ const BUGS: readonly ReleasedBug[] = [
     mended: 'nedb@1.8.0',
   },
   {
-    name: 'bullmq',
-    source: 'https://github.com/taskforcesh/bullmq/issues/4585',
-    anomaly: 'lost',
-    registry: 'npm',
-    faulty: 'bullmq@6.1.2 ioredis@5.11.0',
-    mended: 'bullmq@6.9.0 ioredis@5.11.0',
-  },
-  {
     name: 'node-redis',
     source: 'https://github.com/redis/node-redis/issues/1764',
     anomaly: 'unavailable',
@@ -79,14 +71,6 @@ const BUGS: readonly ReleasedBug[] = [
     // The code is in @node-redis/client, of which npm would otherwise choose a mended release.
     faulty: 'redis@4.0.0 @node-redis/client@1.0.0',
     mended: 'redis@4.0.1 @node-redis/client@1.0.1',
-  },
-  {
-    name: 'pg',
-    source: 'https://github.com/brianc/node-postgres/issues/1454',
-    anomaly: 'unavailable',
-    registry: 'npm',
-    faulty: 'pg@7.4.3',
-    mended: 'pg@7.5.0',
   },
 ];
 

@@ -1,0 +1,13 @@
+import { defineTest, workloads } from '@seaworthy/chaos/runner';
+
+import { client } from '../tests.mjs';
+
+export default defineTest({
+  compose: 'compose.yml',
+  nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
+  clientRoles: ['api'],
+  client,
+  // The job of a worker that crashed must expire, and then be found by the maintenance.
+  workload: workloads.set({ convergenceMs: 60_000 }),
+  rate: 20,
+});

@@ -1,0 +1,13 @@
+import { defineTest } from '@seaworthy/chaos/runner';
+
+import { client, orders } from '../tests.mjs';
+
+export default defineTest({
+  compose: 'compose.yml',
+  nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
+  clientRoles: ['api'],
+  client,
+  // The orders that a vanished worker has locked are free after 10 s, and a silent connection is given up after as long.
+  workload: { ...orders, convergenceMs: 30_000 },
+  rate: 20,
+});

@@ -1,0 +1,12 @@
+import { defineTest } from '@seaworthy/chaos/runner';
+
+import { client } from '../tests.mjs';
+
+export default defineTest({
+  compose: 'compose.yml',
+  nodes: { api: ['api1', 'api2'], redis: ['redis'] },
+  clientRoles: ['api'],
+  client,
+  workload: 'set',
+  rate: 15,
+});

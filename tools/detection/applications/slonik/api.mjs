@@ -1,0 +1,29 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { createPool, sql } from 'slonik';
+
+import { serve } from '../shared/service.mjs';
+
+// Slonik 49 needs this function, which Node.js has only since 22.
+Promise.withResolvers ??= () => {
+  const resolvers = {};
+  resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
+  return resolvers;
+};
+
+const pool = await createPool('postgresql://postgres@postgres/postgres');
+
+async function timeout() {
+  await delay(5000);
+  throw new Error('PostgreSQL was silent for 5 s.');
+}
+
+/** Only the server enforces Slonik's own timeout of statements. An error makes the pool close the connection. */
+const withConnection = (use) => pool.connect((connection) => Promise.race([use(connection), timeout()]));
+
+serve({
+  add: async ({ key, value }) =>
+    void (await withConnection((db) => db.query(sql.unsafe`INSERT INTO elements VALUES (${key}, ${value})`))),
+  read: ({ key }) =>
+    withConnection((db) => db.anyFirst(sql.unsafe`SELECT element FROM elements WHERE key = ${key}`)),
+});
