@@ -3,11 +3,11 @@ import { defineTest } from '@seaworthy/chaos/runner';
 import { client, orders } from '../tests.mjs';
 
 export default defineTest({
-  compose: 'compose.yml',
+  compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api'], worker: ['worker'], redis: ['redis'] },
   clientRoles: ['api'],
   client,
   // BullMQ takes up to a minute and a half to retry the job of a worker that crashed.
   workload: { ...orders, convergenceMs: 100_000 },
-  rate: 20,
+  rate: 10,
 });

@@ -7,7 +7,7 @@ import { callOutside, log, onShutdown } from '../shared/service.mjs';
 const store = new Redis(redis).on('error', log);
 
 async function ship({ data }) {
-  await callOutside();
+  await callOutside(10);
   await store.sadd('shipped', data.order);
 }
 

@@ -3,7 +3,7 @@ import { defineTest } from '@seaworthy/chaos/runner';
 import { client, orders } from '../tests.mjs';
 
 export default defineTest({
-  compose: 'compose.yml',
+  compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
   clientRoles: ['api'],
   client,

@@ -3,7 +3,7 @@ import { defineTest } from '@seaworthy/chaos/runner';
 import { client } from '../tests.mjs';
 
 export default defineTest({
-  compose: 'compose.yml',
+  compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api'], postgres: ['postgres'] },
   clientRoles: ['api'],
   client,
