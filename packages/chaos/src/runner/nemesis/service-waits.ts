@@ -2,7 +2,7 @@
 // of that worker would hide it.
 import { formatDuration } from '../../util/temporal.ts';
 import { pollRoles } from '../environment/role-poller.ts';
-import { isBackend, serviceOf, type Application } from '../history/application.ts';
+import { dependentsOf, isBackend, serviceOf, type Application } from '../history/application.ts';
 import type { Effect } from '../history/effects.ts';
 import { describeStall, type Stall } from './describe-stall.ts';
 import type { FaultToPlay } from './fault-plan.ts';
@@ -65,7 +65,13 @@ export class ServiceWaits {
 
   /** Waits until work that is accepted after a fault gets done. */
   async awaitWork(fault: Stall['fault'], timeoutMs: number): Promise<boolean> {
-    const undone = await this.#run.work?.awaitNew(timeoutMs);
+    const awaitNew = async (): Promise<string | undefined> => await this.#run.work?.awaitNew(timeoutMs);
+    const isNeeded = fault.nodes.some((node) => {
+      const service = serviceOf(this.#application, node);
+      return service !== undefined && dependentsOf(this.#application, service).length > 0;
+    });
+    // A worker that has lost its queue may work off what it finds there, and never ask again once the queue was empty.
+    const undone = (await awaitNew()) ?? (isNeeded ? await awaitNew() : undefined);
     if (undone !== undefined) await this.#stall({ fault, of: 'work' }, undone);
     return undone === undefined;
   }
