@@ -66,5 +66,10 @@ export async function findApplication(environment: Environment): Promise<Applica
       return isDeclared || (isSeen && isCaller) ? [{ from: from.name, to: to.name, isDeclared, isSeen }] : [];
     }),
   );
-  return { services, dependencies };
+  return {
+    services: services.map((service) =>
+      sends(service, service) ? { ...service, hasPeerTraffic: true } : service,
+    ),
+    dependencies,
+  };
 }

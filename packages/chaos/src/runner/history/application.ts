@@ -7,6 +7,8 @@ export interface Service {
   readonly hasClients: boolean;
   /** Set if the system's leader is one of its nodes. */
   readonly hasLeader?: boolean;
+  /** Set if its nodes had exchanged data before the first fault. */
+  readonly hasPeerTraffic?: boolean;
   /** Set if the user has fixed its address. */
   readonly keepsAddress?: boolean;
 }
@@ -42,6 +44,13 @@ export function dependentsOf({ services, dependencies }: Application, { name }: 
 export function isBackend(application: Application, service: Service): boolean {
   const needsOthers = application.dependencies.some(({ from }) => from === service.name);
   return !needsOthers && dependentsOf(application, service).length > 0;
+}
+
+/** Whether the replicas of a service keep data together. Those of an API or a worker share only what they need. */
+export function isCluster(application: Application, service: Service): boolean {
+  const { hasLeader = false, hasPeerTraffic = false } = service;
+  const needsOthers = application.dependencies.some(({ from }) => from === service.name);
+  return isReplicated(service) && (hasLeader || hasPeerTraffic || !needsOthers);
 }
 
 /** Such as `api needs db, queue; worker needs db (by its traffic)`. */

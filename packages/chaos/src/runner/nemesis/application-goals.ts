@@ -1,8 +1,9 @@
-// The goals that an application has beside those of its replicas. They are listed in the order of a default run: no service is
+// The goals that an application has beside those of its clusters. They are listed in the order of a default run: no service is
 // restarted before all of its dependencies were broken, since a restart repairs a service that has not recovered.
 import {
   dependentsOf,
   isBackend,
+  isCluster,
   isReplicated,
   type Application,
   type Service,
@@ -19,6 +20,8 @@ const PAUSE_MS = 5000;
 const RESET = { everyMs: 300 };
 
 const KILL = { effect: 'stops', what: 'kill', isInMidWork: true } as const;
+const SILENCE = { effect: 'isolates', what: 'long isolation', leastMs: SILENCE_MS } as const;
+const ROLLING_RESTART: Goal = { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' };
 const DEPLOYMENT = { effect: 'shuts-down', what: 'graceful stop' } as const;
 
 /** The service behind each dependency fails in every way, and the services that need it go on running. */
@@ -29,13 +32,12 @@ export function dependencyGoals(application: Application, targets: readonly stri
   const goalsOfService = (service: Service, on: Goal['on']): Goal[] => {
     const reset: Goal = { effect: 'resets-connections', what: 'reset of connections', on, presets: [RESET] };
     const isUsed = application.dependencies.some(({ to, isSeen }) => to === service.name && isSeen);
-    // The goals of a cluster take replicas away.
+    // Other goals take single replicas away.
     if (isReplicated(service)) return isUsed ? [reset] : [];
-    const silence: Goal = { effect: 'isolates', what: 'long isolation', on, leastMs: SILENCE_MS };
     const address: Goal = { effect: 'changes-address', what: 'new address', on };
     return [
       { ...KILL, what: 'long outage', on, leastMs: OUTAGE_MS },
-      ...(isUsed ? [reset, silence] : []),
+      ...(isUsed ? [reset, { ...SILENCE, on }] : []),
       ...(service.keepsAddress === true ? [] : [address]),
       { ...DEPLOYMENT, on },
     ];
@@ -43,15 +45,24 @@ export function dependencyGoals(application: Application, targets: readonly stri
   return forEach(needed, targets, goalsOfService).map((goal) => ({ ...goal, stage: 'dependencies' }));
 }
 
-/** Each service that does the application's work is paused, deployed and killed in the middle of it. Then all fail at once. */
+/**
+ * Each service that does the application's work is paused, deployed and killed in the middle of it. Replicas also lose their
+ * dependencies one by one, while the others take over their locks and jobs. Then all services fail at once.
+ */
 export function serviceGoals(application: Application, targets: readonly string[]): Goal[] {
-  const working = application.services.filter((service) => !isBackend(application, service));
-  const single = working.filter((service) => !isReplicated(service));
+  const working = application.services.filter(
+    (service) => !isBackend(application, service) && !isCluster(application, service),
+  );
+  const replicated = working.filter(isReplicated);
+  const nodesOf = (services: readonly Service[]): Goal['on'][] =>
+    services.flatMap(({ nodes }) => nodes.filter((node) => targets.includes(node))).map((node) => ({ node }));
   const goals: Goal[] = [
-    ...forEach(single, targets, (_, on) => [{ effect: 'pauses', what: 'pause', on, leastMs: PAUSE_MS }]),
+    ...nodesOf(replicated).map((on) => ({ ...SILENCE, on })),
+    ...forEach(working, targets, (_, on) => [{ effect: 'pauses', what: 'pause', on, leastMs: PAUSE_MS }]),
     { effect: 'moves-clocks', what: 'clock fault', on: 'any node' },
     ...forEach(working, targets, (_, on) => [{ ...DEPLOYMENT, on, isInMidWork: true }]),
-    ...forEach(single, targets, (_, on) => [{ ...KILL, on }]),
+    ...nodesOf(working).map((on) => ({ ...KILL, on })),
+    ...(replicated.length > 0 ? [ROLLING_RESTART] : []),
     { effect: 'stops', what: 'kill', on: 'all nodes' },
     { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' },
   ];

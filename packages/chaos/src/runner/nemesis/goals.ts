@@ -1,6 +1,6 @@
 // What a run shall achieve. The plan, the length of a run without a time limit, and `Untested` all follow from this list.
 import type { Leadership } from '../environment/system.ts';
-import type { Application } from '../history/application.ts';
+import { isCluster, type Application } from '../history/application.ts';
 import type { Effect } from '../history/effects.ts';
 import { dependencyGoals, serviceGoals } from './application-goals.ts';
 import type { PlanContext } from './fault.ts';
@@ -17,7 +17,7 @@ export interface Goal {
   readonly isEarly?: boolean;
   /** Set if it stands for its class in the first round of a default run. */
   readonly isFirst?: boolean;
-  /** Of an application: whether it comes before or after the goals of its replicas. */
+  /** Of an application: whether it comes before or after the goals of its clusters. */
   readonly stage?: 'dependencies' | 'services';
   /** Set if the node's links are slowed down first, so that the fault finds requests under way. */
   readonly isInMidWork?: boolean;
@@ -36,7 +36,7 @@ export function goalsOf(nodes: readonly string[], leadership: Leadership, applic
   if (application === undefined) return clusterGoals(nodes, leadership);
   const ofReplicas = application.services.flatMap((service) => {
     const replicas = service.nodes.filter((node) => nodes.includes(node));
-    return replicas.length < 2
+    return replicas.length < 2 || !isCluster(application, service)
       ? []
       : clusterGoals(replicas, service.hasLeader === true ? leadership : 'none');
   });

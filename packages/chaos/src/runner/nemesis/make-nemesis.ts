@@ -10,7 +10,7 @@ import type { Fault } from './fault.ts';
 import { faultsNamed } from './faults/index.ts';
 import { fitPlan, scheduleBy, type FittedPlan, type Planner } from './fit-plan.ts';
 import { followPlan } from './follow-plan.ts';
-import type { Nemesis } from './nemesis.ts';
+import type { Nemesis, RunParameters } from './nemesis.ts';
 import { peersOf, targetsOf } from './nodes.ts';
 import { NOT_CHOSEN, schedulePaced } from './paced-plan.ts';
 import { durationOfOpenRun, planFromGoals } from './planner.ts';
@@ -65,8 +65,8 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   if (options.plan !== undefined)
     return replay(parseFaultPlan('nemesis.plan', options.plan), faults, isStrict);
   const isDefault = options.faults === undefined;
-  const faultsIn = (environment: Environment): readonly Fault[] =>
-    isDefault ? suitedTo(environment, faults) : faults;
+  const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
+    isDefault ? suitedTo(environment, faults, run?.application) : faults;
   return followPlan({
     names: faults.map(({ name }) => name),
     isDefault: isDefault && !isStrict,
@@ -102,7 +102,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         callTimeoutMs: run?.callTimeoutMs,
       };
       const needed = isDefault
-        ? await withoutFallbacks(faultsIn(environment), environment, run?.callTimeoutMs)
+        ? await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs)
         : faults;
       const allowed = needed.map((fault) => {
         const obstacle = selection.harsh.includes(fault)

@@ -2,7 +2,7 @@ import { ChaosError } from '../../errors.ts';
 import { isSwitchedOff } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
 import { servicesOf } from '../environment/services-of.ts';
-import { isReplicated } from '../history/application.ts';
+import { isCluster, isReplicated, type Application } from '../history/application.ts';
 import { findUnsupported } from './call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
 import type { Fault } from './fault.ts';
@@ -60,19 +60,27 @@ function readFaults(given: readonly (string | ListedFault)[]): Fault[] {
   throw new ChaosError('bad_arguments', `nemesis.faults: two faults are named ${twice.name}`);
 }
 
-/** The default faults that suit the system: a cluster has none of an application's, and only replicas have a leader or a majority. */
-export function suitedTo(environment: Environment, faults: readonly Fault[]): Fault[] {
-  const services = servicesOf(environment);
+/**
+ * The default faults that suit the system. A cluster has none of an application's, and an application has those for a leader or a
+ * majority only if a service is a cluster. Without `application`, any replicas may be one.
+ */
+export function suitedTo(
+  environment: Environment,
+  faults: readonly Fault[],
+  application?: Application,
+): Fault[] {
+  const services = application?.services ?? servicesOf(environment);
   if (services === undefined)
     return faults.filter((fault) => !FAULTS.some((one) => one.fault === fault && one.isOfApplications));
-  return faults.filter((fault) => services.some(isReplicated) || !needsReplicas(fault));
-}
-
-function needsReplicas({ minNodes = 1, reach = 'node', effects = [] }: Fault): boolean {
-  return (
-    minNodes >= 3 ||
-    ['leader', 'minority', 'majority'].includes(reach) ||
-    effects.some((effect) => effect === 'changes-members' || effect === 'restarts-in-turn')
+  const replicated = services.filter(isReplicated);
+  if (replicated.some((service) => application === undefined || isCluster(application, service)))
+    return [...faults];
+  return faults.filter(
+    ({ minNodes = 1, reach = 'node', effects = [] }) =>
+      minNodes < 3 &&
+      !['leader', 'minority', 'majority'].includes(reach) &&
+      !effects.includes('changes-members') &&
+      (replicated.length > 0 || !effects.includes('restarts-in-turn')),
   );
 }
 

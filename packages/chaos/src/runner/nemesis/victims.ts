@@ -1,7 +1,6 @@
 // The nodes that a kill, a pause or a power loss hits at once.
 import { ChaosError } from '../../errors.ts';
 import type { Environment } from '../environment/environment.ts';
-import { servicesOf } from '../environment/services-of.ts';
 import type { Fault, FaultState, TargetPlan } from './fault.ts';
 import { orderNodes, peersOf, refuseIfEnded, targetsOf } from './nodes.ts';
 import { shuffle } from './shuffle.ts';
@@ -55,11 +54,11 @@ export function allNodes(happens: string, role?: string): Victims<object> {
   return {
     reach: role === undefined ? 'all' : 'role',
     plan: () => ({}),
-    prepare: async (_, { environment }) => {
+    prepare: async (_, { environment, run }) => {
       const nodes = select(environment);
       if (nodes.length === 0) throw new ChaosError('fault_unsupported', `no node has the role ${role}`);
       await Promise.all(nodes.map((node) => refuseIfEnded(environment, node)));
-      const all = servicesOf(environment) === undefined ? 'all nodes' : 'all services';
+      const all = run?.view.application === undefined ? 'all nodes' : 'all services';
       const who = nodes.length === environment.nodes.length ? all : nodes.join(', ');
       return { nodes, description: `${who} ${happens}` };
     },

@@ -99,12 +99,14 @@ export class AcceptedWork implements WorkWaits {
     let sight: Sight | undefined;
     const isOver = (): boolean => performance.now() >= end || signal.aborted;
     const isDone = async (read: Read, holdMs: number): Promise<boolean> => {
-      const until = performance.now() + holdMs;
+      let [until, left] = [performance.now() + holdMs, Infinity];
       for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, POLL_MS.most)) {
         sight = await this.#look(read, batches);
         if ('all' in sight) {
           const { all, earlier, hasResumed } = sight;
           if (all.count === 0 || hasResumed) return true;
+          // Further jobs would only add to the backlog of a worker that makes progress.
+          if (all.count < left) [left, until] = [all.count, performance.now() + holdMs];
           if (earlier < fewest) [fewest, end] = [earlier, performance.now() + patienceMs];
         }
         if (isOver() || performance.now() >= until) return false;

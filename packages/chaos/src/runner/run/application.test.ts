@@ -9,6 +9,7 @@ import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.su
 import type { AddressChange, Link, NodeAddress, ProcessCount, Shutdown } from '../environment/environment.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
 import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
 import type { TestDefinition } from '../test-file/test-definition.ts';
 import { toExperiment } from '../test-file/to-experiment.ts';
@@ -144,13 +145,44 @@ async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}) {
     clientRoles: ['api'],
     client: () => ({ invoke: (operation) => shop.answer(operation) }),
     workload: orders,
-    rate: 4,
+    rate: 5,
     ...fields,
   };
   const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
   const outcome = await executeExperiment(experiment, { store });
   return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
 }
+
+it.each([
+  [false, ['rolling-restart'], ['sequence-restarts', 'kill-majority']],
+  [true, ['rolling-restart', 'sequence-restarts', 'kill-majority'], []],
+])(
+  'if replicas talk to each other is %s, their plan has %j and not %j',
+  async (hasPeerTraffic, has, lacks) => {
+    const shop = new Shop({});
+    const nodes = ['api1', 'api2', 'api3'];
+    shop.nodes = [...nodes.map((id) => ({ ...addressOf(id), role: 'api' })), ...shop.nodes.slice(-1)];
+    const application = {
+      services: [
+        { name: 'api', nodes, hasClients: true, hasPeerTraffic },
+        { name: 'queue', nodes: ['queue'], hasClients: false },
+      ],
+      dependencies: [{ from: 'api', to: 'queue', isDeclared: true, isSeen: true }],
+    };
+    const plan = await nemesis().planIn?.(shop, {
+      seed: 1,
+      timeLimitSeconds: 30,
+      isOpenEnded: true,
+      application,
+    });
+    const kinds = plan?.faults.map(({ action }) => action.kind) ?? [];
+    expect(kinds.filter((kind) => lacks.includes(kind as never))).toEqual([]);
+    expect(kinds).toEqual(expect.arrayContaining(has));
+    expect(plan?.faults.map(({ goal }) => goal)).toEqual(
+      expect.arrayContaining(['long outage: queue', 'kill: api3', 'long isolation: api2']),
+    );
+  },
+);
 
 describe('the default run of an application', () => {
   it('breaks each dependency, and only then restarts the services that need it', async () => {

@@ -38,6 +38,7 @@ export class NemesisDriver {
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
   #start = 0;
+  #haltedAt: number | undefined;
   #waiting: Promise<unknown> | undefined;
 
   constructor(experiment: Experiment, parts: DriverParts) {
@@ -94,9 +95,15 @@ export class NemesisDriver {
     const overtimeMs = isOpenEnded ? openEndedOvertimeMs : limited;
     const faults = new AbortController();
     const abort = (): void => faults.abort();
-    const timer = setTimeout(abort, timeLimitMs + overtimeMs);
+    let timer: NodeJS.Timeout | undefined;
+    const abortWhenDue = (): void => {
+      const restMs = timeLimitMs + overtimeMs - this.#elapsedMs;
+      if (restMs < 1) abort();
+      else timer = setTimeout(abortWhenDue, restMs);
+    };
     end.addEventListener('abort', abort, { once: true });
     this.#start = recorder.now();
+    abortWhenDue();
     const run = this.#liveRun(work, end);
     const context: NemesisContext = {
       ...hooks,
@@ -119,7 +126,19 @@ export class NemesisDriver {
   }
 
   get #elapsedMs(): number {
-    return (this.#parts.recorder.now() - this.#start) / 1e6;
+    return ((this.#haltedAt ?? this.#parts.recorder.now()) - this.#start) / 1e6;
+  }
+
+  /** In a run without a time limit this wait takes no time from the faults, since a worker may be much slower than the clients. */
+  async #awaitWork(wait: () => Promise<string | undefined>): Promise<string | undefined> {
+    const { recorder } = this.#parts;
+    if (this.#experiment.isOpenEnded === true) this.#haltedAt = recorder.now();
+    try {
+      return await (this.#waiting = wait());
+    } finally {
+      if (this.#haltedAt !== undefined) this.#start += recorder.now() - this.#haltedAt;
+      this.#haltedAt = undefined;
+    }
   }
 
   /** If the nemesis fails, the run is inconclusive, but its history is still checked. */
@@ -147,8 +166,8 @@ export class NemesisDriver {
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
       work: work && {
-        awaitNew: (timeoutMs) => (this.#waiting = work.awaitNew(timeoutMs)),
-        awaitAll: (timeoutMs) => (this.#waiting = work.awaitAll(timeoutMs)),
+        awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
+        awaitAll: (timeoutMs) => this.#awaitWork(() => work.awaitAll(timeoutMs)),
       },
       lacksOperations: () => this.#lacksOperations(),
       leaveOut: (faults) => {

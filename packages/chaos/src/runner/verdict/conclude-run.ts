@@ -144,7 +144,12 @@ function findDoubts(
   if (hasReason(runErrors, 'interrupted') && view.phases.has('set-up') && !view.phases.has('main'))
     return doubts;
   if (hasReason(runErrors, 'flooded')) return doubts;
-  if (wasStopped !== true) doubts.push(...findInconclusiveReasons(view, requirements, elections));
+  // The faults that a run did not reach say nothing beyond why it did not.
+  const reached = (kind: string): boolean => view.faults.all.some((fault) => fault.kind === kind);
+  const isCutShort = view.application !== undefined && hasReason(runErrors, 'not_recovered');
+  const nemeses = requirements.nemeses.filter((kind) => !isCutShort || reached(kind));
+  if (wasStopped !== true)
+    doubts.push(...findInconclusiveReasons(view, { ...requirements, nemeses }, elections));
   else if (reports.every(({ verdict }) => verdict !== 'invalid'))
     doubts.push({
       code: 'interrupted',
