@@ -1,7 +1,7 @@
 import { ChaosError } from '../../errors.ts';
 import { isSwitchedOff } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
-import { servicesOf } from '../environment/services-of.ts';
+import { servicesOf } from './services-of.ts';
 import { isCluster, isReplicated, type Application } from '../history/application.ts';
 import { findUnsupported } from './call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';

@@ -5,7 +5,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { OperationPairing } from '../history/completed-operation.ts';
-import { isCheckedApart, type OperationEvent } from '../history/event.ts';
+import { isCheckedApart } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { WorkWaits } from '../nemesis/nemesis.ts';
 import type { RunView } from '../view/run-view.ts';
@@ -55,7 +55,7 @@ export class AcceptedWork implements WorkWaits {
     const writes = new Set<number>();
     parts.recorder.subscribe((event) => {
       if (!this.#isSeen || isCheckedApart(event)) return;
-      if (event.type === 'invoke' && parts.view.isWrite(event as OperationEvent)) writes.add(event.index);
+      if (event.type === 'invoke' && parts.view.isWrite(event)) writes.add(event.index);
       const ended = pairing.add(event);
       if (ended !== undefined && writes.delete(ended.index) && ended.type === 'ok') this.#open.push(ended);
     });

@@ -9,10 +9,12 @@ import type { Recorder } from '../history/recorder.ts';
 import { deprecatedFeedback } from '../nemesis/deprecated-feedback.ts';
 import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { OVERTIME_MS, type Nemesis, type NemesisContext, type LiveRun } from '../nemesis/nemesis.ts';
+import { servicesOf } from '../nemesis/services-of.ts';
 import { byReason } from '../report/by-reason.ts';
 import { CallGuard } from './call-guard.ts';
 import type { Experiment } from './experiment.ts';
 import type { Progress } from './progress.ts';
+import type { RunFolder } from './run-folder.ts';
 import { untilView } from './until-view.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 
@@ -21,6 +23,9 @@ interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'recoveryMs' | 
   readonly recorder: Recorder;
   readonly guard: CallGuard;
   readonly progress: Progress;
+  readonly folder: RunFolder;
+  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
+  readonly needsOperator: boolean;
   readonly callTimeoutMs: number;
   readonly minOperations: () => number;
 }
@@ -55,10 +60,15 @@ export class NemesisDriver {
     );
   }
 
-  /** `needsOperator`: an earlier run has shown that the system does not recover from an outage by itself. */
-  async plan(needsOperator: boolean): Promise<FaultPlan | undefined> {
+  /** The default plan of an application follows from the traffic between its services. */
+  get plansUnderLoad(): boolean {
+    return this.#experiment.nemesis?.isDefault === true && servicesOf(this.#parts.environment) !== undefined;
+  }
+
+  /** Has the nemesis draw its plan, and stores that. */
+  async plan(): Promise<void> {
     const { seed, timeLimitSeconds, isOpenEnded = false, waive = [] } = this.#experiment;
-    const { environment, callTimeoutMs, progress, view } = this.#parts;
+    const { environment, callTimeoutMs, progress, view, folder, needsOperator } = this.#parts;
     const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
     const keepsMajority = needsOperator ? 'the system waits for an operator after an outage' : waived;
     const parameters = {
@@ -79,7 +89,7 @@ export class NemesisDriver {
     );
     this.required =
       (await this.#call('namesIn', (nemesis) => nemesis.namesIn?.(environment))) ?? this.required;
-    return plan;
+    if (plan !== undefined) await folder.writeJson('plan', plan);
   }
 
   /** Resolves when the faults and the time of the run are over, with what makes the run inconclusive. */

@@ -10,7 +10,6 @@ import { ClientNetwork } from '../clients/network/client-network.ts';
 import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
-import { servicesOf } from '../environment/services-of.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
@@ -18,7 +17,7 @@ import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { awaitNodes } from './await-nodes.ts';
-import { awaitFirstLeader, awaitStart } from './await-start.ts';
+import { awaitSystem } from './await-system.ts';
 import { callFinalChecks } from './call-final-checks.ts';
 import type { CallGuard } from './call-guard.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
@@ -90,7 +89,6 @@ export class Run {
   /** Set if the environment of a completed run failed to stop. The caller throws the error once it has stored the results. */
   stopFailure: { readonly error: unknown } | undefined;
   readonly faults: NemesisDriver;
-  readonly #needsOperator: boolean;
   readonly #experiment: Experiment;
   readonly #workload: Workload;
   readonly #minOperations: number;
@@ -127,7 +125,6 @@ export class Run {
     this.#startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
     this.#folder = folder;
     this.#observer = parts.observer;
-    this.#needsOperator = parts.needsOperator;
     this.#minOperations = parts.minOperations;
     this.#workload = groups[0].workload;
     const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
@@ -304,52 +301,23 @@ export class Run {
     this.monitor.start();
     if (this.#observer !== undefined)
       this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
-    await awaitStart(environment, this.#startTimeoutMs, [this.#interrupted, this.#guard.misuse]);
-    this.#guard.misuse.throwIfAborted();
-    if (this.#interrupted.aborted) return;
-    const hasLeader = environment.system.leadership !== 'none';
-    if (hasLeader) this.awaits('a leader');
-    const leader = hasLeader
-      ? await awaitFirstLeader(environment, this.monitor, this.#startTimeoutMs, {
-          interrupted: this.#interrupted,
-          misuse: this.#guard.misuse,
-        })
-      : undefined;
-    if (hasLeader && leader === undefined) return;
-    const absent = await awaitNodes(environment, this.#startTimeoutMs, this.#interrupted);
-    const [first] = absent;
-    if (first !== undefined && !hasLeader && absent.length === environment.nodes.length)
-      throw new ChaosError(
-        'environment_failed',
-        `no node came up; ${first.node}: ${first.why}; see ${environment.logFile(first.node)}`,
-      );
+    const absent = await awaitSystem(environment, {
+      monitor: this.monitor,
+      progress: this.#progress,
+      timeoutMs: this.#startTimeoutMs,
+      interrupted: this.#interrupted,
+      misuse: this.#guard.misuse,
+    });
+    if (absent === undefined) return;
     for (const { node, why } of absent) {
       this.#neverUp.add(node);
       this.#report('not_recovered', `${node} never came up: ${why}`);
-      this.#progress.print(`${node} never came up: ${why}.`);
     }
-    const running = environment.nodes.length - this.#neverUp.size;
-    const leads =
-      leader === undefined
-        ? ''
-        : `; ${leader.node} is the leader${leader.term > 0 ? ` in term ${leader.term}` : ''}`;
-    const noun = servicesOf(environment)?.length === environment.nodes.length ? 'service' : 'node';
-    this.#progress.print(`${running} ${running === 1 ? `${noun} is` : `${noun}s are`} running${leads}.`);
-    if (!this.#plansUnderLoad) await this.#plan();
+    if (!this.faults.plansUnderLoad) await this.faults.plan();
     this.awaits('the clients to connect');
     await this.#clients.open(this.#network.nodes, this.#interrupted);
     // A power loss must not take what the set-up wrote.
     await environment.disks?.sync();
-  }
-
-  /** The default plan of an application follows from the traffic between its services. */
-  get #plansUnderLoad(): boolean {
-    return this.#experiment.nemesis?.isDefault === true && servicesOf(this.#environment) !== undefined;
-  }
-
-  async #plan(): Promise<void> {
-    const plan = await this.faults.plan(this.#needsOperator);
-    if (plan !== undefined) await this.#folder.writeJson('plan', plan);
   }
 
   /** Resolves when the faults are over. */
@@ -361,10 +329,10 @@ export class Run {
       recorder: this.recorder,
       check: this.#check,
       progress: this.#progress,
-      hasFaults: this.#experiment.nemesis !== undefined && this.#experiment.nemesis.names?.length !== 0,
+      nemesis: this.#experiment.nemesis,
       signal,
     });
-    if (this.#plansUnderLoad) await this.#plan();
+    if (this.faults.plansUnderLoad) await this.faults.plan();
     const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
     this.runErrors.push(...(await this.faults.run(hooks, work, signal)));
     if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();

@@ -1,8 +1,9 @@
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Environment } from '../environment/environment.ts';
-import { findApplication, servicesOf } from '../environment/services-of.ts';
+import { findApplication, servicesOf } from '../nemesis/services-of.ts';
 import { describeApplication } from '../history/application.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
@@ -21,14 +22,15 @@ interface WatchParts {
   readonly recorder: Recorder;
   readonly check: HistoryCheck;
   readonly progress: Progress;
-  readonly hasFaults: boolean;
+  readonly nemesis: Nemesis | undefined;
   readonly signal: AbortSignal;
 }
 
 /** Notes what the services of an application need, while its clients work and before its first fault. Returns the waits for its work. */
 export async function watchApplication(parts: WatchParts): Promise<AcceptedWork | undefined> {
-  const { environment, recorder, check, progress, hasFaults, signal } = parts;
+  const { environment, recorder, check, progress, nemesis, signal } = parts;
   if (servicesOf(environment) === undefined) return undefined;
+  const hasFaults = nemesis !== undefined && nemesis.names?.length !== 0;
   const isAwaited = hasFaults && check.view.run?.waived.includes('liveness') !== true;
   const work = isAwaited ? followWork(parts) : undefined;
   await Promise.all([work?.calibrate(), hasFaults && pauseFor(WARM_UP_MS, signal)]);

@@ -36,7 +36,7 @@ export interface Done {
   /** The read that shows it. A function gives one for each job, or undefined for a write that needs no further work. */
   readonly ask: Operation | ((job: CompletedOperation) => Operation | undefined);
   /** Whether the result of that read shows the job as done. */
-  when(result: Json, job: CompletedOperation): boolean;
+  readonly when: (result: Json, job: CompletedOperation) => boolean;
 }
 
 /** What the clients do, and what makes the outcome right. */

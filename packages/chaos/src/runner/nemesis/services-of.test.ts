@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 
 import { describeApplication } from '../history/application.ts';
-import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
-import type { Environment, Link, NodeAddress } from './environment.ts';
+import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
+import type { Environment, Link, NodeAddress } from '../environment/environment.ts';
 import { findApplication, servicesOf } from './services-of.ts';
-import type { SystemUnderTest } from './system.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
 
 const NO_LEADER = { leadership: 'none', hasStatus: false } as const;
 

@@ -1,7 +1,7 @@
 import { isReplicated, type Application, type Dependency, type Service } from '../history/application.ts';
-import { hasStatus } from './ask-status.ts';
-import type { Environment, LinkTraffic, NodeAddress } from './environment.ts';
-import { keyOf } from './link-key.ts';
+import { hasStatus } from '../environment/ask-status.ts';
+import type { Environment, LinkTraffic, NodeAddress } from '../environment/environment.ts';
+import { keyOf } from '../environment/link-key.ts';
 
 type Shape = Pick<Environment, 'nodes' | 'system' | 'fixedAddresses'>;
 
