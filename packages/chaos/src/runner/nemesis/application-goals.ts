@@ -36,7 +36,9 @@ export function dependencyGoals(application: Application, targets: readonly stri
     if (isReplicated(service)) return isUsed ? [reset] : [];
     const address: Goal = { effect: 'changes-address', what: 'new address', on };
     return [
-      { ...KILL, what: 'long outage', on, leastMs: OUTAGE_MS },
+      // A worker without jobs waits in a blocking call, and one at work holds transactions. Each recovers by code of its own.
+      { effect: 'stops', what: 'long outage', on, leastMs: OUTAGE_MS, presets: [{ isIdle: true }] },
+      { ...KILL, on },
       ...(isUsed ? [reset, { ...SILENCE, on }] : []),
       ...(service.keepsAddress === true ? [] : [address]),
       { ...DEPLOYMENT, on },

@@ -21,7 +21,10 @@ useVirtualTime();
 
 interface Flaws {
   /** The service that works no more, until it is restarted, once the queue has been down or has moved. */
-  readonly stuck?: readonly ['api' | 'worker', 'after an outage' | 'after a move'];
+  readonly stuck?: readonly [
+    'api' | 'worker',
+    'after an outage' | 'after an outage without jobs' | 'after a move',
+  ];
   /** How long a job waits whose worker or queue was killed. `held` ends with a restart of the worker. */
   readonly retryMs?: number | 'held';
   readonly jobsPerSecond?: number;
@@ -80,7 +83,8 @@ class Shop extends ScriptedEnvironment {
       this.#waiting.set(last, retryMs === 'held' ? Infinity : performance.now() + retryMs);
     this.#stuck.delete(node);
     await super.kill(node);
-    if (node === 'queue' && stuck?.[1] === 'after an outage' && !this.down.has(stuck[0]))
+    const outages = ['after an outage', ...(last === undefined ? ['after an outage without jobs'] : [])];
+    if (node === 'queue' && stuck !== undefined && outages.includes(stuck[1]) && !this.down.has(stuck[0]))
       this.#stuck.add(stuck[0]);
   }
 
@@ -190,6 +194,7 @@ describe('the default run of an application', () => {
     expect(results.reasons).toEqual([]);
     expect(results.faults.windows.map(({ description }) => description)).toEqual([
       'queue killed',
+      'queue killed',
       'queue separated from all others',
       'queue killed, and started at a new address',
       'queue stopped gracefully',
@@ -216,6 +221,13 @@ describe('the default run of an application', () => {
       expect.stringMatching(
         /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
       ),
+    ]);
+  });
+
+  it('finds a worker that stops only if it loses its queue while it waits for a job', async () => {
+    const { results } = await runShop({ stuck: ['worker', 'after an outage without jobs'] });
+    expect(results.reasons).toEqual([
+      expect.stringContaining('worker did not resume after queue was restarted'),
     ]);
   });
 

@@ -2,21 +2,34 @@ import type { Fault, TargetPlan } from '../fault.ts';
 import { lacking } from '../lacking.ts';
 import { ProcessWatch, type ProcessState } from '../process-fault.ts';
 
+/** How long the clients wait before the kill of an idle node. */
+const IDLE_MS = 700;
+
+interface Timing {
+  /** Set if the kill is to find the node without work, and those that need it waiting for some. */
+  readonly isIdle?: boolean | undefined;
+}
+
 /** SIGKILL for every process of a node, and a start on the old data at the end. */
-export const kill: Fault<TargetPlan, ProcessState> = {
+export const kill: Fault<TargetPlan & Timing, ProcessState & Timing> = {
   name: 'kill',
   effects: ['stops'],
   occupies: ['process'],
   unsupported: (environment) => lacking(environment, 'kill'),
-  plan: (context) => ({ target: context.target(0.5) }),
-  prepare: async ({ target }, context) => {
+  plan: (context) => ({
+    target: context.target(0.5),
+    ...(context.preset?.['isIdle'] === true && { isIdle: true }),
+  }),
+  prepare: async ({ target, isIdle }, context) => {
     const { node, note } = await context.choose(target);
     const watch = new ProcessWatch(context.environment, node, 'kill');
-    return { node, nodes: [node], description: `${node} killed${note}`, watch };
+    return { node, nodes: [node], description: `${node} killed${note}`, watch, isIdle };
   },
-  start: async ({ node, watch }, context) => {
+  start: async ({ node, watch, isIdle = false }, context) => {
+    const { environment, run } = context;
     await watch.lookBefore();
-    await context.environment.kill(node);
+    if (!isIdle || run === undefined) await environment.kill(node);
+    else await run.clients.holdDuring(() => context.wait(IDLE_MS).then(() => environment.kill(node)));
     context.begins();
     await watch.lookAtStart();
   },
