@@ -31,7 +31,7 @@ export {
   type RunAgain,
   type ShrinkFaultsOptions,
   type ShrunkFaults,
-} from './runner/run/shrink-faults.ts';
+} from './runner/run/shrink/shrink-faults.ts';
 export { analyzeRun } from './seaworthy/system/analyze-run.ts';
 export type { AnalyzeOptions } from './runner/run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/run-folder.ts';

@@ -52,6 +52,7 @@ const command: Command = new Command('detect')
   .option('--workers, --jobs <count>', 'runs at a time', count)
   .addOption(listOption('--without', 'heuristics to switch off', [...WORKLOAD_HEURISTICS, ...SEQUENCES], []))
   .option('--skip-twins', 'leaves out the correct systems', false)
+  .option('--shrink', 'shrinks each run that has caught its bug, except in the matrix', false)
   .option('--store <folder>', 'keeps the runs')
   .addOption(listOption('--defects', 'matrix: defects and correct variants', VARIANTS))
   .addOption(listOption('--workloads', 'matrix: workloads', WORKLOADS))
@@ -69,6 +70,7 @@ const options = command.opts<
     jobs?: number;
     without: string[];
     skipTwins: boolean;
+    shrink: boolean;
     store?: string;
   }
 >();
@@ -96,12 +98,18 @@ async function measure(all: readonly Subject[]): Promise<void> {
   const runs = await runAll(subjects, {
     firstSeed: options.seed,
     jobs,
+    shrinks: options.shrink,
     onRun: (run, done, total) => {
       if (suite !== 'matrix' || !isExpected(run)) print(`[${done}/${total}] ${formatRun(run)}`);
     },
   });
   const scores = scoreAll(runs);
   print(`\n${formatTable(scores)}`);
+  const shrunk = runs.flatMap((run) => run.shrunk ?? []);
+  if (options.shrink)
+    print(
+      `Shrinking met its aim in ${shrunk.filter(({ meetsAim }) => meetsAim).length} of ${shrunk.length} runs.`,
+    );
   if (scores.length === 0 || !scores.every(({ passes }) => passes)) process.exitCode = 1;
 }
 

@@ -1,16 +1,19 @@
 import { messageOf } from '../../../packages/chaos/src/errors.ts';
+import { judgeShrinking } from './shrinking.ts';
 import type { Outcome, Run, Subject } from './subject.ts';
 
 interface RunOptions {
   readonly firstSeed: number;
   readonly jobs: number;
+  /** Whether each caught bug is shrunk. */
+  readonly shrinks?: boolean;
   readonly onRun?: (run: Run, done: number, total: number) => void;
 }
 
 /** Runs each subject on its seeds. The results have the order of the subjects. */
 export async function runAll(
   subjects: readonly Subject[],
-  { firstSeed, jobs, onRun }: RunOptions,
+  { firstSeed, jobs, shrinks = false, onRun }: RunOptions,
 ): Promise<Run[]> {
   const trials = subjects.flatMap((subject) =>
     Array.from({ length: subject.seeds }, (_, at) => ({ subject, seed: firstSeed + at })),
@@ -27,7 +30,8 @@ export async function runAll(
         seconds: (performance.now() - begin) / 1000,
         reason: messageOf(error),
       }));
-      runs[at] = { subject, seed, ...outcome };
+      const shrink = shrinks && outcome.isCaught ? outcome.shrink : undefined;
+      runs[at] = { subject, seed, ...outcome, ...(shrink && { shrunk: await judgeShrinking(shrink) }) };
       onRun?.(runs[at], ++done, trials.length);
     }
   };

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, open, readFile } from 'node:fs/promises';
+import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -68,5 +68,14 @@ export async function runTestFile({
   const results = JSON.parse(await readFile(resultsPath, 'utf8')) as Results;
   const { verdict, reasons } = results;
   const isCaught = anomaly === undefined ? verdict === 'invalid' : shows(results, anomaly);
-  return { ...ended, verdict, isCaught, reason: reasons[0] };
+  const shrink = async (): Promise<string> => {
+    const words = [CLI, 'shrink', join(folder, 'latest')];
+    const options = { env: { ...process.env, ...env }, timeout: DEADLINE_MS };
+    const text = await new Promise<string>((resolve) => {
+      execFile(process.execPath, words, options, (_, stdout, stderr) => resolve(stdout + stderr));
+    });
+    await writeFile(join(folder, 'shrink.log'), text);
+    return text;
+  };
+  return { ...ended, verdict, isCaught, reason: reasons[0], shrink };
 }

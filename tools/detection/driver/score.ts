@@ -28,11 +28,13 @@ export function scoreAll(all: readonly Run[]): Score[] {
 }
 
 export function formatRun(run: Run): string {
-  const { subject, seed, verdict, isCaught, seconds, reason, folder } = run;
+  const { subject, seed, verdict, isCaught, seconds, reason, folder, shrunk } = run;
   const shown =
     verdict === 'invalid' && !subject.isCorrect ? 'INVALID for another reason' : verdict.toUpperCase();
   const heading = `${subject.name}, seed ${seed}: ${isCaught && !subject.isCorrect ? 'caught' : shown} after ${Math.round(seconds)} s`;
-  return [heading, reason?.slice(0, MAX_REASON), folder].filter((line) => line !== undefined).join('\n    ');
+  return [heading, reason?.slice(0, MAX_REASON), folder, shrunk?.description]
+    .filter((line) => line !== undefined)
+    .join('\n    ');
 }
 
 /** A row for each subject, and then one for the bugs and one for the correct systems of each set. */

@@ -1,5 +1,11 @@
 import type { Verdict } from '../../../packages/chaos/src/runner/verdict/results.ts';
 
+export interface Shrunk {
+  /** Whether it gave, within five minutes, a plan of at most three faults that fails at least every second time. */
+  readonly meetsAim: boolean;
+  readonly description: string;
+}
+
 export interface Outcome {
   /** `error` is a run without a verdict, as when the system is not installed. */
   readonly verdict: Verdict | 'error';
@@ -9,6 +15,9 @@ export interface Outcome {
   readonly seconds: number;
   readonly reason?: string | undefined;
   readonly folder?: string | undefined;
+  /** Shrinks the run, and returns what that has printed. */
+  readonly shrink?: () => Promise<string>;
+  readonly shrunk?: Shrunk;
 }
 
 /** A system with a known bug, or a correct one. */

@@ -1,10 +1,14 @@
-import { resolve } from 'node:path';
+import { writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { build } from 'esbuild';
 
 import { defineTest } from '../../../packages/chaos/src/runner/index.ts';
+import { executeExperiment } from '../../../packages/chaos/src/runner/run/run-experiment.ts';
+import { shrinkFaults, type RunAgain } from '../../../packages/chaos/src/runner/run/shrink/shrink-faults.ts';
 import type { TestDefinition } from '../../../packages/chaos/src/runner/test-file/test-definition.ts';
+import { toExperiment } from '../../../packages/chaos/src/runner/test-file/to-experiment.ts';
 import type { Subject } from '../driver/subject.ts';
 import { BLIND_BUGS } from './blind/bugs.ts';
 import { HELD_OUT_BUGS } from './held-out/bugs.ts';
@@ -67,12 +71,24 @@ async function subjectsOf(
     const run: Subject['run'] = async (seed) => {
       const begin = performance.now();
       const test = defineTest({ ...define(program, server, id), name, seed });
-      const { verdict, reasons } = (await test.run({ store, stopAtFirstViolation: true })).results;
+      const options = { store, stopAtFirstViolation: true };
+      const { results, folder: failed } = await test.run(options);
+      const { verdict, reasons } = results;
+      const again: RunAgain = (plan) => {
+        const { timeLimitSeconds: timeLimit } = plan;
+        return executeExperiment(toExperiment({ ...test.definition, timeLimit }, seed, plan), options);
+      };
       return {
         verdict,
         isCaught: verdict === 'invalid',
         seconds: (performance.now() - begin) / 1000,
         reason: reasons[0],
+        shrink: async () => {
+          let text = '';
+          await shrinkFaults(failed, again, { output: { write: (line) => void (text += line) } });
+          await writeFile(join(failed.path, 'shrink.log'), text);
+          return text;
+        },
       };
     };
     return { set, name, isCorrect: id === undefined, leastShare: 0, seeds, run };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { ChaosError, messageOf } from '../errors.ts';
 import { examplePath } from './files.ts';
-import { quoteForShell } from './options.ts';
+import { quoteForShell } from '../util/shell-words.ts';
 
 const FILES = ['test.mjs', 'store.mjs'];
 

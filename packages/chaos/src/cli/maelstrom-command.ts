@@ -14,19 +14,12 @@ import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
 import type { Workload } from '../runner/workloads/workload.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { readTextFile } from '../util/read-text-file.ts';
+import { quoteForShell } from '../util/shell-words.ts';
 import { describeUnknown } from '../util/unknown-names.ts';
 import { findPath } from './files.ts';
 import { DEFAULTS } from './maelstrom-flags.ts';
-import {
-  faultsOf,
-  flagOf,
-  FLAGS,
-  quoteForShell,
-  readSettings,
-  toFlags,
-  type RunSettings,
-} from './options.ts';
-import { planOf, runSeries } from './run-command.ts';
+import { faultsOf, flagOf, FLAGS, readSettings, toFlags, type RunSettings } from './options.ts';
+import { planOf, type Series } from './run-command.ts';
 
 const SHARE = 'expected total, or a number from 0 to 1';
 const RATE = 'expected operations per second, from 0 to 100000';
@@ -74,12 +67,12 @@ const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyC
 /** The nemesis plans no shorter faults, in seconds. */
 const LEAST_INTERVAL = 2;
 
-/** Runs the test that the flags of `maelstrom test` describe; returns the exit code. */
-export async function maelstromCommand(
+/** The test that the flags of `maelstrom test` describe. */
+export async function seriesOfMaelstrom(
   args: readonly string[],
   given: Readonly<Record<string, unknown>>,
   output: Output,
-): Promise<number> {
+): Promise<Series> {
   const entries = Object.entries(given).filter(([name]) => !IGNORED.includes(name));
   const own = Object.fromEntries(entries.filter(([name]) => name in schema.shape));
   const settings = readSettings(Object.fromEntries(entries.filter(([name]) => !(name in own))), FLAGS);
@@ -94,7 +87,7 @@ export async function maelstromCommand(
   const rest = args.length === 0 ? [] : ['--', ...args.map(quoteForShell)];
   const commandFor = (again: RunSettings): string =>
     ['seaworthy-chaos test', ...toFlags({ ...own, ...again }), ...rest].join(' ');
-  return await runSeries({ test, settings, stored, commandFor }, output);
+  return { test, settings, stored, commandFor };
 }
 
 async function testOf(

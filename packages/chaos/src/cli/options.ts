@@ -4,6 +4,7 @@ import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts
 import { ChaosError } from '../errors.ts';
 import { NEMESIS_NAMES, roleOfFault } from '../runner/nemesis/faults/index.ts';
 import { list, SETTINGS, whole } from '../runner/run/settings.ts';
+import { quoteForShell } from '../util/shell-words.ts';
 import { describeUnknown, nearestName } from '../util/unknown-names.ts';
 import { isolationLevel } from '../runner/workloads/options.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../runner/workloads/workload-names.ts';
@@ -156,13 +157,6 @@ export function toFlags(settings: object): string[] {
     const flag = flagOf(setting);
     return value === true ? [flag] : [flag, quoteForShell(String(value))];
   });
-}
-
-export function quoteForShell(word: string): string {
-  // cmd.exe knows no single quotes.
-  if (process.platform === 'win32')
-    return /^[\w.:/\\=+-]+$/.test(word) ? word : `"${word.replaceAll('"', '""')}"`;
-  return /^[\w.,:/=@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /** The source of settings from the command line. */

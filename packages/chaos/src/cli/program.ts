@@ -13,6 +13,7 @@ import { EXIT, exitCodeOf } from '../runner/run/exit-codes.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/progress.ts';
 import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
+import { DEFAULTS } from '../util/defaults.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { checkCommand } from './check-command.ts';
@@ -26,6 +27,7 @@ import type { LiveOptions } from './live-command.ts';
 import { addMaelstromTest, restoreHyphens } from './maelstrom-flags.ts';
 import { flagOf, FLAGS, readSettings, SIM_FLAGS } from './options.ts';
 import { addRun } from './run-flags.ts';
+import type { ShrinkFlags } from './shrink-command.ts';
 
 export interface CliIo {
   readonly output: Output;
@@ -39,6 +41,7 @@ Exit codes: 0 valid, 1 invalid, 2 unknown or interrupted, 254 invalid arguments 
 const EXAMPLES = [
   'run chaos/test.mjs --nemesis partition,kill --time-limit 2m',
   'test -w broadcast --bin ./broadcast.py --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
+  'shrink store/latest',
   'init chaos',
   'features --seed 7',
   'hostile --time-limit 40s',
@@ -105,8 +108,25 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     exit(await runIn(file, flags, { output, printError }));
   });
   addMaelstromTest(program).action(async (args: string[], flags: Record<string, unknown>) => {
-    exit(await (await import('./maelstrom-command.ts')).maelstromCommand(args, flags, output));
+    const { seriesOfMaelstrom } = await import('./maelstrom-command.ts');
+    const { runSeries } = await import('./run-command.ts');
+    exit(await runSeries(await seriesOfMaelstrom(args, flags, output), output));
   });
+  program
+    .command('shrink')
+    .description(
+      'Finds a short plan that repeats the violation of a stored run, and measures how often it does.',
+    )
+    .argument('<run>', 'directory of an invalid run')
+    .option('--test <file>', 'test file of the run (default: that of the command that made it)')
+    .option('--variant <name>', 'with --test: a test that the file exports by name')
+    .option(
+      '--shrink-runs <number>',
+      `most runs (default: about five minutes, and at most ${DEFAULTS.shrinkRuns})`,
+    )
+    .action(async (path: string, flags: ShrinkFlags) => {
+      exit(await (await import('./shrink-command.ts')).shrinkCommand(path, flags, output));
+    });
   program
     .command('init')
     .description('Writes a test file that runs as it is, to start from.')
@@ -260,8 +280,9 @@ async function runIn(
     throw new ChaosError('bad_arguments', '--env sim takes no experiment file; use --plan for a plan');
   }
   const [stray] = SIM_FLAGS.filter((name) => flags[name] !== undefined);
-  if (stray === undefined) return await (await import('./run-command.ts')).runCommand(file, flags, io.output);
-  throw new ChaosError('bad_arguments', `${flagOf(stray)} requires --env sim`);
+  if (stray !== undefined) throw new ChaosError('bad_arguments', `${flagOf(stray)} requires --env sim`);
+  const { runSeries, seriesOfRun } = await import('./run-command.ts');
+  return await runSeries(await seriesOfRun(file, flags), io.output);
 }
 
 function toMs(text: string): number {

@@ -12,7 +12,8 @@ import { readFaultPlan } from '../runner/run/read-fault-plan.ts';
 import { repeatTest } from '../runner/run/repeat-test.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
-import { shrinkFaults } from '../runner/run/shrink-faults.ts';
+import { runsFor } from '../runner/run/shrink/search.ts';
+import { shrinkFaults } from '../runner/run/shrink/shrink-faults.ts';
 import { summarize } from '../runner/run/summary.ts';
 import { isTestFile } from '../runner/test-file/load-test.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
@@ -21,12 +22,14 @@ import { findPath, readJsonFile, startFolder } from './files.ts';
 import { commandOf, FLAGS, readSettings, refuseSettings, type RunSettings } from './options.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
-/** Runs a test from a file, from flags, or from both (flags win); returns the exit code. */
-export async function runCommand(
+/** The command that repeats a shrunk plan shows its violation with this probability. */
+const REGRESSION_CONFIDENCE = 0.99;
+
+/** The test of a file, of flags, or of both (flags win). */
+export async function seriesOfRun(
   file: string | undefined,
   flags: Readonly<Record<string, unknown>>,
-  output: Output,
-): Promise<number> {
+): Promise<Series> {
   const testFile = file !== undefined && isTestFile(file) ? file : undefined;
   const settings = {
     ...(file === undefined || testFile !== undefined ? {} : await readExperimentFile(file)),
@@ -34,13 +37,10 @@ export async function runCommand(
   };
   const stored = await planOf(settings);
   const test = await testOfSettings(testFile, settings);
-  return await runSeries(
-    { test, settings, stored, commandFor: (given) => commandOf(given, testFile) },
-    output,
-  );
+  return { test, settings, stored, commandFor: (given) => commandOf(given, testFile) };
 }
 
-interface Series {
+export interface Series {
   /** Missing for a built-in system. */
   readonly test: TestDefinition | undefined;
   readonly settings: RunSettings;
@@ -50,17 +50,10 @@ interface Series {
 }
 
 /** Runs a test as often as the settings ask, prints each summary, and shrinks a failure; returns the exit code. */
-export async function runSeries(
-  { test, settings, stored, commandFor }: Series,
-  output: Output,
-): Promise<number> {
+export async function runSeries(series: Series, output: Output): Promise<number> {
+  const { test, settings, commandFor } = series;
   const isExample = test !== undefined && settings.system !== undefined;
-  const makeExperiment = await chooseExperiment(test, settings);
-  const runExperiment = await chooseRunner(test);
-  const experimentOf = (seed: number, plan = stored): Experiment => {
-    const experiment = makeExperiment(plan?.seed ?? seed, plan);
-    return plan === undefined ? experiment : following(plan, experiment);
-  };
+  const { experimentOf, run } = await prepare(series);
   const {
     testCount: count = 1,
     jobs = 1,
@@ -75,13 +68,6 @@ export async function runSeries(
 
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   const { signal } = interrupt;
-  const run = (experiment: Experiment, options: Partial<RunOptions>): Promise<RunOutcome> =>
-    runExperiment(experiment, {
-      store: resolve(settings.store ?? defaultStore(startFolder())),
-      keepData: settings.keep ?? false,
-      signal,
-      ...options,
-    });
   try {
     const { verdict, runs } = await repeatTest(
       { count, jobs, seed: first, signal, junit, markdown },
@@ -91,6 +77,7 @@ export async function runSeries(
         const outcome = await run(announced(isExample ? needingFaults(experiment) : experiment, output), {
           // The progress lines of several runs would overwrite each other.
           ...(Math.min(jobs, count) === 1 && { output }),
+          signal,
           stopAtFirstViolation: settings.stopAtFirstViolation ?? false,
           command: (environment) => commandFor(repeating(settings, experiment, environment)),
         });
@@ -101,20 +88,61 @@ export async function runSeries(
     if (count > 1) output.write(`${verdict.toUpperCase()} after ${runs.length} of ${count} runs.\n`);
     const failed = runs.find(({ results }) => results.verdict === 'invalid');
     if (failed !== undefined) await new RunFolder(failed.folder.path).becomeLatest();
-    if (failed !== undefined && settings.shrink === true) {
-      const again = (plan: FaultPlan): Promise<RunOutcome> =>
-        run(experimentOf(plan.seed, plan), { stopAtFirstViolation: true });
-      const { file: plan } = await shrinkFaults(new RunFolder(failed.folder.path), again, {
-        maxRuns: settings.shrinkRuns,
-        signal,
-        output,
-      });
-      output.write(`Run again:  ${commandFor({ ...omit(settings, [...OF_SERIES, ...OF_PLAN]), plan })}\n`);
-    }
+    if (failed !== undefined && settings.shrink === true)
+      await shrinkSeries(series, new RunFolder(failed.folder.path), { signal, output });
     return exitCodeOf(verdict);
   } finally {
     interrupt.dispose();
   }
+}
+
+/** Shrinks a failed run of a test, and prints the command that repeats the result. False if the violation did not happen again. */
+export async function shrinkSeries(
+  series: Series,
+  failed: RunFolder,
+  { signal, output }: { readonly signal: AbortSignal; readonly output: Output },
+): Promise<boolean> {
+  const { test, settings, commandFor } = series;
+  const { experimentOf, run } = await prepare(series);
+  // The default number of clients depends on `--nemesis`, which a plan replaces.
+  const keepsClients = settings.nemesis !== undefined && typeof test?.client === 'function';
+  const kept = {
+    ...omit(settings, [...OF_SERIES, ...OF_PLAN]),
+    ...(keepsClients && { concurrency: experimentOf(0).concurrency }),
+    stopAtFirstViolation: true,
+  };
+  const again = (plan: FaultPlan): Promise<RunOutcome> =>
+    run(experimentOf(plan.seed, plan), {
+      signal,
+      stopAtFirstViolation: true,
+      command: (_, directory) => commandFor({ ...kept, plan: directory }),
+    });
+  const options = { maxRuns: settings.shrinkRuns, signal, output };
+  const { file: plan, folder, measured } = await shrinkFaults(failed, again, options);
+  await folder.becomeLatest();
+  if (folder === failed) return false;
+  const testCount = runsFor(REGRESSION_CONFIDENCE, measured ?? { runs: 0, failures: 0 });
+  output.write(`Run again:  ${commandFor({ ...kept, plan, testCount })}\n`);
+  return true;
+}
+
+interface Prepared {
+  readonly experimentOf: (seed: number, plan?: FaultPlan) => Experiment;
+  readonly run: (experiment: Experiment, options: Partial<RunOptions>) => Promise<RunOutcome>;
+}
+
+async function prepare({ test, settings, stored }: Series): Promise<Prepared> {
+  const makeExperiment = await chooseExperiment(test, settings);
+  const runExperiment = await chooseRunner(test);
+  const store = resolve(settings.store ?? defaultStore(startFolder()));
+  return {
+    experimentOf: (seed, plan = stored) => {
+      const experiment = makeExperiment(plan?.seed ?? seed, plan);
+      return plan === undefined ? experiment : following(plan, experiment);
+    },
+    run: (experiment, options) =>
+      runExperiment(experiment, { store, keepData: settings.keep ?? false, ...options }),
+  };
 }
 
 /** Without a test, the system is Seaworthy, whose modules are loaded only then. */

@@ -126,7 +126,7 @@ export function addSeriesFlags(command: Command): Command {
     .option('--jobs <number>', 'number of those runs that go on side by side (default: 1)')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
-    .option('--shrink', 'after an invalid run, find the fewest faults that still show a violation')
+    .option('--shrink', 'after an invalid run, do what the command shrink does')
     .option(
       '--shrink-runs <number>',
       `most runs for shrinking (default: ${DEFAULTS.shrinkRuns}; in sim: ${DEFAULTS.sim.shrinkRuns})`,

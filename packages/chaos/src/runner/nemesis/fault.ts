@@ -15,6 +15,10 @@ export interface Target {
   readonly node?: string | undefined;
 }
 
+/** @internal A kind of step that a sequence can do without. */
+export type OptionalStep =
+  'delays' | 'cuts' | 'one-way-cuts' | 'restarts' | 'crash-points' | 'power-losses' | 'clock-jumps';
+
 export interface PlanContext {
   readonly random: Random;
   readonly nodes: readonly string[];
@@ -67,6 +71,8 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   readonly extraMs?: number;
   /** @internal Set if it finds so much that a default run has it a second time, for this long. */
   readonly repeatMs?: number;
+  /** @internal Set for a sequence: the kinds of steps that shrinking may leave out. */
+  readonly optionalSteps?: readonly OptionalStep[];
   /** Its colour in the report, such as `#c8401f`. */
   readonly colour?: string;
   /** Default 1. */

@@ -54,7 +54,8 @@ const schema = z.strictObject({
 
 /** Makes a nemesis that injects these faults on a seeded schedule. Throws `bad_arguments` if an option is invalid. */
 export function nemesis(options: NemesisOptions = {}): Nemesis {
-  return makeNemesis(options, { isStrict: false });
+  const made = makeNemesis(options, { isStrict: false });
+  return { ...made, following: (plan) => nemesis({ ...options, plan }) };
 }
 
 /** `isStrict`: the system is known to feel every default fault that fits, and to recover from each by itself. */

@@ -85,6 +85,8 @@ export interface Nemesis {
   readonly facilities?: readonly Facility[];
   /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
   readonly isDefault?: boolean;
+  /** @internal The nemesis that follows a stored plan, with the same faults of the test's own. */
+  following?(plan: FaultPlan): Nemesis;
   /** The faults that it cannot inject, as far as that is known before the nodes start. The run prints them. */
   preflight?(environment: Environment): Promise<FaultPlan['leftOut']>;
   /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */

@@ -1,6 +1,6 @@
 import { ChaosError } from '../../errors.ts';
 import type { Effect } from '../history/effects.ts';
-import type { Fault, FaultState, TargetPlan } from './fault.ts';
+import type { Fault, FaultState, OptionalStep, TargetPlan } from './fault.ts';
 import { awaitAnswers, peersOf, targetsOf } from './nodes.ts';
 import { SequenceSteps } from './sequence-steps.ts';
 
@@ -16,6 +16,8 @@ interface SequencePlan extends TargetPlan {
   readonly rounds: readonly Round[];
   /** Set if the run has had this sequence, so that it needs no least number of rounds. */
   readonly isRepeat?: boolean;
+  /** The kinds of steps that shrinking has left out. */
+  readonly without?: readonly OptionalStep[];
 }
 
 interface SequenceState extends FaultState, SequencePlan {
@@ -26,7 +28,7 @@ interface SequenceState extends FaultState, SequencePlan {
 
 interface Sequence extends Pick<
   Fault,
-  'name' | 'reach' | 'extraMs' | 'repeatMs' | 'minNodes' | 'facilities' | 'unsupported'
+  'name' | 'reach' | 'extraMs' | 'repeatMs' | 'minNodes' | 'facilities' | 'unsupported' | 'optionalSteps'
 > {
   readonly description: string;
   readonly effects: readonly Effect[];
@@ -41,8 +43,9 @@ const DRAWN_ROUNDS = 8;
 
 /** A fault whose steps react to the system. */
 export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceState> {
-  const { description, effects, minNodes = 1, leastRounds = 1 } = sequence;
+  const { description, effects, minNodes = 1, leastRounds = 1, optionalSteps = [] } = sequence;
   return {
+    optionalSteps,
     extraMs: 7000,
     ...sequence,
     effects: [...effects, 'interrupts-recovery'],
@@ -69,12 +72,16 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       if (leader === undefined)
         throw new ChaosError('fault_unsupported', `it needs a role with at least ${minNodes} nodes`);
       const nodes = groupOf(leader);
-      const steps = new SequenceSteps(context, nodes, leader);
+      const { without = [] } = plan;
+      if (!without.every((step) => optionalSteps.includes(step)))
+        throw new ChaosError('bad_arguments', `without: expected some of [${optionalSteps.join(', ')}]`);
+      const steps = new SequenceSteps(context, nodes, leader, without);
+      const reduced = without.map((step) => `, no ${step.replaceAll('-', ' ')}`).join('');
       const takesTurns = !steps.elects && nodes.length > 1;
       return {
         ...plan,
         nodes,
-        description: takesTurns ? `${description} (each node in turn is treated as the leader)` : description,
+        description: `${description}${reduced}${takesTurns ? ' (each node in turn is treated as the leader)' : ''}`,
         steps,
         isDue: false,
       };

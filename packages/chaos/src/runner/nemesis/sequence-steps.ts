@@ -9,7 +9,7 @@ import type { Effect } from '../history/effects.ts';
 import { awaitWrite } from './await-write.ts';
 import { Cuts } from './cuts.ts';
 import { disksOf } from './disk/disks-of.ts';
-import type { FaultContext } from './fault.ts';
+import type { FaultContext, OptionalStep } from './fault.ts';
 import { isolate, oneWay } from './grudge.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 import { lacking } from './lacking.ts';
@@ -32,6 +32,7 @@ export class SequenceSteps {
   isStuck = false;
   readonly #context: FaultContext;
   readonly #cuts: Cuts;
+  readonly #without: readonly OptionalStep[];
   readonly #begin = performance.now();
   readonly #log: string[] = [];
   readonly #kills: Evidence[] = [];
@@ -40,12 +41,19 @@ export class SequenceSteps {
   readonly #stopped = new Map<string, InterruptedWrite>();
   readonly #skewed = new Set<string>();
   #trafficBefore: Traffic | undefined;
+  #hasIsolated = false;
   #isDelaying = false;
   #delayedPackets = 0;
   #term = 0;
 
-  constructor(context: FaultContext, nodes: readonly string[], leader: string) {
+  constructor(
+    context: FaultContext,
+    nodes: readonly string[],
+    leader: string,
+    without: readonly OptionalStep[] = [],
+  ) {
     this.#context = context;
+    this.#without = without;
     this.#cuts = Cuts.of(context.environment);
     this.nodes = nodes;
     this.leader = leader;
@@ -65,7 +73,11 @@ export class SequenceSteps {
   }
 
   get canIsolateMinority(): boolean {
-    return this.nodes.length >= 3 && lacking(this.#context.environment, 'partition') === undefined;
+    return (
+      this.nodes.length >= 3 &&
+      this.#has('cuts') &&
+      lacking(this.#context.environment, 'partition') === undefined
+    );
   }
 
   /** All but the leader, from the one that `draw` picks. */
@@ -105,12 +117,14 @@ export class SequenceSteps {
 
   /** Isolates each of these nodes, and in the same step reconnects all others. */
   async isolate(nodes: readonly string[]): Promise<void> {
+    this.#hasIsolated ||= nodes.length > 0;
     await this.#cut(this.#linksOf(nodes));
     this.#note(nodes.length === 0 ? 'all reconnected' : `only ${nodes.join(', ')} cut off`);
   }
 
   /** Drops what the node sends (`mute`) or what it receives (`deaf`). `absent` stay cut off. */
   async cutOneWay(node: string, way: 'mute' | 'deaf', absent: readonly string[] = []): Promise<void> {
+    if (!this.#has('one-way-cuts')) return;
     await this.#cut([...oneWay(idsOf(this.#context.environment), node, way), ...this.#linksOf(absent)]);
     this.#note(`${node} cannot ${way === 'mute' ? 'send' : 'receive'}`);
   }
@@ -127,7 +141,7 @@ export class SequenceSteps {
    */
   async withholdEntries(absent: readonly string[], holdsClients: boolean): Promise<void> {
     const { environment } = this.#context;
-    if (lacking(environment, 'one-way-partition') !== undefined) return;
+    if (!this.#has('one-way-cuts') || lacking(environment, 'one-way-partition') !== undefined) return;
     const mute = (): Promise<void> => this.cutOneWay(this.leader, 'mute', absent);
     await (holdsClients ? this.holdClients(mute) : mute());
     await this.wait(environment.system.electionTimeoutMs / 3);
@@ -145,7 +159,8 @@ export class SequenceSteps {
     } = this.#context;
     const delayMs = Math.ceil(share * system.electionTimeoutMs);
     const shape = { delayMs, jitterMs: delayMs };
-    if (traffic === undefined || (await traffic.unsupported(shape)) !== undefined) return;
+    if (!this.#has('delays') || traffic === undefined || (await traffic.unsupported(shape)) !== undefined)
+      return;
     this.#isDelaying = true;
     await traffic.shape(
       id,
@@ -172,6 +187,7 @@ export class SequenceSteps {
 
   /** Whether the node was stopped at a crash point. Its restart must then follow. */
   async stopAt(node: string, point: CrashPoint): Promise<boolean> {
+    if (!this.#has('crash-points')) return false;
     const write = await disksOf(this.#context).stopAt?.(node, point, CRASH_POINT_MS[point]);
     if (write === undefined) return false;
     this.#stopped.set(node, write);
@@ -180,8 +196,10 @@ export class SequenceSteps {
   }
 
   /** Kills a node, starts it again at once, and waits until it answers. */
-  async restart(node: string, losesPower = false): Promise<void> {
+  async restart(node: string, mayLosePower = false): Promise<void> {
+    if (!this.#has('restarts')) return;
     const { environment } = this.#context;
+    const losesPower = mayLosePower && this.#has('power-losses');
     await refuseIfEnded(environment, node);
     const write = this.#stopped.get(node);
     const watch = new ProcessWatch(environment, node, 'kill');
@@ -239,6 +257,7 @@ export class SequenceSteps {
   }
 
   async setClock(node: string, offsetMs: number): Promise<void> {
+    if (!this.#has('clock-jumps')) return;
     this.#skewed.add(node);
     await this.#context.environment.setClock(node, { offsetMs, rate: 1, clocks: 'wall' });
     this.#note(`wall clock of ${node} off by ${formatDuration(Math.abs(offsetMs))}`);
@@ -281,7 +300,9 @@ export class SequenceSteps {
     const needsTraffic = this.#context.environment.relay === undefined;
     if (needsTraffic && effects.includes('degrades-links') && this.#delayedPackets === 0)
       return { ...indeterminate('the delayed links carried no traffic of the nodes'), ...seen };
-    if (needsTraffic && effects.includes('cuts-links') && bytesLost === 0)
+    const hasCuts =
+      effects.includes('cuts-links') && this.#has('cuts') && (this.#has('one-way-cuts') || this.#hasIsolated);
+    if (needsTraffic && hasCuts && bytesLost === 0)
       return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
     const failed = [this.#kills, this.#pauses].find(
       (all) => all.length > 0 && all.every(({ status }) => status !== 'installed'),
@@ -298,6 +319,10 @@ export class SequenceSteps {
       [...new Set([...this.#stopped.keys(), ...this.#down])].map((node) => environment.restart(node)),
     );
     await settleAll([...this.#skewed].map((node) => environment.resetClock(node)));
+  }
+
+  #has(step: OptionalStep): boolean {
+    return !this.#without.includes(step);
   }
 
   #linksOf(nodes: readonly string[]): Link[] {

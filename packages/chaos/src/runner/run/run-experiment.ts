@@ -45,7 +45,7 @@ export interface RunOptions {
   /** Once a checker has found a violation, all faults are repaired and the run ends, without final operations. */
   readonly stopAtFirstViolation?: boolean;
   /** Gives the shell command that runs this again, for the report and the summary. Default: none is shown. */
-  readonly command?: (environment: Environment) => string;
+  readonly command?: (environment: Environment, directory: string) => string;
 }
 
 export interface RunOutcome {
@@ -157,7 +157,7 @@ async function runOnce(
     record = {
       ...describe({ ...experiment, nodes }, systemGroup, environment, toIso(instant)),
       ...recordOfWorkload(workload),
-      ...(options.command === undefined ? {} : { command: options.command(environment) }),
+      ...(options.command === undefined ? {} : { command: options.command(environment, folder.path) }),
     };
     await folder.writeJson('experiment', record);
     await run.perform();

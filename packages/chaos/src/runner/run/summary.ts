@@ -1,3 +1,5 @@
+import { dirname } from 'node:path';
+
 import { withError } from '../environment/process/exits/log-tail.ts';
 import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
@@ -6,6 +8,7 @@ import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.
 import { describeCrash } from '../verdict/rules/crashes.ts';
 import { listLeaders } from '../verdict/timeline.ts';
 import { firstFew } from '../report/finished-run.ts';
+import { quoteForShell } from '../../util/shell-words.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { formatMegabytes } from './memory-monitor.ts';
 import { LONG_RUN_SECONDS } from './progress.ts';
@@ -40,9 +43,21 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...memory(experiment, results),
     `Seed:       ${experiment.seed}`,
     ...(experiment.command === undefined ? [] : [`Run again:  ${experiment.command}`]),
+    ...shrinkCommand(experiment, results, report),
     `Report:     ${report}`,
     '',
   ].join('\n');
+}
+
+/** A run that a program has started does not know its test file. */
+function shrinkCommand(
+  { command }: ExperimentRecord,
+  { verdict, faults }: Results,
+  report: string,
+): string[] {
+  if (verdict !== 'invalid' || faults.windows.length === 0) return [];
+  const test = command === undefined ? ' --test FILE' : '';
+  return [`Shrink:     seaworthy-chaos shrink ${quoteForShell(dirname(report))}${test}`];
 }
 
 function labelled(label: string, lines: readonly string[]): string[] {

@@ -33,7 +33,8 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   // A service may have several replicas.
   if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
-  const hasDefaultFaults = test.nemesis === undefined || faults.isDefault === true;
+  const hasDefaultFaults =
+    test.nemesis === undefined || ('run' in test.nemesis && test.nemesis.isDefault === true);
   const getsMoreClients = hasDefaultFaults && typeof test.client === 'function';
   // The number of operations that must succeed follows from this time, and not from what the goals add to it.
   const leastSeconds = Math.max(
@@ -147,7 +148,8 @@ function nemesisOf(
     const except = maelstrom && faults?.includes('partition-leader') === false ? ['partition-leader'] : [];
     return nemesis({ faults, except, overlap, intervalMs: interval && 1000 * interval, plan });
   }
-  const [stray] = Object.keys(definedOf({ overlap, interval, plan }));
-  if (stray === undefined) return faults;
+  const following = plan && faults.following?.(plan);
+  const [stray] = Object.keys(definedOf({ overlap, interval, plan: following ? undefined : plan }));
+  if (stray === undefined) return following ?? faults;
   throw new ChaosError('bad_arguments', `${stray}: requires a list of faults as the test's nemesis`);
 }

@@ -85,7 +85,7 @@ export function concludeRun(findings: RunFindings): Results {
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
   const isSafe = verdict === 'valid' && lost === 0;
-  const first = [...located.values()].reduce((earliest, { time }) => Math.min(earliest, time), Infinity);
+  const [first] = [...located.values()].sort((a, b) => a.time - b.time);
   return {
     verdict,
     reasons: causes.map(({ message }) => message),
@@ -101,7 +101,10 @@ export function concludeRun(findings: RunFindings): Results {
       ...remarkOnDurability(view, ofData),
     ],
     survival: describeSurvival(view, isSafe, ofData),
-    ...(first < Infinity && { firstViolationSeconds: Math.round(first / 1e6) / 1e3 }),
+    ...(first && {
+      firstViolationSeconds: Math.round(first.time / 1e6) / 1e3,
+      faultsBeforeViolation: first.faults.map(({ id }) => id),
+    }),
     ...(view.end?.messages && { messages: { ...view.end.messages, operations: view.invocations } }),
     ...(view.application && { application: view.application }),
     checks,

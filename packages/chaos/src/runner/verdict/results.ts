@@ -117,6 +117,8 @@ export interface Results {
   readonly messages?: { readonly all: number; readonly servers: number; readonly operations: number };
   /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
   readonly firstViolationSeconds?: number;
+  /** The ids of the faults that its sentence names. */
+  readonly faultsBeforeViolation?: readonly string[];
   readonly memory?: MemoryUse;
   /** The first of `checks` that has a model. Without one, the model is `none`, and there are no operations. */
   readonly linearizability: {

@@ -28,6 +28,7 @@ export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
   description: 'each new leader cut off as it appears',
   leastRounds: 5,
+  optionalSteps: ['delays', 'one-way-cuts'],
   extraMs: 10_000,
   repeatMs: 7000,
   effects: ['cuts-links'],
@@ -68,6 +69,7 @@ export const sequenceLeaders: Fault = sequenceFault({
 export const sequenceLagging: Fault = sequenceFault({
   name: 'sequence-lagging',
   description: 'a node falls behind, another restarts, and the leader is cut off',
+  optionalSteps: ['delays', 'restarts'],
   leastRounds: 2,
   repeatMs: 5000,
   effects: ['cuts-links', 'restarts'],
@@ -130,6 +132,7 @@ export const sequenceRestarts: Fault = sequenceFault({
 export const sequencePowerLosses: Fault = sequenceFault({
   name: 'sequence-power-losses',
   description: 'nodes crash or lose power in the middle of their writes, and restart at once',
+  optionalSteps: ['cuts', 'power-losses', 'crash-points'],
   effects: ['restarts', 'loses-unsynced-data'],
   reach: 'majority',
   extraMs: 13_000,
@@ -169,6 +172,7 @@ export const sequencePowerLosses: Fault = sequenceFault({
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
   description: 'the messages to or from the leader are lost, and it restarts',
+  optionalSteps: ['restarts', 'delays', 'one-way-cuts'],
   leastRounds: 2,
   repeatMs: 6000,
   effects: ['cuts-links', 'restarts'],
@@ -221,6 +225,7 @@ export const sequencePauses: Fault = sequenceFault({
 export const sequenceClock: Fault = sequenceFault({
   name: 'sequence-clock',
   description: 'the leader cut off while its wall clock goes back',
+  optionalSteps: ['clock-jumps'],
   leastRounds: 2,
   effects: ['cuts-links', 'moves-clocks'],
   reach: 'minority',

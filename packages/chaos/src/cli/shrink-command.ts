@@ -1,0 +1,94 @@
+import { realpath } from 'node:fs/promises';
+
+import { Command, CommanderError } from 'commander';
+import { z } from 'zod';
+
+import { ChaosError, messageOf } from '../errors.ts';
+import { EXIT } from '../runner/run/exit-codes.ts';
+import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import type { Output } from '../runner/run/progress.ts';
+import { RunFolder } from '../runner/run/run-folder.ts';
+import { readFailedRun } from '../runner/run/shrink/failure.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { splitWords } from '../util/shell-words.ts';
+import { findPath, readJsonFile } from './files.ts';
+import { seriesOfMaelstrom } from './maelstrom-command.ts';
+import { addMaelstromTest } from './maelstrom-flags.ts';
+import { FLAGS, readSettings } from './options.ts';
+import { seriesOfRun, shrinkSeries, type Series } from './run-command.ts';
+import { addRun } from './run-flags.ts';
+
+export interface ShrinkFlags {
+  readonly test?: string;
+  readonly variant?: string;
+  readonly shrinkRuns?: string;
+}
+
+interface StoredCommand {
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly flags: Readonly<Record<string, unknown>>;
+}
+
+/** Shrinks a stored run with the test of the command that made it; returns the exit code. */
+export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Output): Promise<number> {
+  const { test, variant } = flags;
+  const { shrinkRuns } = readSettings({ shrinkRuns: flags.shrinkRuns }, FLAGS);
+  if (test === undefined && variant !== undefined)
+    throw new ChaosError('bad_arguments', '--variant: requires --test');
+  // The link `latest` moves with each further run.
+  const folder = new RunFolder(await realpath(findPath(path)).catch(() => path));
+  await readFailedRun(folder);
+  const record = await readJsonFile(folder.file('experiment'), { unreadable: 'cannot read' });
+  const line = z.object({ command: z.string() }).safeParse(record).data?.command;
+  const stored = line === undefined ? undefined : parseCommand(line);
+  if (stored === undefined && test === undefined)
+    throw new ChaosError(
+      'bad_arguments',
+      `--test: required, since ${path} was not made by seaworthy-chaos run or test`,
+    );
+  if (test === undefined) output.write(`Shrinking the run of: ${line}\n`);
+  const series = await seriesOf(stored ?? { name: 'run', args: [], flags: {} }, flags, output);
+  const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
+  try {
+    const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
+    const isFound = await shrinkSeries({ ...series, settings }, folder, { signal: interrupt.signal, output });
+    return isFound ? EXIT.valid : EXIT.unknown;
+  } finally {
+    interrupt.dispose();
+  }
+}
+
+async function seriesOf(
+  stored: StoredCommand,
+  { test, variant }: ShrinkFlags,
+  output: Output,
+): Promise<Series> {
+  const { name, args } = stored;
+  // The run has a copy of the plan that it followed.
+  const { plan: _, ...flags } = stored.flags;
+  if (test !== undefined)
+    return await seriesOfRun(test, { ...(name === 'run' && flags), ...definedOf({ variant }) });
+  try {
+    return name === 'run' ? await seriesOfRun(args[0], flags) : await seriesOfMaelstrom(args, flags, output);
+  } catch (cause) {
+    if (!(cause instanceof ChaosError)) throw cause;
+    const hint = 'the paths of that command are relative to the directory in which it was run';
+    throw new ChaosError(cause.code, `${messageOf(cause)} (${hint})`, { cause });
+  }
+}
+
+/** Undefined for the command of another program, which `runExperiment` stores if it is given one. */
+function parseCommand(line: string): StoredCommand | undefined {
+  const [program, name = '', ...words] = splitWords(line);
+  const add = name === 'run' ? addRun : name === 'test' ? addMaelstromTest : undefined;
+  if (program !== 'seaworthy-chaos' || add === undefined) return undefined;
+  const command = add(new Command().exitOverride().configureOutput({ writeErr: () => undefined }));
+  try {
+    command.parse(words, { from: 'user' });
+  } catch (cause) {
+    if (!(cause instanceof CommanderError)) throw cause;
+    throw new ChaosError('bad_run_folder', `the stored command ${line}: ${cause.message}`, { cause });
+  }
+  return { name, args: command.args, flags: command.opts() };
+}

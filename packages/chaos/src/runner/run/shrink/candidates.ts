@@ -1,0 +1,107 @@
+// The plans that shrinking tries.
+import type { FaultPlan, ScheduledFault } from '../../nemesis/fault-plan.ts';
+import type { OptionalStep } from '../../nemesis/fault.ts';
+import { FAULTS } from '../../nemesis/faults/index.ts';
+import { keepFaults } from '../../nemesis/keep-faults.ts';
+import { sum } from '../../nemesis/timetable.ts';
+import type { Failure, PlayedFault } from './failure.ts';
+
+/** Some faults of a plan, the likeliest cause first, and how often they are played. */
+export interface Candidate {
+  readonly faults: readonly PlayedFault[];
+  readonly times: number;
+}
+
+/** A person takes in a plan of this many faults at a glance. */
+export const FEW_FAULTS = 3;
+/** The start and the end of a run take about this long, so shorter faults are repeated. */
+const FILL_MS = 8000;
+/** How many of the likeliest faults the first plans have. */
+const WINDOWS = [1, 3, 8, Infinity];
+/** Of a run without faults. */
+const SECONDS = { least: 8, most: 30, beyondViolation: 3 };
+
+export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Candidate {
+  const filling = Math.round(FILL_MS / sum(faults.map(({ lastedMs }) => lastedMs + 1000)));
+  const times = Math.max(leastTimes, Math.min(filling, Math.floor(FEW_FAULTS / faults.length)));
+  return { faults, times: faults.length === 0 ? leastTimes : times };
+}
+
+/** Ever more of the faults around the violation. */
+export function windowsAround({ suspects }: Failure): Candidate[] {
+  const sizes = new Set(WINDOWS.map((size) => Math.min(size, suspects.length)));
+  return [...sizes].map((size) => candidateOf(suspects.slice(0, size)));
+}
+
+/** The candidates with fewer faults or steps, those first that are most likely to fail and remove most. */
+export function simplerThan({ faults, times }: Candidate): Candidate[] {
+  const half = Math.ceil(faults.length / 2);
+  const groups = faults.length > FEW_FAULTS ? [faults.slice(0, half), faults.slice(half)] : [];
+  const chunk = Math.ceil(faults.length / 4);
+  const lessOne = Array.from({ length: Math.ceil(faults.length / Math.max(1, chunk)) }, (_, at) =>
+    faults.toSpliced(at * chunk, chunk),
+  ).toReversed();
+  const singles = chunk > 1 ? faults.map((_, at) => faults.toSpliced(at, 1)).toReversed() : [];
+  const fewerSteps = faults.flatMap((fault, at) =>
+    stepsOf(fault).map((step) => faults.with(at, leavingOut(fault, step))),
+  );
+  const lists =
+    faults.length === 1
+      ? [...fewerSteps, []]
+      : [faults.slice(0, 1), ...groups, ...lessOne, ...singles, ...fewerSteps];
+  return lists
+    .filter(() => faults.length > 0)
+    .map((list) => candidateOf(list, list.length === 0 ? 1 : times));
+}
+
+/** `seconds`: when the violation came. A single sequence repeats its own rounds, and so only lasts longer. */
+export function planOf({ faults: played, times }: Candidate, original: FaultPlan, seconds = 0): FaultPlan {
+  const faults = played.map(({ lastedMs: _, goal: __, ...fault }) => fault);
+  const [first] = faults;
+  if (first === undefined) {
+    const wanted = Math.min(
+      Math.max(SECONDS.least, Math.ceil(seconds) + SECONDS.beyondViolation),
+      SECONDS.most,
+    );
+    return { ...original, faults, leftOut: [], timeLimitSeconds: wanted * times };
+  }
+  if (faults.length > 1 || optionalStepsOf(first) === undefined) return keepFaults(original, faults, times);
+  const longer = { ...first, stopMs: first.startMs + times * (first.stopMs - first.startMs) };
+  return keepFaults(
+    { ...original, faults: original.faults.map((one) => (one.id === first.id ? longer : one)) },
+    [longer],
+  );
+}
+
+/** Such as `kill, pause, twice`. */
+export function describePlan({ faults }: FaultPlan): string {
+  const once = faults.filter(({ id }) => !id.includes('#'));
+  const times = faults.length / once.length;
+  const names = once.length > FEW_FAULTS + 1 ? `${once.length} faults` : once.map(describeFault).join(', ');
+  if (names === '') return 'no fault';
+  return times > 1 && Number.isInteger(times)
+    ? `${names}, ${times === 2 ? 'twice' : `${times} times`}`
+    : names;
+}
+
+function describeFault(fault: ScheduledFault): string {
+  const without = omittedOf(fault).map((step) => step.replaceAll('-', ' '));
+  return without.length === 0 ? fault.action.kind : `${fault.action.kind} (no ${without.join(', no ')})`;
+}
+
+function optionalStepsOf({ action }: ScheduledFault): readonly OptionalStep[] | undefined {
+  return FAULTS.find(({ fault }) => fault.name === action.kind)?.fault.optionalSteps;
+}
+
+function omittedOf({ action }: ScheduledFault): readonly OptionalStep[] {
+  return (action as { readonly without?: readonly OptionalStep[] }).without ?? [];
+}
+
+function stepsOf(fault: ScheduledFault): readonly OptionalStep[] {
+  return (optionalStepsOf(fault) ?? []).filter((step) => !omittedOf(fault).includes(step));
+}
+
+function leavingOut(fault: PlayedFault, step: OptionalStep): PlayedFault {
+  const action = { ...fault.action, without: [...omittedOf(fault), step] };
+  return { ...fault, action };
+}

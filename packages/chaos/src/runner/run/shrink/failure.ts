@@ -1,0 +1,147 @@
+// What the results of an invalid run tell about its cause.
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+
+import { z } from 'zod';
+
+import { ChaosError, messageOf } from '../../../errors.ts';
+import type { FaultPlan, ScheduledFault } from '../../nemesis/fault-plan.ts';
+import type { Target } from '../../nemesis/fault.ts';
+import { readFaultPlan } from '../read-fault-plan.ts';
+import type { RunFolder } from '../run-folder.ts';
+
+const report = z.object({ verdict: z.string() });
+const named = report.extend({ name: z.string() });
+
+/** Results of older releases lack some of these, and a caller of `shrinkFaults` may pass on only the verdict. */
+const resultsSchema = report.extend({
+  checks: z.array(named).default([]),
+  rules: z.array(named).default([]),
+  keys: report.optional(),
+  invariants: report.optional(),
+  firstViolationSeconds: z.number().optional(),
+  faultsBeforeViolation: z.array(z.string()).default([]),
+  reigns: z.array(z.object({ node: z.string(), from: z.number() })).default([]),
+  faults: z
+    .object({
+      windows: z.array(
+        z.object({
+          id: z.string(),
+          status: z.string(),
+          nodes: z.array(z.string()).default([]),
+          from: z.number().default(0),
+          to: z.number().nullable().default(null),
+        }),
+      ),
+    })
+    .optional(),
+});
+
+type Results = z.infer<typeof resultsSchema>;
+type Window = NonNullable<Results['faults']>['windows'][number];
+
+/** A fault of a plan, as a run played it. */
+export interface PlayedFault extends ScheduledFault {
+  readonly lastedMs: number;
+}
+
+export interface Failure {
+  /** The names of the checks that found a violation. */
+  readonly kinds: readonly string[];
+  /** In seconds since the start of the run. */
+  readonly seconds: number | undefined;
+  /** The faults that were injected, the likeliest cause first. A repeated fault is there once, under the id of its first time. */
+  readonly suspects: readonly PlayedFault[];
+  /** How often the run had begun its repeated faults. */
+  readonly times: number;
+}
+
+/** Throws `bad_arguments` for a run that is not invalid, or has no plan. */
+export async function readFailedRun(
+  folder: RunFolder,
+): Promise<{ readonly plan: FaultPlan; readonly failure: Failure }> {
+  let results: Results;
+  try {
+    results = resultsSchema.parse(JSON.parse(await readFile(folder.file('results'), 'utf8')));
+  } catch (cause) {
+    throw new ChaosError('bad_run_folder', `${folder.path} has no results: ${messageOf(cause)}`, { cause });
+  }
+  if (results.verdict !== 'invalid')
+    throw new ChaosError(
+      'bad_arguments',
+      `only an invalid run can be shrunk; ${folder.path} is ${results.verdict}`,
+    );
+  if (!existsSync(folder.file('plan')))
+    throw new ChaosError(
+      'bad_arguments',
+      `${folder.path} has no plan to shrink: it ended before its faults were planned, or its nemesis makes no plan`,
+    );
+  const plan = await readFaultPlan(folder.path);
+  return { plan, failure: toFailure(results, plan.faults) };
+}
+
+/** `faults`: those of the plan that the run had, each once. */
+export function toFailure(given: object, faults: FaultPlan['faults']): Failure {
+  const results = resultsSchema.parse(given);
+  const { checks, rules, keys, invariants, firstViolationSeconds: seconds } = results;
+  const reports = [...checks, ...rules, { name: 'keys', ...keys }, { name: 'invariants', ...invariants }];
+  const windows =
+    results.faults?.windows.filter(({ status }) => status !== 'skipped') ??
+    faults.map(({ id }): Window => ({ id, status: 'installed', nodes: [], from: 0, to: null }));
+  const suspects = new Map<string, PlayedFault>();
+  for (const window of byLikelihood(windows, results)) {
+    const fault = originOf(window.id, faults);
+    if (fault === undefined || suspects.has(fault.id)) continue;
+    const lastedMs = Math.max(fault.stopMs - fault.startMs, ((window.to ?? 0) - window.from) / 1e6);
+    suspects.set(fault.id, { ...fault, action: aimedAsIn(window, fault, results), lastedMs });
+  }
+  return {
+    kinds: reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name),
+    seconds,
+    suspects: [...suspects.values()],
+    times: Math.max(1, ...windows.map(({ id }) => Number(/#(\d+)/.exec(id)?.[1] ?? 1))),
+  };
+}
+
+/** The second attempt of the fault `f3` is `f3.2`, and its repetition in a plan is `f3#2`. */
+function originOf(id: string, faults: FaultPlan['faults']): ScheduledFault | undefined {
+  const planned = id.replace(/\.\d+$/, '');
+  return [id, planned, planned.replace(/#\d+$/, '')]
+    .map((wanted) => faults.find((fault) => fault.id === wanted))
+    .find((fault) => fault !== undefined);
+}
+
+/**
+ * A fault that was in force at the violation comes first. Then come those that the verdict names, such as all between a write and
+ * the read that lacks it, and then the others by their distance from these.
+ */
+function byLikelihood(windows: readonly Window[], results: Results): Window[] {
+  const time = (results.firstViolationSeconds ?? Infinity) * 1e9;
+  const named = windows.filter(({ id }) => results.faultsBeforeViolation.includes(id));
+  const begun = windows.filter(({ from }) => from <= time);
+  const inForce = begun.filter(({ to }) => time < Infinity && (to ?? Infinity) >= time);
+  const last = windows.indexOf(named.at(-1) ?? begun.at(-1) ?? (windows[0] as Window));
+  const ends = [...named.slice(-1), ...named.slice(0, 1)];
+  // What came after the violation showed is seldom its cause.
+  const distance = (window: Window): number => {
+    const after = windows.indexOf(window) - last;
+    return after > 0 ? 2 * after : -after;
+  };
+  return [
+    ...new Set([...inForce.toReversed(), ...ends, ...windows.toSorted((a, b) => distance(a) - distance(b))]),
+  ];
+}
+
+/** Another node leads in a new cluster, so a fault that happened to hit the leader, or a follower, must aim at one. */
+function aimedAsIn(
+  { nodes, from }: Window,
+  { action }: ScheduledFault,
+  { reigns }: Results,
+): ScheduledFault['action'] {
+  const { target } = action as { readonly target?: Target };
+  const leader = reigns.findLast((reign) => reign.from <= from)?.node;
+  const [node] = nodes;
+  if (target?.prefer !== 'anybody' || nodes.length !== 1 || leader === undefined) return action;
+  const aimed = { ...action, target: { ...target, node, prefer: node === leader ? 'leader' : 'follower' } };
+  return aimed;
+}

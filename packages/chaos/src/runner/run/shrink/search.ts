@@ -1,0 +1,127 @@
+// Shrinking has three phases: it makes the violation happen again, removes faults and steps, and measures how often the rest
+// fails. A run takes seconds and may pass by chance, so each phase gives its candidates turns, and stops at the first failure.
+import { candidateOf, FEW_FAULTS, simplerThan, windowsAround, type Candidate } from './candidates.ts';
+import type { Failure } from './failure.ts';
+import { noRuns, type Hit, type Tally, type Trials } from './trials.ts';
+
+/** A candidate is given up once a plan that fails as often as the current one would have failed with this probability. */
+const CONFIDENCE = 0.9;
+const MOST_PASSES = 8;
+const START_AND_END_SECONDS = 8;
+/** The runs that measure a plan. With few, there is time for no more. */
+const MEASURED_RUNS = { full: 10, few: 4 };
+/** The share of the time that is kept for measuring. */
+const MEASURING_SHARE = 0.45;
+/** A plan is played more often, or for longer, once it has passed this many times more than it has failed. */
+const TOO_MANY_PASSES = 3;
+
+export interface Limits {
+  /** The fewest passes after which a candidate is given up. */
+  readonly leastPasses: number;
+  /** When a plan of few faults is good enough, in the time of all runs. */
+  readonly aimMs: number;
+}
+
+/** The nearest faults get most of the time. Those that have passed twice are played twice as often, up to four times. */
+export async function reproduce(trials: Trials, failure: Failure): Promise<Hit | undefined> {
+  const secondsOf = (candidate: Candidate): number =>
+    START_AND_END_SECONDS + trials.planOf(candidate).timeLimitSeconds;
+  const windows = windowsAround(failure).map((candidate, at) => {
+    const weight = Math.max(1, at);
+    return { candidate, weight, passes: 0, due: weight * secondsOf(candidate) };
+  });
+  while (trials.runsLeft > 0) {
+    const next = windows.reduce((a, b) => (b.due < a.due ? b : a));
+    const { faults, times } = next.candidate;
+    const factor = faults.length > FEW_FAULTS ? 1 : Math.min(4, 2 ** Math.floor(next.passes++ / 2));
+    const candidate = { faults, times: times * factor };
+    next.due += next.weight * secondsOf(candidate);
+    const hit = await trials.run(candidate);
+    if (hit !== undefined) return hit;
+  }
+  return undefined;
+}
+
+/** Calls `onHit` for each simpler plan that fails. Returns whether all candidates have had their passes. */
+export async function reduce(
+  trials: Trials,
+  first: Hit,
+  limits: Limits,
+  onHit: (hit: Hit) => Promise<void>,
+): Promise<boolean> {
+  const keptRuns = Math.min(MEASURED_RUNS.full, Math.floor(trials.runsLeft / 3));
+  for (let hit = first; ;) {
+    const current = reachedIn(hit);
+    const passes = passesFor(trials.tallyOf(hit.candidate), limits.leastPasses);
+    const runsOf = (candidate: Candidate): number => trials.tallyOf(candidate).runs;
+    const [next] = simplerThan(current)
+      .filter((candidate) => runsOf(candidate) < passes)
+      .sort((a, b) => runsOf(a) - runsOf(b));
+    if (next === undefined) return true;
+    const isLate = trials.total.milliseconds + meanMs(trials.total) > (1 - MEASURING_SHARE) * limits.aimMs;
+    if (trials.runsLeft <= keptRuns || (isLate && current.faults.length <= FEW_FAULTS)) return false;
+    const simpler = await trials.run(next);
+    if (simpler !== undefined) await onHit((hit = simpler));
+  }
+}
+
+export interface Measured {
+  readonly hit: Hit;
+  readonly tally: Tally;
+}
+
+/**
+ * Finds a plan that fails at least every second time: the last of `hits`, or a longer one. Only new runs count, since a plan
+ * that was chosen because it failed has a rate that is too high.
+ */
+export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: Limits): Promise<Measured> {
+  const last = hits.at(-1) as Hit;
+  const simplest = reachedIn(last);
+  const ladder = [
+    ...(last.failure.times === 1 && simplest.faults.length > 1 ? [{ ...simplest, times: 1 }] : []),
+    simplest,
+    { ...simplest, times: 2 * simplest.times },
+    { ...simplest, times: 4 * simplest.times },
+    ...hits.slice(-2, -1).map(reachedIn),
+  ].filter((one, at, all) => all.findIndex((other) => trials.tallyOf(other) === trials.tallyOf(one)) === at);
+  let best: Measured = { hit: last, tally: noRuns() };
+  for (const candidate of ladder) {
+    const tally = noRuns();
+    let hit = trials.tallyOf(candidate) === trials.tallyOf(last.candidate) ? last : undefined;
+    const isLate = (): boolean => trials.total.milliseconds + meanMs(tally) > aimMs;
+    while (trials.runsLeft > 0 && tally.runs < MEASURED_RUNS[isLate() ? 'few' : 'full']) {
+      hit = (await trials.run(candidate, tally)) ?? hit;
+      if (tally.runs - 2 * tally.failures >= TOO_MANY_PASSES) break;
+    }
+    if (hit !== undefined && tally.runs > 0 && (best.tally.runs === 0 || rateOf(tally) > rateOf(best.tally)))
+      best = { hit, tally };
+    if (tally.runs > 0 && 2 * tally.failures >= tally.runs) break;
+  }
+  return best;
+}
+
+/** How many runs of a plan show its violation with this probability. */
+export function runsFor(probability: number, tally: Pick<Tally, 'runs' | 'failures'>): number {
+  return Math.ceil(Math.log(1 - probability) / Math.log(1 - rateOf(tally)));
+}
+
+/** The faults that the run had before it was stopped. */
+function reachedIn({ candidate, failure }: Hit): Candidate {
+  const { suspects } = failure;
+  // A fault keeps the aim with which it has failed.
+  const faults = suspects.flatMap(({ id }) => candidate.faults.find((fault) => fault.id === id) ?? []);
+  return faults.length === candidate.faults.length ? { ...candidate, faults } : candidateOf(faults);
+}
+
+/** Laplace's rule of succession, since one failure in one run does not make a failure certain. */
+function rateOf({ runs, failures }: Pick<Tally, 'runs' | 'failures'>): number {
+  return (failures + 1) / (runs + 2);
+}
+
+function passesFor(tally: Tally, least: number): number {
+  return Math.max(least, Math.min(runsFor(CONFIDENCE, tally), MOST_PASSES));
+}
+
+function meanMs({ runs, milliseconds }: Tally): number {
+  return milliseconds / Math.max(1, runs);
+}

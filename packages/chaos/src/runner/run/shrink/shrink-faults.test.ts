@@ -1,0 +1,197 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { SeededRandom } from '@seaworthy/core';
+
+import type { FaultPlan } from '../../nemesis/fault-plan.ts';
+import { keepFaults } from '../../nemesis/keep-faults.ts';
+import { readFaultPlan } from '../read-fault-plan.ts';
+import { RunFolder } from '../run-folder.ts';
+import { shrinkFaults, type RunAgain } from './shrink-faults.ts';
+
+/** Twelve faults of 3 s, 2 s apart. */
+const PLAN: FaultPlan = {
+  seed: 7,
+  nodes: ['n1'],
+  timeLimitSeconds: 65,
+  leftOut: [],
+  faults: Array.from({ length: 12 }, (_, at) => ({
+    id: `f${at + 1}`,
+    startMs: 2000 + 5000 * at,
+    stopMs: 5000 + 5000 * at,
+    action: { kind: 'kill' },
+  })),
+};
+
+const idsOf = ({ faults }: FaultPlan): string[] => faults.map(({ id }) => id);
+const kindsOfIds = (plan: FaultPlan): string[] => [
+  ...new Set(idsOf(plan).map((id) => id.replace(/#.*/, ''))),
+];
+const invalid = (name: string) => ({ verdict: 'invalid' as const, checks: [{ name, verdict: 'invalid' }] });
+
+/** The check `set` has failed during the tenth fault. */
+async function storedRun(changes: object = {}, plan = PLAN, injected = idsOf(plan)): Promise<RunFolder> {
+  const folder = new RunFolder(await mkdtemp(join(tmpdir(), 'seaworthy-shrink-')));
+  onTestFinished(() => rm(folder.path, { recursive: true }));
+  await folder.writeJson('plan', plan);
+  const windows = injected.map((id, at) => {
+    const from = (2 + 5 * at) * 1e9;
+    return { id, status: 'installed', nodes: ['n1'], from, to: from + 3e9 };
+  });
+  await folder.writeJson('results', {
+    ...invalid('set'),
+    firstViolationSeconds: 48,
+    faults: { windows },
+    ...changes,
+  });
+  return folder;
+}
+
+/** A system whose runs take virtual time, and whose bug shows if `shows` says so. */
+function system(shows: (plan: FaultPlan) => boolean | string): RunAgain & { plans: FaultPlan[] } {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const plans: FaultPlan[] = [];
+  const run: RunAgain = async (plan) => {
+    plans.push(plan);
+    nowMs += 1000 * plan.timeLimitSeconds;
+    const found = shows(plan);
+    const results = found === false ? { verdict: 'valid' as const } : invalid(found === true ? 'set' : found);
+    return { folder: new RunFolder(idsOf(plan).join('+')), results };
+  };
+  return Object.assign(run, { plans });
+}
+
+const needing =
+  (...ids: string[]) =>
+  (plan: FaultPlan): boolean =>
+    ids.every((id) => idsOf(plan).includes(id));
+
+describe('shrinking a failed run', () => {
+  it('starts from the fault at the violation, and ends with a plan and its measured rate', async () => {
+    const again = system(needing('f10'));
+    let text = '';
+    const output = { write: (line: string) => void (text += line) };
+    const shrunk = await shrinkFaults(await storedRun(), again, { output });
+    expect(kindsOfIds(again.plans[0] as FaultPlan)).toEqual(['f10']);
+    expect(shrunk).toMatchObject({ complete: true, measured: { runs: 10, failures: 10 } });
+    expect(await readFaultPlan(shrunk.file)).toMatchObject({
+      seed: 7,
+      faults: [{ id: 'f10' }, { id: 'f10#2' }],
+    });
+    expect(text).toContain('to: kill, twice.\nHit rate:   fails in 10 of 10 runs of 12 s');
+  });
+
+  it('starts from the faults that the verdict names, however long after the lost write', async () => {
+    const again = system(needing('f7'));
+    await shrinkFaults(
+      await storedRun({ firstViolationSeconds: 1, faultsBeforeViolation: ['f6', 'f7'] }),
+      again,
+    );
+    expect(kindsOfIds(again.plans[0] as FaultPlan)).toEqual(['f7']);
+  });
+
+  it('finds two faults that are far apart', async () => {
+    const shrunk = await shrinkFaults(await storedRun(), system(needing('f3', 'f10')), { maxRuns: 100 });
+    expect(shrunk).toMatchObject({ complete: true, folder: { path: 'f3+f10' } });
+    expect(shrunk.plan).toMatchObject({
+      timeLimitSeconds: 13,
+      faults: [
+        { id: 'f3', startMs: 2000, stopMs: 5000 },
+        { id: 'f10', startMs: 7000, stopMs: 10_000 },
+      ],
+    });
+  });
+
+  it('does not conclude from two passes that a fault is needed', async () => {
+    let passes = 0;
+    const again = system((plan) => needing('f9')(plan) && (kindsOfIds(plan).length > 1 || ++passes > 2));
+    expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { maxRuns: 60 })).plan)).toEqual(['f9']);
+  });
+
+  it.each([1, 2, 3, 4, 5])(
+    'repeats a fault that seldom shows the bug until most runs fail (seed %i)',
+    async (seed) => {
+      const random = new SeededRandom(seed);
+      const chancesOf = (plan: FaultPlan): string[] => idsOf(plan).filter((id) => id.startsWith('f10'));
+      const again = system((plan) => chancesOf(plan).some(() => random.fraction() < 0.15));
+      const { plan, measured } = await shrinkFaults(await storedRun(), again, { maxRuns: 100 });
+      expect(kindsOfIds(plan)).toEqual(['f10']);
+      expect(chancesOf(plan).length).toBeGreaterThan(1);
+      expect(2 * (measured?.failures ?? 0)).toBeGreaterThanOrEqual(measured?.runs ?? 1);
+    },
+  );
+
+  it('does not take another kind of violation for the one of the run', async () => {
+    const again = system((plan) => needing('f9')(plan) || 'crashes');
+    expect(kindsOfIds((await shrinkFaults(await storedRun(), again)).plan)).toEqual(['f9']);
+  });
+
+  it('leaves out the steps of a sequence that the bug does not need', async () => {
+    const faults = [{ id: 'f1', startMs: 1500, stopMs: 4500, action: { kind: 'sequence-power-losses' } }];
+    const again = system(
+      ({ faults: [one] }) => one !== undefined && !JSON.stringify(one).includes('"power-losses"'),
+    );
+    const { plan } = await shrinkFaults(await storedRun({}, { ...PLAN, faults }), again);
+    expect(plan.faults).toMatchObject([{ action: { without: ['cuts', 'crash-points'] } }]);
+  });
+
+  it('aims a fault at the leader if it happened to hit the leader', async () => {
+    const action = { kind: 'kill', target: { prefer: 'anybody', draw: 0 } };
+    const plan = { ...PLAN, faults: PLAN.faults.map((fault) => ({ ...fault, action })) };
+    const folder = await storedRun({ reigns: [{ node: 'n1', from: 0 }] }, plan);
+    const shrunk = await shrinkFaults(folder, system(needing('f10')));
+    expect(shrunk.plan.faults[0]).toMatchObject({ action: { target: { prefer: 'leader' } } });
+  });
+
+  it('finds that a bug needs no fault', async () => {
+    expect(await shrinkFaults(await storedRun(), system(needing()))).toMatchObject({ plan: { faults: [] } });
+  });
+
+  it('drops the faults that the run never reached', async () => {
+    const again = system(needing('f1', 'f2'));
+    await shrinkFaults(await storedRun({}, PLAN, ['f1', 'f2.2']), again);
+    expect(new Set(again.plans.flatMap(kindsOfIds))).toEqual(new Set(['f1', 'f2']));
+  });
+
+  it('takes any violation from a function that returns only the verdict', async () => {
+    const again: RunAgain = async (plan) => ({
+      folder: new RunFolder('again'),
+      results: { verdict: needing('f9')(plan) ? 'invalid' : 'valid' },
+    });
+    expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { attempts: 1 })).plan)).toEqual(['f9']);
+  });
+
+  it('keeps the plan if no other fails, and ends when its runs are used up or it is aborted', async () => {
+    const folder = await storedRun();
+    const never = system(needing('f13'));
+    expect(await shrinkFaults(folder, never, { maxRuns: 5 })).toMatchObject({
+      plan: PLAN,
+      runs: 5,
+      complete: false,
+    });
+    expect(await shrinkFaults(folder, never, { signal: AbortSignal.abort() })).toMatchObject({
+      runs: 0,
+      complete: false,
+    });
+  });
+
+  it('refuses a run that is not invalid, and a plan that is damaged', async () => {
+    const folder = await storedRun({ verdict: 'unknown' });
+    await expect(shrinkFaults(folder, system(needing()))).rejects.toThrow('only an invalid run');
+    await writeFile(folder.file('plan'), JSON.stringify({ ...PLAN, faults: [{ id: 'f1' }] }));
+    await expect(readFaultPlan(folder.path)).rejects.toMatchObject({ code: 'bad_arguments' });
+    await expect(readFaultPlan(join(folder.path, 'none'))).rejects.toMatchObject({ code: 'unreadable_file' });
+  });
+
+  it('keeps faults together that overlapped', () => {
+    const inner = { id: 'inner', startMs: 13_000, stopMs: 14_000, action: { kind: 'pause' } };
+    const plan = { ...PLAN, faults: [...PLAN.faults, inner] };
+    const kept = plan.faults.filter(({ id }) => ['f3', 'inner'].includes(id));
+    expect(keepFaults(plan, kept).faults).toMatchObject([{ startMs: 2000 }, { startMs: 3000, stopMs: 4000 }]);
+  });
+});
