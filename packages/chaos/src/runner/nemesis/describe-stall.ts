@@ -30,7 +30,10 @@ export function describeStall(
   const suspects = findSuspects(application, stall);
   const [victim = ''] = nodes;
   const phrase = nodes.length === 1 ? EVENTS.find(([effect]) => effects.includes(effect))?.[1] : undefined;
-  const subject = suspects.map(({ name }) => name).join(' or ');
+  // A service that accepts the work may do it too, or leave it to one that is no node.
+  const isOpen =
+    stall.of === 'work' && stall.silent.length === 0 && suspects.some(({ hasClients }) => hasClients);
+  const subject = isOpen ? 'the work' : suspects.map(({ name }) => name).join(' or ');
   const event = phrase?.(victim) ?? `"${displayText(description)}"`;
   return { nodes: suspects.flatMap((one) => one.nodes), cause: `${subject} did not resume after ${event}` };
 }

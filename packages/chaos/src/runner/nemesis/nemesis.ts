@@ -32,11 +32,12 @@ export interface NemesisContext {
   readonly feedback?: RunFeedback;
 }
 
-/** The waits for the jobs that an application has accepted. Each describes what is not done after `timeoutMs` without progress. */
+/** The waits for the jobs that an application has accepted. Each describes what is not done after a time without progress. */
 export interface WorkWaits {
   /** Until some jobs that are accepted from now on are done. */
   awaitNew(timeoutMs: number): Promise<string | undefined>;
-  awaitAll(timeoutMs: number): Promise<string | undefined>;
+  /** Until all are done, if the run has the time for that. */
+  awaitAll(): Promise<string | undefined>;
 }
 
 /** The run as the player sees it. */

@@ -55,7 +55,6 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
           if (!(await system.awaitRecovery(active))) return;
         }
       }
-    await system.awaitEnd();
   } finally {
     await injector.healAll();
   }

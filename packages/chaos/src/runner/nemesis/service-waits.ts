@@ -12,8 +12,6 @@ import type { LiveRun } from './nemesis.ts';
 import { idsOf } from './nodes.ts';
 
 const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
-/** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
-const BACKLOG_FACTOR = 3;
 
 /** A method that returns false ends the faults. */
 export class ServiceWaits {
@@ -46,21 +44,13 @@ export class ServiceWaits {
     const isDue = restarts && this.#mayHoldWork;
     this.#mayHoldWork = !restarts;
     if (!isDue) return true;
-    const undone = await this.awaitBacklog();
+    const undone = await this.#run.work?.awaitAll();
     if (undone !== undefined)
       this.#run.report(
         'not_recovered',
         `the faults ended early, because ${undone}; a restart would hide that`,
       );
     return undone === undefined;
-  }
-
-  /** Waits until all accepted work is done, and otherwise describes what is not. A run with a time limit has no time for this. */
-  async awaitBacklog(): Promise<string | undefined> {
-    const { work, view, isOpenEnded, recoveryMs } = this.#run;
-    // Lost work is never done.
-    if (!isOpenEnded || view.run?.waived.includes('durability') === true) return undefined;
-    return await work?.awaitAll(BACKLOG_FACTOR * recoveryMs);
   }
 
   /** Waits until work that is accepted after a fault gets done. */

@@ -54,11 +54,6 @@ export class SystemWaits {
     return this.#injector.active.length > 0 || ((await this.#services?.awaitTurn(together)) ?? true);
   }
 
-  /** The final reads would take a job for lost that waits for its next attempt. They judge what is left. */
-  async awaitEnd(): Promise<void> {
-    await this.#services?.awaitBacklog();
-  }
-
   /**
    * Waits for a write before and after a fault on a majority, so that the next one hits a system under load. If none comes
    * and the fault is optional, the plan ends: by design, the system may wait for an operator.

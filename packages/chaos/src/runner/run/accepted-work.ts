@@ -25,7 +25,9 @@ export interface WorkParts {
   readonly alone: <Result>(step: (read: Read) => Promise<Result>) => Promise<Result>;
   /** How long the workload allows its system to settle. */
   readonly convergenceMs: number;
-  /** Called once, if the runner cannot see which jobs are done. Nothing is awaited from then on. */
+  /** How long all accepted work is awaited without progress. Undefined if the run does not wait for that. */
+  readonly backlogMs: number | undefined;
+  /** Called once, with the cause and the remedy, if the runner cannot see which jobs are done. Nothing is awaited from then on. */
   readonly onUnseen: (why: string, remembered: UnfitChecker['remembered']) => void;
   /** Told what the run waits for, and undefined when it goes on. */
   readonly onWaiting: (what: string | undefined) => void;
@@ -48,6 +50,9 @@ export class AcceptedWork implements WorkWaits {
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
   #isSeen = true;
+  #hasClients = true;
+  /** Set if jobs take longer than `convergenceMs` even without faults, as those of a batch do: how long the first ones took. */
+  #slowMs = 0;
 
   constructor(parts: WorkParts) {
     this.#parts = parts;
@@ -63,17 +68,34 @@ export class AcceptedWork implements WorkWaits {
 
   /** Work that is not seen to get done without faults is not awaited after them either. */
   async calibrate(): Promise<void> {
+    const { convergenceMs, backlogMs = 0 } = this.#parts;
     await this.#nextBatch();
-    const undone = await this.#await('all', this.#parts.convergenceMs);
-    if (undone !== undefined) this.#giveUp(`even without faults ${undone}`);
+    const begin = performance.now();
+    let undone = await this.#await('all', convergenceMs);
+    if (undone !== undefined && backlogMs > convergenceMs) {
+      undone = await this.#await('all', backlogMs);
+      this.#slowMs = performance.now() - begin;
+    }
+    if (undone !== undefined)
+      this.#giveUp(
+        `even without faults ${undone}; if it only takes longer, raise the workload's convergenceMs`,
+      );
   }
 
   async awaitNew(timeoutMs: number): Promise<string | undefined> {
-    return await this.#await('new', timeoutMs);
+    // A long wait after each fault would take too long. The wait before each restart finds a stuck worker too.
+    return this.#slowMs > 0 ? undefined : await this.#await('new', timeoutMs);
   }
 
-  async awaitAll(timeoutMs: number): Promise<string | undefined> {
-    return await this.#await('all', timeoutMs);
+  async awaitAll(): Promise<string | undefined> {
+    const { backlogMs } = this.#parts;
+    return backlogMs === undefined ? undefined : await this.#await('all', backlogMs + this.#slowMs);
+  }
+
+  /** Called when the clients have stopped. The final reads would take a job for lost that is still waiting. They judge what is left. */
+  async awaitRest(): Promise<void> {
+    this.#hasClients = false;
+    await this.awaitAll();
   }
 
   async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
@@ -81,11 +103,11 @@ export class AcceptedWork implements WorkWaits {
     try {
       const undone = await this.#follow(wanted, Math.max(timeoutMs, this.#parts.convergenceMs));
       // The next fault must find the services at work.
-      if (undone === undefined) await this.#nextBatch();
+      if (undone === undefined && this.#hasClients) await this.#nextBatch();
       return this.#parts.signal.aborted ? undefined : undone;
     } catch (error) {
       if (!(error instanceof UnfitChecker)) throw error;
-      return this.#giveUp(error.message, error.remembered);
+      return this.#giveUp(`${error.message}; give the workload \`done\``, error.remembered);
     } finally {
       this.#parts.onWaiting(undefined);
     }

@@ -30,6 +30,10 @@ interface Flaws {
   readonly jobsPerSecond?: number;
   /** The orders up to this one take a moment. Default: all. */
   readonly slowUpTo?: number;
+  /** Default 300. */
+  readonly momentMs?: number;
+  /** Set if a read returns the sum of the orders. */
+  readonly sums?: boolean;
 }
 
 /** An API puts orders into a queue, and a worker charges them. Only the API declares what it needs. */
@@ -44,6 +48,7 @@ class Shop extends ScriptedEnvironment {
   readonly #waiting = new Map<number, number>();
   readonly #keys = new Map<number, string>();
   readonly #charged: number[] = [];
+  readonly #amounts: number[] = [];
   readonly #stuck = new Set<string>();
   #workedAt = 0;
 
@@ -58,11 +63,14 @@ class Shop extends ScriptedEnvironment {
   answer({ f, key = '', value }: Operation): Outcome {
     this.#work();
     if (!this.#works('api')) return { type: 'fail', error: 'no connection' };
-    if (f !== 'order' && f !== 'add')
-      return { type: 'ok', value: this.#charged.filter((id) => this.#keys.get(id) === key) };
-    const id = Number(value);
+    const { momentMs = 300, sums = false } = this.#flaws;
+    if (f !== 'order' && f !== 'add') {
+      const ids = this.#charged.filter((id) => this.#keys.get(id) === key);
+      return { type: 'ok', value: sums ? ids.reduce((sum, id) => sum + (this.#amounts[id] ?? 0), 0) : ids };
+    }
+    const id = sums ? this.#amounts.push(Number(value)) - 1 : Number(value);
     this.#keys.set(id, key);
-    this.#waiting.set(id, performance.now() + (id <= (this.#flaws.slowUpTo ?? Infinity) ? 300 : 0));
+    this.#waiting.set(id, performance.now() + (id <= (this.#flaws.slowUpTo ?? Infinity) ? momentMs : 0));
     return { type: 'ok' };
   }
 
@@ -224,6 +232,14 @@ describe('the default run of an application', () => {
     ]);
   });
 
+  it.each<[string, Flaws, Partial<TestDefinition>, RegExp]>([
+    ['adds to a counter', { sums: true }, { workload: 'counter' }, /^liveness: worker did not resume/],
+    ['needs 20 s for a job', { momentMs: 20_000 }, { workload: { ...orders, done } }, /is not charged/],
+  ])('finds a stuck worker that %s', async (_, flaws, fields, reason) => {
+    const { results } = await runShop({ ...flaws, stuck: ['worker', 'after an outage'] }, fields);
+    expect(results.reasons[0]).toMatch(reason);
+  });
+
   it('finds a worker that stops only if it loses its queue while it waits for a job', async () => {
     const { results } = await runShop({ stuck: ['worker', 'after an outage without jobs'] });
     expect(results.reasons).toEqual([
@@ -253,8 +269,14 @@ describe('the default run of an application', () => {
   it.each<[string, Flaws]>([
     ['retries a lost job after 80 s', { retryMs: 80_000 }],
     ['is slower than the clients', { jobsPerSecond: 1 }],
+    ['needs 45 s for a job', { momentMs: 45_000 }],
   ])('accepts a worker that %s', async (_, flaws) => {
     expect((await runShop(flaws, { workload: { ...orders, done } })).results.reasons).toEqual([]);
+  });
+
+  it('accepts a worker that adds to a counter, and retries a lost job late', async () => {
+    const { results } = await runShop({ sums: true, retryMs: 40_000 }, { workload: 'counter' });
+    expect(results.reasons).toEqual([]);
   });
 
   it('demands nothing of a test that waives liveness', async () => {

@@ -177,7 +177,7 @@ export class NemesisDriver {
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
       work: work && {
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
-        awaitAll: (timeoutMs) => this.#awaitWork(() => work.awaitAll(timeoutMs)),
+        awaitAll: () => this.#awaitWork(() => work.awaitAll()),
       },
       lacksOperations: () => this.#lacksOperations(),
       leaveOut: (faults) => {

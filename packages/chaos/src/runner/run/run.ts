@@ -16,6 +16,7 @@ import { fileSink, Recorder } from '../history/recorder.ts';
 import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Workload } from '../workloads/workload.ts';
+import type { AcceptedWork } from './accepted-work.ts';
 import { awaitNodes } from './await-nodes.ts';
 import { awaitSystem } from './await-system.ts';
 import { callFinalChecks } from './call-final-checks.ts';
@@ -113,6 +114,7 @@ export class Run {
   readonly #folder: RunFolder;
   readonly #observer: RunObserver | undefined;
   readonly #neverUp = new Set<string>();
+  #accepted: AcceptedWork | undefined;
   #isPerformed = false;
   #stopObserver = (): Promise<void> => Promise.resolve();
 
@@ -322,19 +324,19 @@ export class Run {
 
   /** Resolves when the faults are over. */
   async #injectFaults(signal: AbortSignal): Promise<void> {
-    const work = await watchApplication({
+    this.#accepted = await watchApplication({
       environment: this.#environment,
       workload: this.#workload,
       clients: this.#clients,
       recorder: this.recorder,
       check: this.#check,
       progress: this.#progress,
-      nemesis: this.#experiment.nemesis,
-      signal,
+      experiment: this.#experiment,
+      signal: this.#decided.signal,
     });
     if (this.faults.plansUnderLoad) await this.faults.plan();
     const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
-    this.runErrors.push(...(await this.faults.run(hooks, work, signal)));
+    this.runErrors.push(...(await this.faults.run(hooks, this.#accepted, signal)));
     if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
   }
 
@@ -415,6 +417,7 @@ export class Run {
   }
 
   async #finalReads(): Promise<void> {
+    if (!hasReason(this.runErrors, 'not_recovered')) await this.#accepted?.awaitRest();
     if (this.#decided.signal.aborted) return;
     this.#phase('final reads', 'final reads of all keys');
     const { nodes } = this.#network;

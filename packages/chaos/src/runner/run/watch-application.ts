@@ -3,17 +3,19 @@ import type { Environment } from '../environment/environment.ts';
 import { findApplication, servicesOf } from '../nemesis/services-of.ts';
 import { describeApplication } from '../history/application.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { AcceptedWork } from './accepted-work.ts';
+import type { Experiment } from './experiment.ts';
 import type { Progress } from './progress.ts';
 import { probeOf } from './work-probes.ts';
 import type { WorkloadRunner } from './workload-runner.ts';
 
 /** Services connect to each other only once they have work. */
 const WARM_UP_MS = 1000;
+/** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
+const BACKLOG_FACTOR = 3;
 
 interface WatchParts {
   readonly environment: Environment;
@@ -22,13 +24,14 @@ interface WatchParts {
   readonly recorder: Recorder;
   readonly check: HistoryCheck;
   readonly progress: Progress;
-  readonly nemesis: Nemesis | undefined;
+  readonly experiment: Pick<Experiment, 'nemesis' | 'isOpenEnded'>;
   readonly signal: AbortSignal;
 }
 
 /** Notes what the services of an application need, while its clients work and before its first fault. Returns the waits for its work. */
 export async function watchApplication(parts: WatchParts): Promise<AcceptedWork | undefined> {
-  const { environment, recorder, check, progress, nemesis, signal } = parts;
+  const { environment, recorder, check, progress, signal } = parts;
+  const { nemesis } = parts.experiment;
   if (servicesOf(environment) === undefined) return undefined;
   const hasFaults = nemesis !== undefined && nemesis.names?.length !== 0;
   const isAwaited = hasFaults && check.view.run?.waived.includes('liveness') !== true;
@@ -46,7 +49,11 @@ function followWork(parts: WatchParts): AcceptedWork | undefined {
   const { workload, clients, recorder, check, progress, signal } = parts;
   const probe = probeOf(workload, recorder);
   if (probe === undefined) return undefined;
+  const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
+  // A run with a time limit has no time for the backlog, and lost work is never done.
+  const awaitsBacklog = parts.experiment.isOpenEnded === true && !waived.includes('durability');
   return new AcceptedWork({
+    backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
     probe,
     recorder,
     view: check.view,
@@ -55,10 +62,9 @@ function followWork(parts: WatchParts): AcceptedWork | undefined {
     alone: (step) => clients.readAlone(step, signal),
     onWaiting: (what) => progress.holdsFaultsFor(what),
     onUnseen: (why, remembered) => {
-      const remedy = workload.done === undefined ? 'give the workload `done`' : 'see its `done`';
       recorder.note({
         kind: 'unseen-work',
-        description: `whether accepted work gets done after each fault, as ${why}; ${remedy}`,
+        description: `whether accepted work gets done after each fault, as ${why}`,
       });
       for (const [at, report] of remembered.entries()) check.withoutModel()[at]?.discount(report);
     },

@@ -1,5 +1,5 @@
-// The two ways to see whether the jobs that an application has accepted are done: as the workload's `done` says, or by its own
-// checker and final reads.
+// The ways to see whether the jobs that an application has accepted are done: as the workload's `done` says, by its own checker
+// and final reads, or by the growth of a counter.
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
@@ -50,7 +50,39 @@ const MOST_CHECK_MS = 5000;
 /** Undefined for a built-in workload whose writes are done when they are acknowledged. */
 export function probeOf(workload: Workload, recorder: Recorder): WorkProbe | undefined {
   if (workload.done !== undefined) return byDone(workload.done, workload.name);
-  return builtInOptions(workload) === undefined ? byChecker(workload, recorder) : undefined;
+  const options = builtInOptions(workload);
+  if (options === undefined) return byChecker(workload, recorder);
+  if (workload.convergenceMs === undefined || options['consistency'] === 'linearizable') return undefined;
+  if (workload.name === 'counter') return byCounter();
+  return () => Promise.reject(new UnfitChecker(`no read of the workload ${workload.name} shows a job`));
+}
+
+/**
+ * A counter does not tell which adds it has. An add is taken for done once the counter has grown, since the last read before that add,
+ * by as much as the adds that were accepted from then up to it. What it lacks beyond that is put down to the oldest adds.
+ */
+function byCounter(): WorkProbe {
+  const counters = new Map<string, { accepted: number; lastRead: number }>();
+  const wanted = new WeakMap<Job, number>();
+  return async (open, read) => {
+    const undone = new Set<Job>();
+    for (const key of new Set(open.map((job) => job.key))) {
+      const counter = counters.get(key) ?? { accepted: 0, lastRead: 0 };
+      counters.set(key, counter);
+      const adds = open.filter((job) => job.key === key);
+      const fresh = adds.filter((job) => !wanted.has(job));
+      for (const [at, job] of fresh.entries()) wanted.set(job, counter.lastRead + at + 1);
+      counter.accepted += fresh.length;
+      counter.lastRead = Number(await read({ f: 'read', key }));
+      const late = adds.filter((job) => counter.lastRead < (wanted.get(job) ?? 0));
+      for (const job of [...new Set([...late, ...adds])].slice(
+        0,
+        Math.max(0, counter.accepted - counter.lastRead),
+      ))
+        undone.add(job);
+    }
+    return (jobs) => Promise.resolve({ count: jobs.filter((job) => undone.has(job)).length });
+  };
 }
 
 function byDone({ ask, when }: Done, name: string): WorkProbe {

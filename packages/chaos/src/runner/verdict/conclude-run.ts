@@ -16,7 +16,7 @@ import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules, remarkOnStricterRules } from './rules/judge-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
-import { describeSurvival, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
+import { describeSurvival, remarkOnCrashes, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
 import { countElections, summarizeFaults } from './timeline.ts';
 
 /** What is known of a run besides its history. */
@@ -98,6 +98,7 @@ export function concludeRun(findings: RunFindings): Results {
         : []),
       ...remarkOnStricterRules(view, reports),
       ...remarkOnShutdowns(view),
+      ...remarkOnCrashes(view, reports),
       ...remarkOnDurability(view, ofData),
     ],
     survival: describeSurvival(view, isSafe, ofData),

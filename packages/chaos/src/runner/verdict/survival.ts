@@ -3,9 +3,10 @@ import { findingsOf, hasEffect } from '../compat/stored/fault-names.ts';
 import { displayText } from '../history/display-text.ts';
 import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
+import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
 import type { Location } from './locate-violations.ts';
-import type { Survival } from './results.ts';
+import type { CheckReport, Survival } from './results.ts';
 
 /** A fault is in the first class whose effect it has. */
 const CLASSES: readonly (readonly [Effect, string])[] = [
@@ -32,9 +33,26 @@ function classIn({ run, application }: RunView, fault: FaultRecord): string {
   return `${name} of ${application !== undefined && fault.reach === 'all' ? 'all services' : 'a majority'}`;
 }
 
+/** The delay that lets a kill find a service in the middle of its work must not be charged with the outage. */
+function onlyPrepares({ application, faults }: RunView, fault: FaultWindow): boolean {
+  const isWithin = ({ from }: FaultWindow): boolean => from > fault.from && from < (fault.to ?? Infinity);
+  return application !== undefined && hasEffect(fault, 'degrades-links') && faults.installed.some(isWithin);
+}
+
+/** An application may leave it to its restart policy to connect again. */
+export function remarkOnCrashes({ application }: RunView, reports: readonly CheckReport[]): string[] {
+  const violated = reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name);
+  return application !== undefined && violated.join() === 'crashes'
+    ? [
+        "Only crashes were found. If a service is meant to exit when it loses another, and to be restarted, give the test `waive: ['crashes']`.",
+      ]
+    : [];
+}
+
 /** In the order in which the classes first came. `locations`: of the violations of data. */
 export function describeSurvival(view: RunView, isSafe: boolean, locations: readonly Location[]): Survival[] {
-  const { installed, impacts } = view.faults;
+  const { impacts } = view.faults;
+  const installed = view.faults.installed.filter((fault) => !onlyPrepares(view, fault));
   const classOf = (fault: FaultRecord): string => classIn(view, fault);
   // A loss that only a much later read reveals may be due to any fault in between.
   const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));
