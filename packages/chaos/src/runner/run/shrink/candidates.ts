@@ -18,8 +18,8 @@ export const FEW_FAULTS = 3;
 const FILL_MS = 8000;
 /** How many of the likeliest faults the first plans have. */
 const WINDOWS = [1, 3, 8, Infinity];
-/** Of a run without faults. */
-const SECONDS = { least: 8, most: 30, beyondViolation: 3 };
+/** A plan without faults lasts at most this many times as long. */
+const MOST_TIMES_WITHOUT_FAULTS = 4;
 
 export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Candidate {
   const filling = Math.round(FILL_MS / sum(faults.map(({ lastedMs }) => lastedMs + 1000)));
@@ -28,7 +28,9 @@ export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Can
 }
 
 /** Ever more of the faults around the violation. */
-export function windowsAround({ suspects }: Failure): Candidate[] {
+export function windowsAround({ suspects, seconds = Infinity }: Failure): Candidate[] {
+  if (suspects.length === 0)
+    return [{ faults: [], times: Math.min(Math.floor((1000 * seconds) / FILL_MS) + 1, MOST_TIMES_WITHOUT_FAULTS) }];
   const sizes = new Set(WINDOWS.map((size) => Math.min(size, suspects.length)));
   return [...sizes].map((size) => candidateOf(suspects.slice(0, size)));
 }
@@ -54,17 +56,11 @@ export function simplerThan({ faults, times }: Candidate): Candidate[] {
     .map((list) => candidateOf(list, list.length === 0 ? 1 : times));
 }
 
-/** `seconds`: when the violation came. A single sequence repeats its own rounds, and so only lasts longer. */
-export function planOf({ faults: played, times }: Candidate, original: FaultPlan, seconds = 0): FaultPlan {
+/** A single sequence repeats its own rounds, and so only lasts longer. */
+export function planOf({ faults: played, times }: Candidate, original: FaultPlan): FaultPlan {
   const faults = played.map(({ lastedMs: _, goal: __, ...fault }) => fault);
   const [first] = faults;
-  if (first === undefined) {
-    const wanted = Math.min(
-      Math.max(SECONDS.least, Math.ceil(seconds) + SECONDS.beyondViolation),
-      SECONDS.most,
-    );
-    return { ...original, faults, leftOut: [], timeLimitSeconds: wanted * times };
-  }
+  if (first === undefined) return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
   if (faults.length > 1 || optionalStepsOf(first) === undefined) return keepFaults(original, faults, times);
   const longer = { ...first, stopMs: first.startMs + times * (first.stopMs - first.startMs) };
   return keepFaults(

@@ -52,7 +52,7 @@ export class Trials {
   }
 
   planOf(candidate: Candidate): FaultPlan {
-    return planOf(candidate, this.#options.original, this.#options.failure.seconds);
+    return planOf(candidate, this.#options.original);
   }
 
   tallyOf(candidate: Candidate): Tally {
