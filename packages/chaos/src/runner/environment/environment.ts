@@ -117,7 +117,7 @@ export interface NodeExit {
   readonly exitCode?: number;
   /** The signal that ended it, such as `SIGSEGV`. */
   readonly signal?: string;
-  /** The last lines that it printed. */
+  /** The error that it printed, with its location, or else its last lines. */
   readonly log?: readonly string[];
   /** Set for a service that is no node. Its exit is shown, and violates no rule. */
   readonly isOfOtherService?: boolean;

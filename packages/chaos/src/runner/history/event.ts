@@ -165,7 +165,7 @@ export interface NoteRecord {
   readonly node?: string;
   readonly term?: number;
   readonly description: string;
-  /** Of a crash: the last lines that the node logged before it. */
+  /** Of a crash: the error that the node logged, with its location, or else its last lines. */
   readonly log?: readonly string[];
   /** Of a stall, and of a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
   readonly at?: number;

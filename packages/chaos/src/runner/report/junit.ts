@@ -1,6 +1,6 @@
 import { allChecks, describeCounts } from '../verdict/all-checks.ts';
 import { describeEdges, describeIsolation, describeViolation } from '../verdict/describe-findings.ts';
-import type { CheckReport } from '../verdict/results.ts';
+import type { CheckReport, Crash } from '../verdict/results.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 
 interface TestCase {
@@ -18,7 +18,7 @@ export function renderJunit(runs: readonly FinishedRun[], error?: string): strin
     const doubts = { element: 'error', lines: results.reasons } as const;
     const checks = allChecks(experiment, results);
     const cases: TestCase[] = [
-      ...checks.map(caseOf),
+      ...checks.map((check) => caseOf(check, results.crashes)),
       { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: doubts } : {}) },
     ];
     const again = experiment.command === undefined ? [] : [`Run again: ${experiment.command}`];
@@ -39,11 +39,13 @@ export function renderJunit(runs: readonly FinishedRun[], error?: string): strin
   return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="seaworthy-chaos">\n${suites.join('')}</testsuites>\n`;
 }
 
-function caseOf(check: CheckReport): TestCase {
+function caseOf(check: CheckReport, crashes: readonly Crash[] = []): TestCase {
   const { name, model, verdict, violations, reason, milliseconds } = check;
   const head = { name: model === undefined ? name : `${name} (${model})`, milliseconds };
   if (verdict === 'valid') return head;
-  const sentences = violations.map((one) => [describeViolation(one), ...describeEdges(one)].join('\n  '));
+  // The rule has a violation for each crash after the start, in their order.
+  const logs = name === 'crashes' ? crashes.filter(({ isAtStart }) => !isAtStart).map(({ log }) => log) : [];
+  const sentences = violations.map((one, at) => [describeViolation(one), ...describeEdges(one), ...(logs[at] ?? [])].join('\n  '));
   const lines = sentences.length > 0 ? sentences : [reason ?? (describeCounts(check) || verdict)];
   return { ...head, problem: { element: verdict === 'invalid' ? 'failure' : 'error', lines } };
 }

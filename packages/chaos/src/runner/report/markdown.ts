@@ -1,6 +1,6 @@
 import { allChecks, describeCounts } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons, type Finding } from '../verdict/describe-findings.ts';
-import { describeCrash } from '../verdict/rules/crashes.ts';
+import { describeCrash, quoteCrash } from '../verdict/rules/crashes.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 
 /** GitHub takes a summary of at most 1 MiB. */
@@ -30,6 +30,7 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
   const all = allChecks(experiment, results);
   const checks = all.map((check) => [code(check.name), check.verdict, code(describeCounts(check))]);
   const { firstViolationSeconds: first, waived = [], crashes = [], exits = [] } = results;
+  const quotes = crashes.slice(0, 1).map(quoteCrash);
   const untested = results.exposure?.notExercised ?? [];
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),
@@ -37,7 +38,7 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
     ...(results.remarks ?? []).map((remark) => code(remark)),
     ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),
     ...(untested.length === 0 ? [] : [`Untested: ${code(untested.join('; '))}`]),
-    ...firstFew(crashes.map(describeCrash)).map((crash) => `Crash: ${code(crash)}`),
+    ...firstFew(crashes.map(describeCrash)).map((line, at) => `Crash: ${item({ line, details: quotes[at] ?? [] })}`),
     ...firstFew(exits.map(describeCrash)).map((exit) => `Exit: ${code(exit)}`),
     ...(first === undefined ? [] : [`First violation: ${first.toFixed(1)} s into the run`]),
     `Folder: ${code(folder.path)}`,

@@ -1,7 +1,7 @@
 import { once, setMaxListeners } from 'node:events';
 
 import type { Environment } from '../environment/environment.ts';
-import { readLastLines } from '../environment/process/exits/log-tail.ts';
+import { lastLines, readLastLines } from '../environment/process/exits/log-tail.ts';
 import type { Leader } from '../environment/role-poller.ts';
 import { ChaosError } from '../../errors.ts';
 import { poll } from '../../util/retry.ts';
@@ -12,7 +12,7 @@ const POLL_MS = 100;
 
 /**
  * Waits until all nodes of a system that declares `ports` are up. A node that exits or stays silent before any fault
- * shows a mistake in the description, so this throws `environment_failed` with the end of its log. Any of `signals` ends the wait.
+ * shows a mistake in the description, so this throws `environment_failed` with the error in its log. Any of `signals` ends the wait.
  */
 export async function awaitStart(
   environment: Environment,
@@ -30,11 +30,16 @@ export async function awaitStart(
     awaitEnded(environment, done.signal),
   ]).finally(() => done.abort());
   if (absent === undefined || isAborted()) return;
-  const log = environment.logFile(absent.node);
-  const lines = readLastLines(log);
-  // Some environments fetch the logs only when they stop.
-  const output = lines.length === 0 ? `see ${log}` : [`${log} ends with:`, ...lines].join('\n  ');
+  const output = await quoteLog(environment, absent.node);
   throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}; ${output}`);
+}
+
+/** The end of a message about a node that did not start. */
+export async function quoteLog(environment: Environment, node: string): Promise<string> {
+  const log = environment.logFile(node);
+  // Some environments write the file only when they stop.
+  const lines = (await environment.readLog?.(node).then(lastLines, () => undefined)) ?? readLastLines(log);
+  return lines.length === 0 ? `see ${log}` : [`${log} ends with:`, ...lines].join('\n  ');
 }
 
 async function awaitEnded(environment: Environment, signal: AbortSignal): Promise<readonly AbsentNode[]> {
@@ -65,7 +70,7 @@ export async function awaitFirstLeader(
       const details = ended.map(({ node, why }) => `; ${node}: ${why}`).join('');
       throw new ChaosError(
         error.code,
-        `${error.message}${details}; see ${environment.logFile(ended[0]?.node ?? '')}`,
+        `${error.message}${details}; ${await quoteLog(environment, ended[0]?.node ?? '')}`,
         { cause: error },
       );
     },

@@ -2,7 +2,7 @@ import { ChaosError } from '../../errors.ts';
 import type { Environment } from '../environment/environment.ts';
 import { servicesOf } from '../nemesis/services-of.ts';
 import { awaitNodes, type AbsentNode } from './await-nodes.ts';
-import { awaitFirstLeader, awaitStart } from './await-start.ts';
+import { awaitFirstLeader, awaitStart, quoteLog } from './await-start.ts';
 import type { ClusterMonitor } from './cluster-monitor.ts';
 import type { Progress } from './progress.ts';
 
@@ -33,7 +33,7 @@ export async function awaitSystem(
   if (first !== undefined && !hasLeader && absent.length === environment.nodes.length)
     throw new ChaosError(
       'environment_failed',
-      `no node came up; ${first.node}: ${first.why}; see ${environment.logFile(first.node)}`,
+      `no node came up; ${first.node}: ${first.why}; ${await quoteLog(environment, first.node)}`,
     );
   for (const { node, why } of absent) progress.print(`${node} never came up: ${why}.`);
   const running = environment.nodes.length - absent.length;

@@ -2,7 +2,7 @@ import { askStatus } from '../environment/ask-status.ts';
 import type { Interceptors } from '../environment/environment-wrapper.ts';
 import type { Environment, NodeExit } from '../environment/environment.ts';
 import { describeExit } from '../environment/process/exits/exit-reporter.ts';
-import { readLastLines } from '../environment/process/exits/log-tail.ts';
+import { LogTail } from '../environment/process/exits/log-tail.ts';
 import { withDeadline } from '../../util/deadline.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { fateOf } from './await-nodes.ts';
@@ -23,6 +23,7 @@ export class ExitPoller {
   readonly #starts = new Map<string, Start>();
   /** The nodes that were seen to end; something else than the runner may start them again. */
   readonly #crashed = new Set<string>();
+  readonly #logs = new Map<string, LogTail>();
   readonly #over = new AbortController();
 
   constructor(environment: Environment, report: (exit: NodeExit) => void) {
@@ -59,6 +60,8 @@ export class ExitPoller {
     await this.#check(node, true);
     this.#starts.delete(node);
     this.#crashed.delete(node);
+    // The restart of a node that runs starts nothing, but what it has printed so far has not ended it either.
+    if (starts) this.#logOf(node).skip();
     const result = await call();
     if (starts) this.#starts.set(node, {});
     return result;
@@ -98,8 +101,14 @@ export class ExitPoller {
       ...exit,
       description: describeExit(exit),
       agoMs: performance.now() - leftAtMs,
-      log: readLastLines(this.#environment.logFile(node)),
+      log: this.#logOf(node).take(),
     });
+  }
+
+  #logOf(node: string): LogTail {
+    const log = this.#logs.get(node) ?? new LogTail(this.#environment.logFile(node));
+    this.#logs.set(node, log);
+    return log;
   }
 
   async #answers(node: string): Promise<boolean> {

@@ -1,9 +1,8 @@
-import { withError } from '../environment/process/exits/log-tail.ts';
 import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
 import { describeFigures } from '../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
-import { describeCrash } from '../verdict/rules/crashes.ts';
+import { describeCrash, quoteCrash } from '../verdict/rules/crashes.ts';
 import { listLeaders } from '../verdict/timeline.ts';
 import { firstFew } from '../report/finished-run.ts';
 import { formatDuration } from '../../util/temporal.ts';
@@ -91,7 +90,7 @@ function fewReasons({ verdict, reasons: all }: Results): string[] {
   ];
 }
 
-/** Every crash is counted; the first is shown with the end of its log. */
+/** Every crash is counted; the first is shown with its error. */
 function crashes({ crashes: all = [] }: Results): string[] {
   const first = all.find(({ isAtStart }) => !isAtStart) ?? all[0];
   if (first === undefined) return [];
@@ -99,7 +98,7 @@ function crashes({ crashes: all = [] }: Results): string[] {
   const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
   return labelled('Crashes', [
     head,
-    ...withError(first.log, MAX_ITEMS).map((line) => `| ${line.slice(0, 160)}`),
+    ...quoteCrash(first).map((line) => `| ${line.slice(0, 160)}`),
   ]);
 }
 

@@ -66,7 +66,7 @@ export interface Crash {
   readonly time: number;
   /** Set if it came before the first operation and fault, so that it violates no rule. */
   readonly isAtStart: boolean;
-  /** The last lines that the node logged before it. */
+  /** The error that the node logged, with its location, or else its last lines. */
   readonly log: readonly string[];
 }
 

@@ -3,7 +3,7 @@
 // container and in how they pause it. `ContainerNode` stops its processes by signals from an agent
 // inside; `ComposeNode` uses the engine's freezer, since a service's image may have no Node.js.
 import type { Shutdown } from '../environment.ts';
-import { ContainerExits, readContainerLog } from '../process/exits/container-exits.ts';
+import { ContainerExits } from '../process/exits/container-exits.ts';
 import type { ExitReporter } from '../process/exits/exit-reporter.ts';
 import { ServerWatch, type WatchedNode } from '../process/exits/server-watch.ts';
 import type { Shell } from '../shell.ts';
@@ -36,7 +36,7 @@ export class Container {
     this.name = name;
     this.#isPodman = isPodman;
     this.exits = new ContainerExits(node.id, name, reporter);
-    const watched = { ...node, isCommandWatched: () => true, log: () => readContainerLog(name) };
+    const watched = { ...node, isCommandWatched: () => true, log: () => this.exits.takeLog() };
     this.servers = new ServerWatch(watched, reporter);
   }
 

@@ -7,7 +7,6 @@ import type { DiskHost, NodeDisks } from '../controls/disk/node-disks.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type { Shutdown, WipeResult } from '../environment.ts';
 import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.ts';
-import { readLastLines } from '../process/exits/log-tail.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
 import { nodeActions, setUpNode } from '../node-actions.ts';
@@ -90,7 +89,7 @@ export class LocalNode implements HookedNode {
         pids: () => this.host.pids(),
         // Without `/proc` a daemon may be out of sight, so only the command is watched.
         isCommandWatched: () => this.process.commandRuns || !HAS_PROC,
-        log: () => Promise.resolve(readLastLines(this.logFile)),
+        log: () => Promise.resolve(this.process.logTail.take()),
       },
       cluster.exits,
     );
@@ -179,7 +178,7 @@ export class LocalNode implements HookedNode {
     this.#cluster.exits.report({
       ...exit,
       description: describeExit(exit),
-      log: readLastLines(this.logFile),
+      log: this.process.logTail.take(),
     });
   }
 

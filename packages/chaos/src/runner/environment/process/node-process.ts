@@ -10,6 +10,7 @@ import { removeAtExit } from './cleanup/remove-at-exit.ts';
 import type { NodeExit, ProcessCount, Shutdown } from '../environment.ts';
 import { LOCAL_SHELL, type Shell } from '../shell.ts';
 import type { NodeCommand } from '../system.ts';
+import { LogTail } from './exits/log-tail.ts';
 import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
 import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
 import { ProcessTree, type TreeRecord } from './process-tree.ts';
@@ -56,6 +57,8 @@ export interface CommandExit extends Pick<NodeExit, 'exitCode' | 'signal'> {
  * this process.
  */
 export class NodeProcess {
+  /** What its latest start has printed. */
+  readonly logTail: LogTail;
   readonly #id: string;
   readonly #command: () => NodeLaunch;
   readonly #logFile: string;
@@ -80,6 +83,7 @@ export class NodeProcess {
     this.#id = id;
     this.#command = typeof command === 'function' ? command : () => command;
     this.#logFile = logFile;
+    this.logTail = new LogTail(logFile);
   }
 
   /** Whether any of its processes exists. */
@@ -124,6 +128,7 @@ export class NodeProcess {
     if (this.running) return;
     const { argv, env, cwd, attach, wrap = LOCAL_SHELL } = this.#readCommand();
     const marker = newMarker();
+    this.logTail.skip();
     this.#exitCode = undefined;
     this.#paused = false;
     // Before the spawn, since the runner may be killed right after it.

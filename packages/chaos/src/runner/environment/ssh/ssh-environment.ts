@@ -31,7 +31,6 @@ import type {
   ProcessStatus,
   Shutdown,
 } from '../environment.ts';
-import { readLastLines } from '../process/exits/log-tail.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { PacketNetwork } from '../controls/network/packet-network.ts';
 import { settleAll } from '../controls/network/settle-all.ts';
@@ -280,7 +279,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
       listeners: () => this.network.listeners(node.id, ports),
       pids: () => node.host.pids(),
       isCommandWatched: () => false,
-      log: () => node.fetchLog().then(() => readLastLines(node.logFile)),
+      log: () => node.fetchLog().then(() => node.logTail.take()),
     };
     return new ServerWatch(watched, this.exits);
   }

@@ -6,6 +6,7 @@ import { ChaosError } from '../../../errors.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import type { ProcessCount } from '../environment.ts';
 import { nodeActions } from '../node-actions.ts';
+import { LogTail } from '../process/exits/log-tail.ts';
 import { markerAssignment, newMarker } from '../process/marker.ts';
 import { runCommand } from '../process/run-command.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
@@ -35,6 +36,7 @@ export class SshNode {
   readonly id: string;
   readonly hostName: string;
   readonly logFile: string;
+  readonly logTail: LogTail;
   readonly connection: SshConnection;
   /** Where clients reach it; known after {@link SshNode.connect}. */
   clientHost: string;
@@ -54,6 +56,7 @@ export class SshNode {
     this.id = id;
     this.hostName = host;
     this.logFile = logFile;
+    this.logTail = new LogTail(logFile);
     this.clientHost = host.replace(/.*@/, '');
     this.connection = new SshConnection({ host, ssh, socket, markers: [this.#marker, this.#actionMarker] });
   }
@@ -131,6 +134,9 @@ export class SshNode {
         'environment_unavailable',
         `the program ${program} was not found on ${this.hostName}`,
       );
+    // The file must first hold all that the previous start has printed.
+    await this.fetchLog();
+    this.logTail.skip();
     const command = outside(this.#asUser([...variables, ...inside(argv)]));
     await runIn(
       shell,

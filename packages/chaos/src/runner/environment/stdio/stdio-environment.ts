@@ -256,13 +256,13 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     else this.#observer?.onMistake(mistake);
   }
 
-  #onExit({ id: node, log }: StdioNode, { code, signal, error }: ChildEnd): void {
+  #onExit({ id: node, process }: StdioNode, { code, signal, error }: ChildEnd): void {
     const exit = { node, ...(signal === null ? { exitCode: code ?? 0 } : { signal }) };
     const description = error === undefined ? describeExit(exit) : `${node} did not start: ${error.message}`;
     if (this.#started === undefined)
       return this.#failStart(node, `${description}; a node must go on reading its input`);
     this.#starts.get(node)?.end.abort();
-    this.exits.report({ ...exit, description, log: readLastLines(log.path) });
+    this.exits.report({ ...exit, description, log: process.logTail.take() });
     this.#observer?.onMistake({ kind: 'exit', node, description });
   }
 

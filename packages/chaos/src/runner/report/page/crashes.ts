@@ -13,7 +13,7 @@ export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement
     'crashes',
     crashes.length > 0 ? 'Crashes' : 'Exits',
     crashes.length > 0
-      ? 'The runner did not cause these exits and restarts. Each is shown with the last lines of its log.'
+      ? 'The runner did not cause these exits and restarts. Each is shown with the error in its log, or else the last lines.'
       : '',
     ...crashes.map(({ description, time, isAtStart, log }) =>
       h(

@@ -1,8 +1,11 @@
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
+import { withError } from '../../environment/process/exits/log-tail.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Crash } from '../results.ts';
+
+const QUOTED_LINES = 3;
 
 /** The exits and restarts of nodes that the runner did not cause, in their order. */
 export function findCrashes(
@@ -18,6 +21,11 @@ export function findCrashes(
 
 export function describeCrash({ description, time, isAtStart }: Crash): string {
   return `${description}, ${isAtStart ? 'while the system started' : `${formatDuration(time / 1e6)} into the run`}`;
+}
+
+/** The few lines of its log that stand under a crash in a summary. */
+export function quoteCrash({ log }: Crash): readonly string[] {
+  return withError(log, QUOTED_LINES);
 }
 
 /** A service that exits until its peers are up is usual, and one that waits for an operator may refuse to start. */

@@ -2,8 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError } from '../../../../errors.ts';
 import { poll } from '../../../../util/retry.ts';
+import { readContainerLog } from '../../process/exits/container-exits.ts';
 import { containerState, isStopped, type ContainerState } from '../container-state.ts';
-import { docker, lines } from '../docker/docker-cli.ts';
 import type { ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
 import type { Patience } from './guessed-ports.ts';
@@ -14,7 +14,6 @@ const POLL_MS = 250;
 /** The engine doubles its pause from 100 ms, so this many restarts take six seconds: time for a peer to come up. */
 const MAX_RESTARTS = 6;
 const RESTART_MS = 3000;
-const QUOTED_LINES = 5;
 
 type Outcome = 'listens' | 'runs' | 'finished';
 
@@ -86,8 +85,8 @@ async function staysDown(container: string, state: ContainerState): Promise<bool
 }
 
 async function describeExit(service: string, container: string, state: ContainerState): Promise<string> {
-  const output = await docker(['logs', '--tail', String(QUOTED_LINES), container], { both: true });
-  const quoted = lines(output).map((line) => `\n  ${line.slice(0, 300).replace(/\p{Cc}/gu, '')}`);
+  const output = await readContainerLog(container);
+  const quoted = output.map((line) => `\n  ${line.slice(0, 300).replace(/\p{Cc}/gu, '')}`);
   const times = state.restarts > 0 ? ` after ${state.restarts} restarts` : '';
   const printed = quoted.length === 0 ? ', and printed nothing' : `. Its output ends with:${quoted.join('')}`;
   return `the container of ${service} exited with code ${state.exitCode}${times}${printed}`;

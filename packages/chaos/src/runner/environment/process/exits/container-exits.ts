@@ -1,10 +1,8 @@
 import { containerState, isStopped, type ContainerState } from '../../containers/container-state.ts';
 import { docker, dockerQuietly, isPodman, lines } from '../../containers/docker/docker-cli.ts';
 import { describeExit, type ExitReporter } from './exit-reporter.ts';
-import { lastLines } from './log-tail.ts';
+import { lastLines, SEARCHED_LINES } from './log-tail.ts';
 
-/** The engine takes the tail before it applies `--until`, so this must reach back past later starts. */
-const TAIL_LINES = 2000;
 /** Podman stops reading its past events when the time of `--until` has come. */
 const PODMAN_EVENTS_MS = 2000;
 
@@ -39,6 +37,10 @@ export class ContainerExits {
   #sinceMs = 0;
   /** When `#seen` was noted. */
   #seenAtMs = 0;
+  /** When the runner last started the container. */
+  #begunMs = 0;
+  /** What the container printed before this moment belongs to an earlier start, or to an exit that is reported. */
+  #quotedMs = 0;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(node: string, container: string, exits: ExitReporter) {
@@ -51,7 +53,15 @@ export class ContainerExits {
   async begin(): Promise<void> {
     await this.#queue;
     this.#seen = JUST_STARTED;
-    this.#sinceMs = this.#seenAtMs = Date.now();
+    this.#sinceMs = this.#seenAtMs = this.#begunMs = this.#quotedMs = Date.now();
+  }
+
+  /** The quote for an exit at `epochMs`, of the container or of a server in it. */
+  async takeLog(epochMs = Date.now()): Promise<readonly string[]> {
+    // An exit may be noticed after a later one, and is then quoted from the start of the container.
+    const sinceMs = this.#quotedMs <= epochMs ? this.#quotedMs : this.#begunMs;
+    this.#quotedMs = Math.max(this.#quotedMs, epochMs);
+    return await readContainerLog(this.#container, sinceMs, epochMs);
   }
 
   /** Reports the exits since the last call. `wasKilled`: the runner has just ended the container. */
@@ -86,7 +96,7 @@ export class ContainerExits {
       const exit = { node: this.#node, ...end };
       const isRestarted = !isDown || state.isRestarting;
       const description = `${describeExit(exit)}${isRestarted ? ', and was restarted by Docker' : ''}`;
-      const log = await readContainerLog(this.#container, epochMs);
+      const log = await this.takeLog(epochMs);
       const restart = isRestarted ? { ranMs: Math.max(0, epochMs - startMs) } : {};
       this.#exits.report({ ...exit, ...restart, description, log, agoMs: Date.now() - epochMs });
     }
@@ -106,9 +116,12 @@ export class ContainerExits {
   }
 }
 
-/** The last lines that a container printed up to a moment. */
-export async function readContainerLog(container: string, epochMs = Date.now()): Promise<readonly string[]> {
-  const flags = ['--timestamps', '--tail', String(TAIL_LINES), '--until', seconds(epochMs)];
+/** The quote of what a container printed between two moments. Without an end, up to now. */
+export async function readContainerLog(container: string, sinceMs = 0, untilMs?: number): Promise<readonly string[]> {
+  // The engine takes the tail before it applies `--until`, so the lines of later starts count too.
+  const flags = ['--timestamps', '--tail', String(SEARCHED_LINES)];
+  if (sinceMs > 0) flags.push('--since', seconds(sinceMs));
+  if (untilMs !== undefined) flags.push('--until', seconds(untilMs));
   const output = await docker(['logs', ...flags, container], { both: true }).catch(() => '');
   return lastLines(inOrder(output));
 }

@@ -1,42 +1,85 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 
-const LOG_BYTES = 8192;
+import { findError } from './find-error.ts';
+import { unfoldRecord } from './json-record.ts';
+import { isTrace } from './stack-frames.ts';
+
+/** How much of a log is searched for the error. After its error, Go may print the stacks of thousands of goroutines. */
+const SEARCHED_BYTES = 4 * 1_048_576;
+export const SEARCHED_LINES = 50_000;
 const LOG_LINES = 8;
 const LINE_LENGTH = 500;
-/** Empty lines, and the frames of a stack trace, which would hide its message. */
-const NOISE = /^\s*$|^\s+at |^\s*\d+: (0x[\da-f]+ |\S.*\(.*:\d+:\d+\)$)|^-+ \w+ stack trace -+$/;
 
-/** How runtimes begin to report an uncaught error. */
-const ERROR = /^\[?[\w.$]*(?:Error|Exception)\b|^(?:panic|fatal error):|panicked at|^FATAL\b/;
-
-/** The end of what a node printed, for a message or a report. */
+/** What a node printed last, for a message or a report: the error that ended it, or else its last lines. */
 export function lastLines(output: string): readonly string[] {
-  const lines = stripVTControlCharacters(output)
-    .split(/[\r\n]+/)
-    .filter((line) => !NOISE.test(line));
-  return withError(lines, LOG_LINES).map((line) => line.slice(0, LINE_LENGTH));
+  const lines = output
+    .slice(-SEARCHED_BYTES)
+    .split(/\r?\n|\r/)
+    .slice(-SEARCHED_LINES)
+    .flatMap(unfoldRecord)
+    .slice(-SEARCHED_LINES);
+  return withError(lines.map(clean), LOG_LINES);
 }
 
-/** The last lines or, if the last error would not be among them, those from that error on: a runtime prints details after it. */
+/** At most `count` lines, in their order: the error with its location and details, and then the last other lines. */
 export function withError(lines: readonly string[], count: number): readonly string[] {
-  const error = lines.findLastIndex((line) => ERROR.test(line));
-  const isHidden = error >= 0 && error < lines.length - count;
-  // A program may have survived that error, so its last line stays.
-  return isHidden ? [...lines.slice(error, error + count - 1), ...lines.slice(-1)] : lines.slice(-count);
+  const { core = [], details = [], end = lines.length - 1 } = findError(lines) ?? {};
+  const latest: number[] = [];
+  for (let at = end; at >= 0 && latest.length < count; at--)
+    if (/[\p{L}\p{N}]/u.test(lines[at] ?? '') && !isTrace(lines, at)) latest.push(at);
+  // A program may have survived the error, so its last line comes before the details.
+  const last = latest.slice(0, 1).filter((at) => /^\S/.test(lines[at] ?? ''));
+  const chosen = new Set([...new Set([...core, ...last, ...details, ...latest])].slice(0, count));
+  return lines.filter((_, at) => chosen.has(at));
 }
 
 /** Empty if the file cannot be read. Synchronous, so that the next start of the node cannot add to the file first. */
-export function readLastLines(path: string): readonly string[] {
+export function readLastLines(path: string, fromByte = 0): readonly string[] {
   let file: number | undefined;
   try {
     file = openSync(path, 'r');
-    const buffer = Buffer.alloc(LOG_BYTES);
-    const length = readSync(file, buffer, 0, LOG_BYTES, Math.max(0, fstatSync(file).size - LOG_BYTES));
-    return lastLines(buffer.toString('utf8', 0, length));
+    const { size } = fstatSync(file);
+    // A log that was shortened has lost the place.
+    const start = Math.max(fromByte > size ? 0 : fromByte, size - SEARCHED_BYTES);
+    const buffer = Buffer.alloc(size - start);
+    return lastLines(buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, start)));
   } catch {
     return [];
   } finally {
     if (file !== undefined) closeSync(file);
   }
+}
+
+/** Quotes a log file that all starts of a node share, so that no exit is explained by the error of an earlier one. */
+export class LogTail {
+  readonly #path: string;
+  #fromByte = 0;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Leaves what the file holds now out of later quotes. To be called before each start. */
+  skip(): void {
+    try {
+      this.#fromByte = statSync(this.#path).size;
+    } catch {
+      this.#fromByte = 0;
+    }
+  }
+
+  /** The quote for an exit. It skips what it has read, since a supervisor may start the server again. */
+  take(): readonly string[] {
+    const fromByte = this.#fromByte;
+    this.skip();
+    return readLastLines(this.#path, fromByte);
+  }
+}
+
+/** The cut comes first, as it bounds the work of every pattern. Python draws a margin beside a group of exceptions. */
+function clean(line: string): string {
+  return stripVTControlCharacters(line.slice(0, LINE_LENGTH))
+    .replace(/^ +\| /, '')
+    .trimEnd();
 }

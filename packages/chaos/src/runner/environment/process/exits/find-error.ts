@@ -1,0 +1,135 @@
+// Finds, in what a program printed before its exit, the error that ended it.
+
+import { anyOf, findLocation, isTrace, pythonTraceBefore } from './stack-frames.ts';
+
+/** A report that a runtime prints only as it ends the process. A dump of any length may follow. */
+const CRASH = anyOf([
+  /^(?:panic|fatal error|fatal runtime error|FATAL ERROR|Fatal Python error): /,
+  /^SIG[A-Z]+: |^# +(?:SIG[A-Z]+ \(|Internal Error|There is insufficient memory)/,
+  /crashed by signal|=== ASSERTION FAILED ===|Guru Meditation|\bgot (?:signal|exception) \d/,
+  /: Assertion .* failed|^Assertion failed: |^terminate called |^==\d+== ?ERROR: /,
+]);
+
+/** An exception, or a record of the highest level. Most programs end with it, but a server may go on. */
+const SEVERE = anyOf([
+  /^(?:Exception in thread .{1,100}? |Caused by: |\s+\[cause\]: |Unhandled exception\. |Uncaught )?\[?[\w.$]*(?:Error|Exception|Rejection)(?:[:\]]| \[|$)/,
+  /^(?:Exception in thread |Caused by: )|panicked at|has overflowed its stack|^\S+:\d+:in /,
+  /^.{0,80}?(?:\b(?:FATAL|PANIC|CRITICAL|FTL)\b|(?:\[|\t|level=)(?:fatal|panic|crit|emerg)| C \| )|^F\d{4} /,
+]);
+
+const LOGGED = /^.{0,80}?(?:\b(?:ERROR|SEVERE|ERR)\b|(?:\[|\t|level=)error\b| E \| )|^E\d{4} |^(?:\S+: )?(?:error|fatal)\b/;
+
+/** A line of a logger, with its time or level. It shows that the program was still at work. */
+const RECORD = /^\{"|^\S.{0,40}?\d\d:\d\d:\d\d|^\[?(?:TRACE|DEBUG|INFO|WARN)/;
+
+/** A first line that leaves the message to the next. */
+const HEADING = /(?::|===|\*\*\*)$|^terminate called after/;
+
+interface Kind {
+  readonly test: (line: string, at: number, lines: readonly string[]) => boolean;
+  /** After more unindented lines than this, or more records, the program has survived the error. */
+  readonly maxLines: number;
+  readonly maxRecords: number;
+  /** Whether the rest of the output belongs to the error. */
+  readonly isFinal: boolean;
+}
+
+/** The most telling first. */
+const KINDS: readonly Kind[] = [
+  { test: (line) => CRASH.test(line), maxLines: 2000, maxRecords: 60, isFinal: true },
+  { test: isSevere, maxLines: 20, maxRecords: 20, isFinal: false },
+  { test: (line) => LOGGED.test(line), maxLines: 12, maxRecords: 12, isFinal: false },
+  // A program that refuses its arguments says why, and then prints its help.
+  {
+    test: (line, at, lines) => line !== '' && /^usage(?: of \S+)?:/i.test(lines[at + 1] || (lines[at + 2] ?? '')),
+    maxLines: 200,
+    maxRecords: 0,
+    isFinal: true,
+  },
+];
+
+/** Lines such as Python's "The above exception was the direct cause …" stand between the errors of a chain. */
+const MAX_LINK_LINES = 2;
+const MAX_CHAIN_LINES = 400;
+const MAX_DETAILS = 8;
+
+/** All numbers are indexes of lines. */
+export interface FoundError {
+  /** The error, its location, the rest of its message and the errors of its chain, the most telling first. */
+  readonly core: readonly number[];
+  /** The rest of its location, the location of the chain's first error, and the other lines of its paragraph. */
+  readonly details: readonly number[];
+  /** The last line that is worth quoting: the error's own if only its dump follows, else the last of all. */
+  readonly end: number;
+}
+
+/** Undefined if no error stands close enough to the end to explain an exit. */
+export function findError(lines: readonly string[]): FoundError | undefined {
+  for (const kind of KINDS) {
+    const error = findLast(lines, kind);
+    if (error === undefined) continue;
+    // Redis writes the first lines of its report through its logger.
+    const isForeign = (line: string): boolean => !kind.isFinal && RECORD.test(line);
+    const [frame, ...restOfFrame] = findLocation(lines, error, isForeign);
+    const details = paragraphAfter(lines, error, isForeign);
+    const message = HEADING.test(lines[error] ?? '') ? details[0] : undefined;
+    const chain = chainBefore(lines, error);
+    const firstLocation = chain.slice(0, 1).flatMap((first) => findLocation(lines, first, isForeign));
+    return {
+      core: [error, message, frame, ...chain].filter((at) => at !== undefined),
+      details: [...restOfFrame, ...firstLocation, ...details],
+      end: kind.isFinal ? error : lines.length - 1,
+    };
+  }
+  return undefined;
+}
+
+function isSevere(line: string, at: number, lines: readonly string[]): boolean {
+  return SEVERE.test(line) || pythonTraceBefore(lines, at).length > 0;
+}
+
+/** Whether the line says something new, and does not continue the one before. */
+function isOwnLine(lines: readonly string[], at: number): boolean {
+  return /^[^\s#}\]]/.test(lines[at] ?? '') && !isTrace(lines, at);
+}
+
+function findLast(lines: readonly string[], { test, maxLines, maxRecords }: Kind): number | undefined {
+  let [later, records] = [0, 0];
+  for (let at = lines.length - 1; at >= 0 && later <= maxLines && records <= maxRecords; at--) {
+    const line = lines[at] ?? '';
+    if (isTrace(lines, at)) continue;
+    if (test(line, at, lines)) return at;
+    if (isOwnLine(lines, at)) later++;
+    if (RECORD.test(line)) records++;
+  }
+  return undefined;
+}
+
+function paragraphAfter(
+  lines: readonly string[],
+  error: number,
+  isForeign: (line: string) => boolean,
+): number[] {
+  const paragraph: number[] = [];
+  for (let at = error + 1; at < lines.length && paragraph.length < MAX_DETAILS; at++) {
+    const line = lines[at] ?? '';
+    if (/^#?$/.test(line) || isForeign(line)) break;
+    if (!isTrace(lines, at)) paragraph.push(at);
+  }
+  return paragraph;
+}
+
+/** The errors that the runtime printed together with this one, as its causes or effects. The first printed comes first. */
+function chainBefore(lines: readonly string[], error: number): number[] {
+  const chain: number[] = [];
+  let links = 0;
+  for (let at = error - 1; at >= Math.max(0, error - MAX_CHAIN_LINES) && links <= MAX_LINK_LINES; at--) {
+    const line = lines[at] ?? '';
+    if (isSevere(line, at, lines)) {
+      chain.push(at);
+      links = 0;
+    } else if (RECORD.test(line)) break;
+    else if (isOwnLine(lines, at)) links++;
+  }
+  return [...chain.slice(-1), ...chain.slice(0, -1)];
+}
