@@ -45,7 +45,9 @@ function caseOf(check: CheckReport, crashes: readonly Crash[] = []): TestCase {
   if (verdict === 'valid') return head;
   // The rule has a violation for each crash after the start, in their order.
   const logs = name === 'crashes' ? crashes.filter(({ isAtStart }) => !isAtStart).map(({ log }) => log) : [];
-  const sentences = violations.map((one, at) => [describeViolation(one), ...describeEdges(one), ...(logs[at] ?? [])].join('\n  '));
+  const sentences = violations.map((one, at) =>
+    [describeViolation(one), ...describeEdges(one), ...(logs[at] ?? [])].join('\n  '),
+  );
   const lines = sentences.length > 0 ? sentences : [reason ?? (describeCounts(check) || verdict)];
   return { ...head, problem: { element: verdict === 'invalid' ? 'failure' : 'error', lines } };
 }

@@ -38,7 +38,9 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
     ...(results.remarks ?? []).map((remark) => code(remark)),
     ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),
     ...(untested.length === 0 ? [] : [`Untested: ${code(untested.join('; '))}`]),
-    ...firstFew(crashes.map(describeCrash)).map((line, at) => `Crash: ${item({ line, details: quotes[at] ?? [] })}`),
+    ...firstFew(crashes.map(describeCrash)).map(
+      (line, at) => `Crash: ${item({ line, details: quotes[at] ?? [] })}`,
+    ),
     ...firstFew(exits.map(describeCrash)).map((exit) => `Exit: ${code(exit)}`),
     ...(first === undefined ? [] : [`First violation: ${first.toFixed(1)} s into the run`]),
     `Folder: ${code(folder.path)}`,

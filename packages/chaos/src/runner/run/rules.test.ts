@@ -8,6 +8,8 @@ import type { Client } from '../clients/connection.ts';
 import { gen } from '../generators/gen.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
+import { renderJunit } from '../report/junit.ts';
+import { renderMarkdown } from '../report/markdown.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
@@ -238,6 +240,12 @@ describe('the rule crashes', () => {
       /Crashes: +n2 exited with code 134.*\n +\| panic: <b>/,
     );
     expect(await readFile(folder.file('report'), 'utf8')).toContain('n2 exited with code 134');
+  });
+
+  it('quotes the error in JUnit and in Markdown', async () => {
+    const run = await runInMemory(fields());
+    expect(renderJunit([run])).toMatch(/<failure [^>]*>n2 exited[^<]*panic: &#60;b&#62;<\/failure>/);
+    expect(renderMarkdown([run])).toMatch(/- Crash: .*\n {2}- `panic: <b>`/);
   });
 });
 

@@ -46,7 +46,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
     const ofPlain = ({ crashes }: Monitored): unknown[] =>
       crashes
         .filter(({ node }) => node === 'plain')
-        .map(({ description, log }) => [description, log?.at(-1)]);
+        .map(({ description, log }) => [description, log?.join('\n')]);
 
     it('are recorded unless the runner caused them', async () => {
       const monitor = await start((options, spec) => {

@@ -117,7 +117,11 @@ export class ContainerExits {
 }
 
 /** The quote of what a container printed between two moments. Without an end, up to now. */
-export async function readContainerLog(container: string, sinceMs = 0, untilMs?: number): Promise<readonly string[]> {
+export async function readContainerLog(
+  container: string,
+  sinceMs = 0,
+  untilMs?: number,
+): Promise<readonly string[]> {
   // The engine takes the tail before it applies `--until`, so the lines of later starts count too.
   const flags = ['--timestamps', '--tail', String(SEARCHED_LINES)];
   if (sinceMs > 0) flags.push('--since', seconds(sinceMs));

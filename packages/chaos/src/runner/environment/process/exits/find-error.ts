@@ -17,10 +17,11 @@ const SEVERE = anyOf([
   /^.{0,80}?(?:\b(?:FATAL|PANIC|CRITICAL|FTL)\b|(?:\[|\t|level=)(?:fatal|panic|crit|emerg)| C \| )|^F\d{4} /,
 ]);
 
-const LOGGED = /^.{0,80}?(?:\b(?:ERROR|SEVERE|ERR)\b|(?:\[|\t|level=)error\b| E \| )|^E\d{4} |^(?:\S+: )?(?:error|fatal)\b/;
+const LOGGED =
+  /^.{0,80}?(?:\b(?:ERROR|SEVERE|ERR)\b|(?:\[|\t|level=)error\b| E \| )|^E\d{4} |^(?:\S+: )?(?:error|fatal)\b/;
 
 /** A line of a logger, with its time or level. It shows that the program was still at work. */
-const RECORD = /^\{"|^\S.{0,40}?\d\d:\d\d:\d\d|^\[?(?:TRACE|DEBUG|INFO|WARN)/;
+const RECORD = /^\{"|^(?!\s).{0,40}?\d\d:\d\d:\d\d|^\[?(?:TRACE|DEBUG|INFO|WARN)/;
 
 /** A first line that leaves the message to the next. */
 const HEADING = /(?::|===|\*\*\*)$|^terminate called after/;
@@ -34,14 +35,17 @@ interface Kind {
   readonly isFinal: boolean;
 }
 
+const EXCEPTION: Kind = { test: isSevere, maxLines: 20, maxRecords: 20, isFinal: false };
+
 /** The most telling first. */
 const KINDS: readonly Kind[] = [
   { test: (line) => CRASH.test(line), maxLines: 2000, maxRecords: 60, isFinal: true },
-  { test: isSevere, maxLines: 20, maxRecords: 20, isFinal: false },
+  EXCEPTION,
   { test: (line) => LOGGED.test(line), maxLines: 12, maxRecords: 12, isFinal: false },
   // A program that refuses its arguments says why, and then prints its help.
   {
-    test: (line, at, lines) => line !== '' && /^usage(?: of \S+)?:/i.test(lines[at + 1] || (lines[at + 2] ?? '')),
+    test: (line, at, lines) =>
+      line !== '' && /^usage(?: of \S+)?:/i.test(lines[at + 1] || (lines[at + 2] ?? '')),
     maxLines: 200,
     maxRecords: 0,
     isFinal: true,
@@ -67,7 +71,8 @@ export interface FoundError {
 export function findError(lines: readonly string[]): FoundError | undefined {
   for (const kind of KINDS) {
     const error = findLast(lines, kind);
-    if (error === undefined) continue;
+    // A later exception shows that the crash was that of a child process.
+    if (error === undefined || (kind.isFinal && (findLast(lines, EXCEPTION) ?? 0) > error)) continue;
     // Redis writes the first lines of its report through its logger.
     const isForeign = (line: string): boolean => !kind.isFinal && RECORD.test(line);
     const [frame, ...restOfFrame] = findLocation(lines, error, isForeign);
@@ -84,13 +89,15 @@ export function findError(lines: readonly string[]): FoundError | undefined {
   return undefined;
 }
 
+/** An exception of any name is known by the trace next to it. */
 function isSevere(line: string, at: number, lines: readonly string[]): boolean {
-  return SEVERE.test(line) || pythonTraceBefore(lines, at).length > 0;
+  const headsTrace = /^[\w.$]+: /.test(line) && /^\s+at /.test(lines[at + 1] ?? '');
+  return SEVERE.test(line) || headsTrace || pythonTraceBefore(lines, at).length > 0;
 }
 
 /** Whether the line says something new, and does not continue the one before. */
 function isOwnLine(lines: readonly string[], at: number): boolean {
-  return /^[^\s#}\]]/.test(lines[at] ?? '') && !isTrace(lines, at);
+  return /^[^\s#}\]+-]/.test(lines[at] ?? '') && !isTrace(lines, at);
 }
 
 function findLast(lines: readonly string[], { test, maxLines, maxRecords }: Kind): number | undefined {

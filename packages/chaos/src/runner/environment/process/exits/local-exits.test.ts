@@ -50,6 +50,16 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     expect(said()).toEqual(['n1 exited with code 0', 'n1 was ended by SIGKILL']);
   });
 
+  it('are quoted without the errors of an earlier start', async () => {
+    const { environment, crashes } = await start('[ -e once ] || echo "panic: first"; touch once; exec "$@"');
+    await tell(environment, 'n1', 'pid');
+    await environment.kill('n1');
+    await environment.restart('n1');
+    await tell(environment, 'n1', 2);
+    await until('the exit', async () => crashes.length === 1);
+    expect(crashes[0]?.log).toEqual(['panic 2']);
+  });
+
   it('include that of a daemon, but not that of its launcher', async () => {
     const { environment, said } = await start('(setsid "$@" &)');
     await tell(environment, 'n1', 'pid');

@@ -25,7 +25,8 @@ const LIBRARY = anyOf([
   /\bnode:|node_modules|\((?:<anonymous>|index \d+)\)/,
   /\bat (?:javax?|jdk|sun|kotlin|scala|clojure|System)\./,
   /\/rustc\/|\/\.cargo\/|\/lib\/(?:python|ruby)|"<frozen |-packages\//,
-  /\/pkg\/mod\/|\/usr\/(?:local|lib|share)\/go\b|(?:\/go\/src\/|^\s+)(?:runtime|internal|sync|log|net|os|reflect)\//,
+  /\/pkg\/mod\/|\w\/go[\d.-]*\/src\/[a-z]+\//,
+  /^\s+(?:runtime|internal|sync|syscall|log|go\.uber\.org\/zap)[/@]/, // Go, built with -trimpath
   /\blib(?:c|pthread|stdc\+\+|sanitizer)\b|\/sysdeps\/|linux-vdso|\[node\]$/,
 ]);
 
