@@ -104,7 +104,7 @@ function findLast(lines: readonly string[], { test, maxLines, maxRecords }: Kind
   let [later, records] = [0, 0];
   for (let at = lines.length - 1; at >= 0 && later <= maxLines && records <= maxRecords; at--) {
     const line = lines[at] ?? '';
-    if (isTrace(lines, at)) continue;
+    if (line === '' || isTrace(lines, at)) continue;
     if (test(line, at, lines)) return at;
     if (isOwnLine(lines, at)) later++;
     if (RECORD.test(line)) records++;
