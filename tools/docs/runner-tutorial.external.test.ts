@@ -10,9 +10,9 @@ import { expect, it, onTestFinished } from 'vitest';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CLI = join(ROOT, 'packages/chaos/bin/seaworthy-chaos.js');
 const PAGE = ManualPage.read('guides/test-your-system.md');
-const EXIT_CODES = { VALID: 0, INVALID: 1, UNKNOWN: 2 };
-/** The longest step takes about a minute, and longer on a busy machine. */
-const STEP_MS = 400_000;
+const EXIT_CODES = { VALID: 0, INVALID: 1, UNKNOWN: 2, Shrunk: 0 };
+/** The longest step takes up to five minutes, and longer on a busy machine. */
+const STEP_MS = 600_000;
 
 const HAS_ETCD = spawnSync('etcd', ['--version']).status === 0;
 const HAS_NAMESPACES =
@@ -76,7 +76,7 @@ it.skipIf(!HAS_ETCD || !HAS_NAMESPACES)(
     expect(await readFile(join(project, 'store/latest/index.html'), 'utf8')).toContain('not linearizable');
 
     // Which faults remain depends on timing, as the page says.
-    const shrunk = await follow(project, 'Shrink the run', 'INVALID', /^Shrinking, run 1: no fault/m);
+    const shrunk = await follow(project, 'Shrink the run', 'Shrunk', /^Hit rate: +fails in \d+ of \d+ runs/m);
     const [cp, shown, copy = ''] = commandOf('Shrink the run', 1);
     expect([cp, shown]).toEqual(['cp', expect.stringMatching(/^store\/.*\/shrunk-plan\.json$/)]);
     await copyFile(/^Plan: +(.+)$/m.exec(shrunk)?.[1] ?? '', join(project, copy));
@@ -87,7 +87,7 @@ it.skipIf(!HAS_ETCD || !HAS_NAMESPACES)(
     expect(junit.match(/<testsuite /g)).toHaveLength(2);
     expect(junit).not.toMatch(/<failure|<error/);
   },
-  900_000,
+  1_200_000,
 );
 
 it("the workflow of the runner's tutorial runs the command that the page has tried, with more seeds", () => {

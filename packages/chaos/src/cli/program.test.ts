@@ -37,6 +37,34 @@ const write = (process: number, type: string, value: number) =>
 const read = (process: number, type: string, value: number | null = null) =>
   JSON.stringify({ process, type, f: 'read', value });
 
+describe('shrink', () => {
+  const plan = { seed: 1, nodes: ['n1'], timeLimitSeconds: 5, faults: [] };
+
+  it.each<[string, object, RegExp]>([
+    ['is valid', { results: { verdict: 'valid' } }, /only an invalid run can be shrunk; .* is valid/],
+    ['has no results', { results: undefined }, /has no results/],
+    ['has no plan', { plan: undefined }, /has no plan to shrink/],
+    ['a program has made', { experiment: {} }, /--test: required/],
+    ['another command has made', { experiment: { command: 'rm -r store' } }, /--test: required/],
+    [
+      'has a damaged command',
+      { experiment: { command: 'seaworthy-chaos run --fast' } },
+      /unknown option '--fast'/,
+    ],
+    ['was made elsewhere', {}, /cannot read the test .*it's mine\.mjs.*relative to the directory/],
+  ])('refuses a run that %s', async (_, changes, message) => {
+    const experiment = { command: `seaworthy-chaos run 'it'\\''s mine.mjs' --seed 1` };
+    for (const [name, json] of Object.entries({
+      results: { verdict: 'invalid' },
+      plan,
+      experiment,
+      ...changes,
+    }))
+      if (json !== undefined) await file(`${name}.json`, JSON.stringify(json));
+    expect(await cli('shrink', folder)).toMatchObject({ code: 254, err: expect.stringMatching(message) });
+  });
+});
+
 describe('bad arguments', () => {
   it.each<[string[], RegExp]>([
     [['sail'], /unknown command 'sail'/],

@@ -50,9 +50,11 @@ export async function reduce(
   onHit: (hit: Hit) => Promise<void>,
 ): Promise<boolean> {
   const keptRuns = Math.min(MEASURED_RUNS.full, Math.floor(trials.runsLeft / 3));
+  // A violation that was slow to come back is rare, even if the plan that brought it back failed at once.
+  const leastPasses = passesFor(trials.total, limits.leastPasses);
   for (let hit = first; ;) {
     const current = reachedIn(hit);
-    const passes = passesFor(trials.tallyOf(hit.candidate), limits.leastPasses);
+    const passes = passesFor(trials.tallyOf(hit.candidate), leastPasses);
     const runsOf = (candidate: Candidate): number => trials.tallyOf(candidate).runs;
     const [next] = simplerThan(current)
       .filter((candidate) => runsOf(candidate) < passes)
