@@ -73,23 +73,24 @@ export interface Measured {
 }
 
 /**
- * Finds a plan that fails at least every second time: the last of `hits`, or a longer one. Only new runs count, since a plan
+ * Finds a plan that fails at least every second time: the last of `hits`, a longer one, or the one before. Only new runs count, since a plan
  * that was chosen because it failed has a rate that is too high.
  */
 export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: Limits): Promise<Measured> {
   const last = hits.at(-1) as Hit;
   const simplest = reachedIn(last);
-  const ladder = [
-    ...(last.failure.times === 1 && simplest.faults.length > 1 ? [{ ...simplest, times: 1 }] : []),
-    simplest,
-    { ...simplest, times: 2 * simplest.times },
-    { ...simplest, times: 4 * simplest.times },
-    ...hits.slice(-2, -1).map(reachedIn),
-  ].filter((one, at, all) => all.findIndex((other) => trials.tallyOf(other) === trials.tallyOf(one)) === at);
+  const once = last.failure.times === 1 && simplest.faults.length > 1 ? [{ ...simplest, times: 1 }] : [];
+  const longer = [2, 4].map((factor) => ({ ...simplest, times: factor * simplest.times }));
+  const earlier = hits.slice(-2, -1).map(reachedIn);
+  function* ladder(): Iterable<Candidate> {
+    yield* [...once.filter(() => simplest.times > 1), simplest];
+    // A plan that has never failed again may owe its one failure to chance.
+    yield* trials.tallyOf(simplest).failures <= 1 ? [...earlier, ...longer] : [...longer, ...earlier];
+  }
   let best: Measured = { hit: last, tally: noRuns() };
-  for (const candidate of ladder) {
+  for (const candidate of ladder()) {
     const tally = noRuns();
-    let hit = trials.tallyOf(candidate) === trials.tallyOf(last.candidate) ? last : undefined;
+    let hit = hits.find((one) => trials.tallyOf(one.candidate) === trials.tallyOf(candidate));
     const isLate = (): boolean => trials.total.milliseconds + meanMs(tally) > aimMs;
     while (trials.runsLeft > 0 && tally.runs < MEASURED_RUNS[isLate() ? 'few' : 'full']) {
       hit = (await trials.run(candidate, tally)) ?? hit;

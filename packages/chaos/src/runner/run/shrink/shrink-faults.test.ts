@@ -127,6 +127,14 @@ describe('shrinking a failed run', () => {
     expect(successes).toBeGreaterThanOrEqual(16);
   });
 
+  it('goes back to a plan that fails often if a simpler one has failed by chance', async () => {
+    let runs = 0;
+    const again = system((plan) => ++runs === 2 || needing('f10')(plan));
+    const shrunk = await shrinkFaults(await storedRun(), again);
+    expect(kindsOfIds(shrunk.plan)).toEqual(['f10']);
+    expect(again.plans.filter(({ faults }) => faults.length === 0)).toHaveLength(4);
+  });
+
   it('does not take another kind of violation for the one of the run', async () => {
     const again = system((plan) => needing('f9')(plan) || 'crashes');
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again)).plan)).toEqual(['f9']);

@@ -83,10 +83,13 @@ export async function shrinkFaults(
   await keep(first);
   const complete = await reduce(trials, first, limits, keep);
   const { hit, tally } = await measure(trials, hits, limits);
+  const simplest = hits.at(-1) as Hit;
   await keep(hit);
   const { plan, folder } = hit;
   const { runs } = trials.total;
   print(`Shrunk in ${countRuns(runs)} to: ${describePlan(plan)}.`);
+  if (hit.candidate.faults.length > simplest.candidate.faults.length)
+    print(`It has also failed, but seldom, with: ${describePlan(simplest.plan)}.`);
   if (!complete) print('Some of that may not be needed: the search was not finished.');
   print(`Hit rate:   ${describeRate(tally)}\nPlan:       ${file}\nReport:     ${folder.file('report')}`);
   return { plan, folder, file, runs, complete, ...(tally.runs > 0 && { measured: tally }) };
