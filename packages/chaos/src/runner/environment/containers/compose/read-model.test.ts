@@ -17,8 +17,11 @@ services:
   });
 });
 
-it('says that include needs a newer Compose', async () => {
-  const cli = { run: () => Promise.reject(new Error("'include' does not match any of the regexes: '^x-'")) };
+it.each([
+  "'include' does not match any of the regexes: '^x-'",
+  "In file './compose.yml', services 'include' must be a mapping not an array.",
+])('says that include needs a newer Compose, which an older one refuses with: %s', async (refusal) => {
+  const cli = { run: () => Promise.reject(new Error(refusal)) };
   await expect(readModel(cli, [fileURLToPath(import.meta.url)], [])).rejects.toMatchObject({
     code: 'environment_unavailable',
     message: expect.stringContaining('Compose 2.20 or later') as unknown,

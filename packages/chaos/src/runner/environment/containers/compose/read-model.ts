@@ -7,7 +7,7 @@ import type { ComposeCli } from './compose-cli.ts';
 import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
 /** How a Compose that is older than `include` refuses it. */
-const NO_INCLUDE = /'include'.* do(es)? not match|service 'include' must|property include is not allowed/i;
+const NO_INCLUDE = /'include'.* do(es)? not match|services? 'include' must|property include is not allowed/i;
 
 /** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
 export async function readModel(
