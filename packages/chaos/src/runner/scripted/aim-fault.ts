@@ -12,7 +12,11 @@ import type { Environment, Link, NodeAddress } from '../environment/environment.
 import { clientLatency, clientPartition } from '../nemesis/faults/client-links.ts';
 import { duplicate } from '../nemesis/faults/duplicate.ts';
 import { latency } from '../nemesis/faults/latency.ts';
+import { partitionBridge } from '../nemesis/faults/partition-bridge.ts';
+import { partitionHalves } from '../nemesis/faults/partition-halves.ts';
+import { partitionLeader } from '../nemesis/faults/partition-leader.ts';
 import { partition } from '../nemesis/faults/partition-links.ts';
+import { partitionMajoritiesRing } from '../nemesis/faults/partition-majorities-ring.ts';
 import { partitionOneWay } from '../nemesis/faults/partition-one-way.ts';
 import { partitionOne } from '../nemesis/faults/partition-one.ts';
 import { recipeOf } from '../nemesis/faults/recipes.ts';
@@ -40,6 +44,14 @@ const ON_THE_TESTS_LINK: ReadonlyMap<Fault, Fault> = new Map<Fault, Fault>([
   [clientLatency, latency({ name: clientLatency.name, ms: 100 })],
 ]);
 
+/** These partitions are defined by the links that they cut, so on other links they would not be what their names say. */
+const CHOOSE_THEIR_LINKS: ReadonlySet<Fault> = new Set<Fault>([
+  partitionBridge,
+  partitionHalves,
+  partitionLeader,
+  partitionMajoritiesRing,
+]);
+
 /** Throws `bad_arguments` for an unknown name, and for that of a group other than `partition`. */
 function faultOf(given: string | ListedFault): Fault {
   // Errors name the fault as the test does.
@@ -57,9 +69,12 @@ export function nodesNamed({ nodes }: Pick<Environment, 'nodes'>, name: string):
   const namesOf = ({ id, service, role }: NodeAddress): string[] => [id, service ?? id, role ?? id];
   const found = nodes.filter((node) => namesOf(node).includes(name)).map(({ id }) => id);
   if (found.length > 0) return found;
+  const known = [...new Set(nodes.flatMap(namesOf))];
   throw new ChaosError(
     'bad_arguments',
-    describeUnknown('node', String(name), [...new Set(nodes.flatMap(namesOf))]),
+    typeof name === 'string'
+      ? describeUnknown('node', name, known)
+      : `expected the name of a node (${known.join(', ')}), found ${showValue(name)}`,
   );
 }
 
@@ -88,6 +103,11 @@ export function aimFault(
       : nodes.map((node) => atNode(fault, node));
   }
   const links = linksOf(target, environment);
+  if (CHOOSE_THEIR_LINKS.has(fault))
+    throw new ChaosError(
+      'bad_arguments',
+      `${fault.name} chooses its own links; to cut the named ones, inject partition`,
+    );
   const isOneWay = typeof target === 'object' && 'from' in target;
   if (fault === partitionOneWay && !isOneWay)
     throw new ChaosError('bad_arguments', `${fault.name} needs a direction: name its link as { from, to }`);
