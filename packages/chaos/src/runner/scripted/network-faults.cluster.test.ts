@@ -60,13 +60,16 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     }, 20_000);
   });
 
-  it('another process injects faults and reads logs, and its faults end with it', async () => {
+  it('another process injects faults and reads logs, and its faults are healed before the next one connects', async () => {
     const output = await runProgram(`const system = await connectSystem('${await system.share()}');
       await fetch(system.node('n1').url + '/from-afar');
       await system.inject(faults.partition({ port: 'http' }), { between: ['@test', 'n1'] });
       const cut = await fetch(system.node('n1').url, { signal: AbortSignal.timeout(${SILENCE_MS}) }).catch(({ name }) => name);
       const refusal = await system.inject('kil', 'n1').catch(({ name, code }) => name + ' ' + code);
-      console.log(cut, refusal, (await system.logs('n1')).includes('/from-afar'));`);
+      console.log(cut, refusal, (await system.logs('n1')).includes('/from-afar'));
+      await system.inject('kill', 'n2');`);
+    const next = await connectSystem(await system.share());
+    expect(await echo(open(next, 'n2')).finally(() => next.stop())).toEqual(ANSWERED);
     expect(output).toBe('TimeoutError ChaosError bad_arguments true');
     expect(await ask(system, 'n1', '/errors')).not.toBe('no answer');
   });

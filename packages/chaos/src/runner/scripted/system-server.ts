@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { ChaosError, messageOf, type ChaosErrorCode } from '../../errors.ts';
 import type { ClientNetwork } from '../clients/network/client-network.ts';
@@ -54,6 +55,8 @@ export class SystemServer {
   readonly #secret = randomBytes(16).toString('hex');
   readonly #server = createServer((socket) => this.#serve(socket));
   readonly #sockets = new Set<Socket>();
+  /** Resolves when the faults of all connections that have ended are healed. */
+  #healed: Promise<unknown> = Promise.resolve();
 
   private constructor(parts: ServerParts) {
     this.#parts = parts;
@@ -78,15 +81,16 @@ export class SystemServer {
     const injections = new Map<number, InjectedFault>();
     let queue: Promise<unknown> = Promise.resolve();
     this.#sockets.add(socket.setNoDelay().unref());
-    socket
-      .on('error', () => undefined)
-      .once('close', () => {
-        this.#sockets.delete(socket);
-        // The next test file must not find the faults of one that has crashed.
-        queue
-          .then(async () => injections.size > 0 && (await this.#parts.heal([...injections.values()])))
-          .catch(() => undefined);
-      });
+    // The next test file must not find the faults of one that has crashed.
+    const release = (): void => {
+      if (!this.#sockets.delete(socket)) return;
+      const healed = queue
+        .then(async () => injections.size > 0 && (await this.#parts.heal([...injections.values()])))
+        .catch(() => undefined);
+      this.#healed = this.#healed.then(() => healed);
+    };
+    // `close` alone could come after the first request of the next file.
+    socket.on('error', release).once('end', release).once('close', release);
     createInterface({ input: socket })
       .on('error', () => undefined)
       .on('line', (line) => {
@@ -116,6 +120,9 @@ export class SystemServer {
     const { system, network } = this.#parts;
     switch (request.method) {
       case 'describe':
+        // The end of another connection may be among the events of this turn of the event loop.
+        await nextTurn();
+        await this.#healed;
         return {
           endpoints: system.nodes,
           nodes: network.environment.nodes,
