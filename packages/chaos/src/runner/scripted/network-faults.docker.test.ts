@@ -13,6 +13,7 @@ import {
   echo,
   ECHO_PORTS,
   ECHO_SERVICE,
+  open,
   testFaultsBetweenNodes,
 } from './echo-system.test.support.ts';
 import type { RunningSystem } from './running-system.ts';
@@ -44,6 +45,13 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
     afterAll(() => system.stop().finally(() => folder.remove()));
 
     testFaultsBetweenNodes(() => system, { shapes: true });
+
+    it('makes a killed service refuse the test until it is healed', async () => {
+      await system.inject('kill', 'n1');
+      expect(await echo(open(system, 'n1'))).toBe('ECONNREFUSED');
+      await system.heal();
+      expect(await echo(open(system, 'n1'))).toEqual(ANSWERED);
+    });
 
     it('hides the name of one service from the other', async () => {
       await system.inject('dns-failure', 'n2');

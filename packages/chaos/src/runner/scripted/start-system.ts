@@ -182,7 +182,10 @@ export class ScriptedSystem implements RunningSystem {
       const stopping = started.filter(({ fault }) =>
         fault.effects?.some((one) => one === 'stops' || one === 'shuts-down'),
       );
-      await this.#network.links.follow(stopping.flatMap(({ state }) => state.nodes));
+      await this.#network.links.follow(
+        stopping.flatMap(({ state }) => state.nodes),
+        'stopped',
+      );
       return started;
     });
     const heal = (): Promise<void> => this.#heal(() => injections);
@@ -251,7 +254,7 @@ export class ScriptedSystem implements RunningSystem {
       if (this.#stopped.signal.aborted) return;
       const restarted = await this.#faults.stop(select());
       await this.#awaitAnswers([...restarted, ...(await this.#restartCrashed(restarted))]);
-      await this.#network.links.follow([]);
+      await this.#network.links.follow(restarted, 'restarted');
     });
   }
 

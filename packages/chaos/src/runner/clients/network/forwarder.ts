@@ -7,6 +7,16 @@ import { Pipe } from './pipe.ts';
 
 const POLL_MS = 100;
 const PROBE_MS = 1000;
+/** A relay that keeps a connection open for this long has reached its node. */
+const RELAY_MS = 1000;
+
+export interface Target extends HostPort {
+  /** Whether it accepts connections on behalf of the node, and closes them if the node refuses, as Docker's userland proxy does. */
+  readonly isRelay?: boolean;
+}
+
+/** What a fault or its heal has done to the node of a target. */
+export type NodeChange = 'stopped' | 'restarted';
 
 /** Joins a client to the socket that `dial` opens. */
 type Carry = (client: Socket, dial: () => Socket) => unknown;
@@ -22,14 +32,16 @@ const carryUnimpaired: Carry = (client, dial) => {
  */
 export class Forwarder {
   readonly #listen: () => Promise<Server>;
-  readonly #target: HostPort;
+  readonly #target: Target;
   readonly #carry: Carry;
   readonly #sockets = new Set<Socket>();
   readonly #closed = new AbortController();
   #server: Server | undefined;
   #reopening: Promise<void> | undefined;
+  /** Set while a fault has stopped the node behind a relay, and aborted by the restart. */
+  #outage: AbortController | undefined;
 
-  constructor(listen: () => Promise<Server>, target: HostPort, carry: Carry = carryUnimpaired) {
+  constructor(listen: () => Promise<Server>, target: Target, carry: Carry = carryUnimpaired) {
     this.#listen = listen;
     this.#target = target;
     this.#carry = carry;
@@ -45,8 +57,14 @@ export class Forwarder {
     if (this.#closed.signal.aborted) this.close();
   }
 
-  /** Asks the target now, and listens exactly if it does. */
-  async follow(): Promise<void> {
+  /** Asks the target now if its node has stopped or has been refusing, and listens exactly if the node does. */
+  async follow(change?: NodeChange): Promise<void> {
+    if (change === 'stopped' && this.#target.isRelay === true) this.#outage ??= new AbortController();
+    if (change === 'restarted') {
+      this.#outage?.abort();
+      this.#outage = undefined;
+    }
+    if (this.isOpen && change !== 'stopped') return;
     // A probe that is under way may have begun before the target was back.
     await this.#reopening?.catch(() => undefined);
     await (this.isOpen ? this.#probe() : this.#reopen()).catch(() => undefined);
@@ -83,15 +101,25 @@ export class Forwarder {
 
   async #probe(): Promise<void> {
     const probe = this.#connect();
-    await once(probe, 'connect', { signal: AbortSignal.timeout(PROBE_MS) }).finally(() => probe.destroy());
+    try {
+      await once(probe, 'connect', { signal: AbortSignal.timeout(PROBE_MS) });
+      if (this.#outage !== undefined) await awaitRelay(probe, this.#outage.signal);
+    } finally {
+      probe.destroy();
+    }
   }
 
   #connect(): Socket {
+    const { host, port, isRelay = false } = this.#target;
     // Without `isDirect`, the route hook could lead this connection back to a forwarder.
-    const options = { ...this.#target, isDirect: true };
-    return this.#adopt(new Socket())
+    const options = { host, port, isDirect: true };
+    const socket = this.#adopt(new Socket());
+    if (isRelay) failIfClosedUnread(socket);
+    return socket
       .once('error', ({ code }: NodeJS.ErrnoException) => {
-        if (code === 'ECONNREFUSED') this.#refuseUntilBack();
+        // Outside an outage, a node that is up may have closed the connection itself, and may accept the next one.
+        if (code === 'ECONNREFUSED' || (this.#outage !== undefined && socket.bytesRead === 0))
+          this.#refuseUntilBack();
       })
       .connect(options);
   }
@@ -104,4 +132,25 @@ export class Forwarder {
       .on('error', () => undefined)
       .once('close', () => this.#sockets.delete(socket));
   }
+}
+
+/**
+ * Fails a new connection that a relay closes without having read or written, so that the client gets a reset. An orderly close
+ * would hide the failure, and makes the first `fetch` of a process hang on Node.js 20.
+ */
+function failIfClosedUnread(socket: Socket): void {
+  const dialledAt = performance.now();
+  socket.once('end', () => {
+    if (socket.bytesRead > 0 || !socket.writable || performance.now() - dialledAt > RELAY_MS) return;
+    if (socket.bytesWritten === 0) socket.destroy(new Error('the relay has closed the connection'));
+    // The relay's kernel has answered unread bytes with a reset, which after the end of the stream only a write reports.
+    else socket.write('');
+  });
+}
+
+/** Rejects if the relay closes the probe because its node refuses. */
+async function awaitRelay(probe: Socket, restarted: AbortSignal): Promise<void> {
+  const timer = setTimeout(() => probe.destroy(), RELAY_MS);
+  probe.once('data', () => probe.destroy());
+  await once(probe, 'close', { signal: restarted }).finally(() => clearTimeout(timer));
 }

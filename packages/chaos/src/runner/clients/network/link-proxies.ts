@@ -12,6 +12,7 @@ import { endpointOf, listenPortOf } from '../../environment/endpoint.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import { freePorts } from '../../environment/free-ports.ts';
 import { portsOf } from '../../environment/node-context.ts';
+import type { NodeChange } from './forwarder.ts';
 import { HiddenNames } from './hidden-names.ts';
 import { ProxyProcess } from './proxy-process.ts';
 import type { ProxyPlan } from './proxy-program.ts';
@@ -48,7 +49,9 @@ export class LinkProxies implements ClientLinks {
   readonly #direct: Route[] = [];
   #process: ProxyProcess | undefined;
 
-  async open({ nodes, system, routes = [] }: Environment): Promise<void> {
+  async open({ name: kind, nodes, system, routes = [] }: Environment): Promise<void> {
+    // A container engine publishes a port through its userland proxy.
+    const isRelay = kind === 'compose' || kind === 'docker';
     const endpoints = nodes.map(endpointOf);
     const taken = [
       ...routes.map(({ published }) => published),
@@ -67,7 +70,7 @@ export class LinkProxies implements ClientLinks {
       for (const port of targets) {
         const [proxy] = (await freePorts(1, taken)) as [number];
         const listenAt = { host: LOOPBACK, port: proxy };
-        plans.push({ node, port: listenPortOf(own, port), listenAt, target: { host, port } });
+        plans.push({ node, port: listenPortOf(own, port), listenAt, target: { host, port, isRelay } });
         const [address, name] = host === LOOPBACK ? [host, 'localhost'] : [peerHost, host];
         this.#direct.push({ node, address, names: [name], port, protocol: 'tcp', published: proxy });
       }
@@ -86,9 +89,9 @@ export class LinkProxies implements ClientLinks {
     await this.#process?.call('breakConnections', node);
   }
 
-  /** A proxy otherwise learns from the next connection that its node has `stopped`, and by a poll that it is back. */
-  async follow(stopped: readonly string[]): Promise<void> {
-    await this.#process?.call('follow', stopped);
+  /** A proxy otherwise learns from the next connection that its node has stopped, and by a poll that it is back. */
+  async follow(nodes: readonly string[], change: NodeChange): Promise<void> {
+    await this.#process?.call('follow', nodes, change);
   }
 
   /** Where clients reach a node. */

@@ -42,7 +42,10 @@ export class Pipe {
       for (const bytes of conditions.split(chunk))
         this.#send(bytes.length, () => to.writable && to.write(bytes));
     });
-    from.once('end', () => this.#send(0, () => to.end()));
+    from.once('end', () => {
+      // A socket that has failed is passed on as a reset, which an orderly close must not precede.
+      if (from.errored === null) this.#send(0, () => to.end());
+    });
     from.once('close', (hadError) => this.#send(0, () => hadError && resetAfterWrites(to)));
     to.on('drain', () => this.#flush()).once('close', () => this.#flush());
   }

@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:net';
 
 import { messageOf } from '../../../errors.ts';
 import type { HostPort } from '../../environment/local/proxy/link-proxy.ts';
-import { Forwarder } from './forwarder.ts';
+import { Forwarder, type NodeChange, type Target } from './forwarder.ts';
 import { ImpairedLinks } from './impaired-links.ts';
 
 export interface ProxyPlan {
@@ -13,7 +13,7 @@ export interface ProxyPlan {
   /** Where the node listens, which is how faults name the port. */
   readonly port: number;
   readonly listenAt: HostPort;
-  readonly target: HostPort;
+  readonly target: Target;
 }
 
 class Proxies extends ImpairedLinks {
@@ -32,9 +32,12 @@ class Proxies extends ImpairedLinks {
   }
 
   /** Lets the ports of these nodes refuse connections if the nodes do, and opens those whose nodes are back. */
-  async follow(stopped: readonly string[]): Promise<void> {
-    const due = [...this.#forwarders].filter(([{ isOpen }, node]) => !isOpen || stopped.includes(node));
-    await Promise.all(due.map(([forwarder]) => forwarder.follow()));
+  async follow(nodes: readonly string[], change: NodeChange): Promise<void> {
+    await Promise.all(
+      [...this.#forwarders].map(([forwarder, node]) =>
+        forwarder.follow(nodes.includes(node) ? change : undefined),
+      ),
+    );
   }
 }
 

@@ -1,0 +1,70 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+
+import { freePort } from '@seaworthy/test-support';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { Forwarder } from './forwarder.ts';
+
+const host = '127.0.0.1';
+
+async function listen(server: Server, port: number): Promise<Server> {
+  await once(server.listen(port, host), 'listening');
+  return server;
+}
+
+/** A forwarder to a target that serves so, and a function that tells how a connection through it ends. */
+async function forward(
+  serve: (socket: Socket) => unknown,
+  isRelay: boolean,
+): Promise<{ forwarder: Forwarder; ending(request?: string): Promise<unknown> }> {
+  const server = await listen(
+    createServer((socket) => void serve(socket.on('error', () => undefined))),
+    0,
+  );
+  const target = { host, port: (server.address() as AddressInfo).port, isRelay };
+  const port = await freePort();
+  const forwarder = new Forwarder(() => listen(createServer(), port), target);
+  onTestFinished(() => {
+    forwarder.close();
+    server.close();
+  });
+  await forwarder.open();
+  const ending = (request?: string): Promise<unknown> => {
+    const socket = connect(port, host).resume();
+    if (request !== undefined) socket.write(request);
+    return once(socket, 'end').then(
+      () => 'end',
+      ({ code }: NodeJS.ErrnoException) => code,
+    );
+  };
+  return { forwarder, ending };
+}
+
+it.each([undefined, 'request'])('resets a connection that a relay closes unread: %s', async (request) => {
+  const { ending } = await forward((socket) => socket.destroy(), true);
+  expect([await ending(request), await ending(request)]).toEqual(['ECONNRESET', 'ECONNRESET']);
+});
+
+it.each<[string, (socket: Socket) => unknown, boolean, string?]>([
+  ['at once, if it is no relay', (socket) => socket.end(), false],
+  ['after a greeting', (socket) => socket.end('busy'), true],
+  ['after it has read a request', (socket) => socket.once('data', () => socket.destroy()), true, 'request'],
+])('passes the orderly close of a target that closes %s', async (_, serve, isRelay, request) => {
+  const { ending } = await forward(serve, isRelay);
+  expect(await ending(request)).toBe('end');
+});
+
+it('refuses connections while the node behind a relay is stopped', async () => {
+  let isUp = false;
+  const { forwarder, ending } = await forward(
+    (socket) => (isUp ? socket.end('hello') : socket.destroy()),
+    true,
+  );
+  await forwarder.follow('stopped');
+  await forwarder.follow();
+  expect(await ending()).toBe('ECONNREFUSED');
+  isUp = true;
+  await forwarder.follow('restarted');
+  expect(await ending()).toBe('end');
+});
