@@ -40,26 +40,6 @@ it.each([
   await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
 });
 
-it.each(['partition-halves', 'partition-majorities-ring', 'partition-bridge', 'partition-leader'])(
-  'refuses a link as the target of %s',
-  async (fault) => {
-    const system = await startFake();
-    for (const end of ['@test', 'n1'])
-      await expect(system.inject(fault, { between: [end, 'n2'] })).rejects.toMatchObject({
-        code: 'bad_arguments',
-        message: `${fault} chooses its own links; to cut the named ones, inject partition`,
-      });
-  },
-);
-
-it.each(['logs', 'node'] as const)('says that %s needs a name', async (method) => {
-  const system = await startFake();
-  await expect(async () => await system[method](undefined as never)).rejects.toMatchObject({
-    code: 'bad_arguments',
-    message: 'expected the name of a node (n1, n2, n3), found undefined',
-  });
-});
-
 it('reads a log through the environment where its file lags, also that of a service that is no node', async () => {
   const readLog = async (name: string): Promise<string> => {
     if (name === 'typo') throw new Error('no such container');

@@ -127,6 +127,10 @@ it.each<[string | ListedFault, FaultTarget | undefined, string, string]>([
   ['partition', { between: ['test', 'n1'] }, 'bad_arguments', "the test itself is '@test'"],
   ['partition-one-way', LINK, 'bad_arguments', 'needs a direction'],
   ['connection-reset', { from: 'n1', to: 'n2' }, 'bad_arguments', 'both ends'],
+  ['partition-halves', { between: ['n1', 'n2'] }, 'bad_arguments', 'chooses its own links'],
+  ['partition-majorities-ring', LINK, 'bad_arguments', 'chooses its own links'],
+  ['partition-bridge', LINK, 'bad_arguments', 'chooses its own links'],
+  ['partition-leader', LINK, 'bad_arguments', 'chooses its own links'],
   ['duplicate', LINK, 'bad_arguments', 'cannot act on a link to @test'],
   [faults.latency({ on: 'all' }), LINK, 'bad_arguments', 'both the option on and a target'],
   [
@@ -156,5 +160,12 @@ it.each([
   ).rejects.toMatchObject({
     code: 'bad_arguments',
     message: expect.stringContaining('would ignore') as unknown,
+  });
+});
+
+it.each(['logs', 'node'] as const)('says that %s needs a name', async (method) => {
+  await expect(async () => await system[method](undefined as never)).rejects.toMatchObject({
+    code: 'bad_arguments',
+    message: 'expected the name of a node (n1, n2), found undefined',
   });
 });
