@@ -1,5 +1,5 @@
 // The workloads that exist only under Maelstrom's names; it has `unique-ids` and `kafka` too. The checker of each demands what
-// Maelstrom does. Whatever the runner demands beyond that is a rule, which a test can waive.
+// Maelstrom does. Whatever the runner demands beyond that, and beyond the workload's model, is a rule, which a test can waive.
 import type { Workload } from '../workload.ts';
 import { counterOnAllNodes } from './counters.ts';
 import { echoWorkload } from './echo.ts';

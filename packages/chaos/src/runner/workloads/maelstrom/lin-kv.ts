@@ -9,32 +9,35 @@ import {
   type StatefulGenerator,
 } from '../../generators/generator.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { noteOf } from '../../history/run-notes.ts';
 import type { KeyOptions } from '../options.ts';
 import { registerWorkload } from '../single-key/store-workload.ts';
 import type { Workload } from '../workload.ts';
 
-/** `register` with numbers as keys. Maelstrom discards "missing" and "did not match", so a rule of its own judges those. */
+/** `register` with numbers as keys. */
 export function linKvWorkload(given?: KeyOptions): Workload {
   // At Maelstrom's low default rate, operations on many keys would hardly ever meet.
   const workload = registerWorkload({ keys: 2, ...given });
-  const all = linearizable(register);
-  const withoutRefusals: Checker = {
-    ...all,
+  return { ...workload, name: 'lin-kv', generator: numberKeys(workload.generator), checker: linKvChecker() };
+}
+
+/** "Missing" and "did not match" are answers like any other. A test that waives `integrity` discards them, as Maelstrom does. */
+function linKvChecker(): Checker {
+  const checker = linearizable(register);
+  return {
+    ...checker,
     start(options) {
-      const check = all.start(options);
+      const check = checker.start(options);
+      let discards = false;
       return {
-        observe: (event) => check.observe(discardRefusal(event)),
+        observe(event) {
+          discards ||= noteOf(event)?.run?.waived.includes('integrity') === true;
+          check.observe(discards ? discardRefusal(event) : event);
+        },
         isViolated: () => check.isViolated?.() ?? false,
         finish: () => check.finish(),
       };
     },
-  };
-  return {
-    ...workload,
-    name: 'lin-kv',
-    generator: numberKeys(workload.generator),
-    checker: withoutRefusals,
-    rules: [{ name: 'integrity', start: (options) => all.start(options) }],
   };
 }
 
