@@ -120,7 +120,7 @@ async function testOf(
     nodes,
     nemesis,
     timeLimit,
-    interval: Math.max(LEAST_INTERVAL, Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit))),
+    interval: Math.max(LEAST_INTERVAL, Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval))),
     concurrency: parseInt(concurrency) * (concurrency.endsWith('n') ? count : 1),
     ...definedOf({ name, waive, availability }),
   };
@@ -136,13 +136,17 @@ async function namesOf({ nodes, node, nodesFile }: Flags): Promise<string[]> {
   return names.length > 0 ? names : DEFAULTS.nodes.split(',');
 }
 
-/** The interval at which every named fault, and each sequence, comes once. A fault and its gap take one and a half. */
-function longestInterval(names: readonly string[], timeLimit: number): number {
+/**
+ * The interval at which every named fault, and each sequence, comes once, and partitions as often as in Maelstrom. There, the first
+ * begins at once, and another after every two intervals. Here, a fault and its gap take one and a half.
+ */
+function longestInterval(names: readonly string[], timeLimit: number, asked: number): number {
+  const furtherPartitions = names.includes('partition') ? Math.ceil(timeLimit / (2 * asked) - 0.5) : 0;
   const long = faultsNamed(names).filter(
     ({ extraMs = 0, facilities }) => extraMs > 0 && facilities === undefined,
   );
   const usableMs = 1000 * timeLimit - LEAD_MS - TAIL_MS - sum(long.map(({ extraMs = 0 }) => extraMs));
-  return Math.floor(usableMs / (1500 * Math.max(1, names.length + long.length)));
+  return Math.floor(usableMs / (1500 * Math.max(1, names.length + long.length + furtherPartitions)));
 }
 
 function workloadOf({

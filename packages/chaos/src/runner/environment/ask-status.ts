@@ -6,7 +6,7 @@ export const SLOW_STATUS_MS = 2500;
 
 /** The status of a node. Rejects if the node does not answer or, in a system without `status`, does not listen. */
 export async function askStatus(
-  environment: Pick<Environment, 'system' | 'nodes' | 'listens'>,
+  environment: Pick<Environment, 'system' | 'nodes' | 'listens' | 'relay'>,
   node: NodeAddress,
   signal: AbortSignal,
 ): Promise<NodeStatus> {
@@ -17,7 +17,13 @@ export async function askStatus(
     throw new Error(isPortless ? 'it does not run' : 'it does not listen on its first port');
   }
   const isPrimary = system.hasStatus === false && system.leadership === 'fixed' && node.id === nodes[0]?.id;
-  return { node: node.id, role: isPrimary ? 'leader' : 'member', term: 0 };
+  const seemsToLead = environment.relay?.leadsSince?.(node.id) !== undefined;
+  return { node: node.id, role: isPrimary || seemsToLead ? 'leader' : 'member', term: 0 };
+}
+
+/** Whether the runner infers the leader from the messages of the nodes. */
+export function guessesLeader({ relay }: Pick<Environment, 'relay'>): boolean {
+  return relay?.leadsSince !== undefined;
 }
 
 /** Whether the system's `status` asks this node. */

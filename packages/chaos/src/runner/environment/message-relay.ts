@@ -35,4 +35,9 @@ export interface MessageRelay {
   observe(observer: RelayObserver): void;
   /** The messages sent so far, lost ones included. Those of `servers` are neither from nor to a client. */
   readonly counts: { readonly all: number; readonly servers: number };
+  /**
+   * Set if the system may have a leader. Since when its messages suggest that this node leads, in nanoseconds since the start of the
+   * run; undefined if they do not. That is a guess: it aims faults, and no verdict depends on it.
+   */
+  readonly leadsSince?: (node: string) => number | undefined;
 }

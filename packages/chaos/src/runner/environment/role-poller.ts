@@ -7,7 +7,7 @@ import type { NodeStatus } from './system.ts';
 /** How long a poll waits for a node, which is twice as long as its last answer took. A paused node never answers. */
 const PATIENCE_MS = { least: 400, most: SLOW_STATUS_MS };
 
-type Polled = Pick<Environment, 'nodes' | 'system' | 'listens'>;
+type Polled = Pick<Environment, 'nodes' | 'system' | 'listens' | 'relay'>;
 
 export interface Leader {
   readonly node: string;

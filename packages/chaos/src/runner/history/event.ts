@@ -164,10 +164,12 @@ export interface NoteRecord {
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
+  /** Set if the runner has inferred a leader from the messages of the nodes. */
+  readonly isGuess?: boolean;
   readonly description: string;
   /** Of a crash: the last lines that the node logged before it. */
   readonly log?: readonly string[];
-  /** Of a stall, and of a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
+  /** Of a stall, a guessed leader, and a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
   readonly at?: number;
   readonly topology?: Topology;
   /** @internal */

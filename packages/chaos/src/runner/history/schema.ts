@@ -92,6 +92,7 @@ const noteRecord = z.looseObject({
     .optional(),
   node: z.string().optional(),
   term: z.number().int().nonnegative().optional(),
+  isGuess: z.boolean().optional(),
   description: z.string(),
   log: texts.optional(),
   at: z.number().optional(),

@@ -9,6 +9,8 @@ import type { PlanContext } from './fault.ts';
 export interface Goal {
   readonly effect: Effect;
   readonly on: 'the leader' | 'a majority' | 'all nodes' | 'any node' | { readonly node: string };
+  /** Set if `on` stands for an unknown leader, so that a fault on any of these nodes meets the goal. */
+  readonly among?: readonly string[];
   /** What is done to the nodes, such as `kill`. */
   readonly what: string;
   /** How long the fault must last, if longer than usual. */
@@ -25,6 +27,19 @@ export interface Goal {
   readonly presets?: readonly PlanContext['preset'][];
 }
 
+/** `guessed`: the runner infers the leader from the messages of the nodes, and may find none. */
+export type KnownLeadership = Leadership | 'guessed';
+
+/** Where no leader is known, the nodes that stand for it. */
+export interface StandIns {
+  /** The nodes of a cluster in the order in which goals name them. The first stands for the leader. */
+  readonly order: (nodes: readonly string[]) => readonly string[];
+  /** Whether the early isolation goes to the first node that the test lists all the same, which is the usual first primary. */
+  readonly isolatesFirst: boolean;
+}
+
+const AS_LISTED: StandIns = { order: (nodes) => nodes, isolatesFirst: true };
+
 /** Elections of 10 to 12 s are a common default. */
 const SLOW_ELECTION_MS = 12_000;
 
@@ -32,23 +47,27 @@ const SLOW_ELECTION_MS = 12_000;
 const CLOCK_JUMP_MS = 120_000;
 
 /** The goals of a run on these nodes, the most telling first. */
-export function goalsOf(nodes: readonly string[], leadership: Leadership, application?: Application): Goal[] {
-  if (application === undefined) return clusterGoals(nodes, leadership);
+export function goalsOf(nodes: readonly string[], leadership: KnownLeadership, application?: Application, standIns = AS_LISTED): Goal[] {
+  if (application === undefined) return clusterGoals(nodes, leadership, standIns);
   const ofReplicas = application.services.flatMap((service) => {
     const replicas = service.nodes.filter((node) => nodes.includes(node));
     return replicas.length < 2 || !isCluster(application, service)
       ? []
-      : clusterGoals(replicas, service.hasLeader === true ? leadership : 'none');
+      : clusterGoals(replicas, service.hasLeader === true ? leadership : 'none', standIns);
   });
   return [...dependencyGoals(application, nodes), ...ofReplicas, ...serviceGoals(application, nodes)];
 }
 
-function clusterGoals(nodes: readonly string[], leadership: Leadership): Goal[] {
-  const each = nodes.map((node) => ({ node }));
-  // If the system has a primary that the runner does not know of, that is usually the first node, until the first failover.
-  const guess = leadership === 'none' ? nodes[0] : undefined;
-  const isEarly = guess !== undefined;
-  const leader: Goal['on'] = guess === undefined ? 'the leader' : { node: guess };
+function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, standIns: StandIns): Goal[] {
+  const isKnown = leadership === 'elected' || leadership === 'fixed';
+  const each = (isKnown ? nodes : standIns.order(nodes)).map((node) => ({ node }));
+  const standIn = leadership === 'none' ? each[0] : undefined;
+  const isEarly = standIn !== undefined;
+  const leader: Goal['on'] = standIn ?? 'the leader';
+  const isolated = isEarly && standIns.isolatesFirst ? { node: nodes[0] as string } : leader;
+  const others = each.filter(({ node }) => typeof isolated === 'string' || node !== isolated.node);
+  // Every node is killed and isolated, but only one suffers the other faults for a leader.
+  const once = { on: leader, ...(isEarly && { among: nodes }) };
   const kill = { effect: 'stops', what: 'kill' } as const;
   const isolation = { effect: 'isolates', what: 'isolation' } as const;
   // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
@@ -58,18 +77,18 @@ function clusterGoals(nodes: readonly string[], leadership: Leadership): Goal[] 
   const first = (...goals: Goal[]): Goal[] => goals.map((goal) => ({ ...goal, isFirst: true }));
   return [
     ...first(
-      { ...isolation, on: leader, isEarly },
+      { ...isolation, on: isolated, isEarly },
       { ...kill, on: leader },
-      ...(leadership === 'none' ? [{ ...longIsolation, on: leader, isEarly }] : []),
+      ...(isKnown ? [] : [{ ...longIsolation, on: isolated, isEarly }]),
       powerLoss,
       { ...kill, on: 'all nodes' },
-      // A plan needs a first fault that leaves the guessed primary in place.
-      ...(isEarly && nodes.length > 1 ? each.slice(-1).map((on) => ({ ...kill, on })) : []),
-      { effect: 'pauses', what: 'pause', on: leader },
+      // A plan needs a first fault that leaves the presumed primary in place.
+      ...(isEarly ? others.slice(-1).map((on) => ({ ...kill, on })) : []),
+      { effect: 'pauses', what: 'pause', ...once },
     ),
     { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
     ...first(
-      { effect: 'moves-clocks', what: 'clock fault', on: leader, presets: jumps },
+      { effect: 'moves-clocks', what: 'clock fault', ...once, presets: jumps },
       { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
     ),
     ...each.flatMap((on) => [
@@ -79,15 +98,16 @@ function clusterGoals(nodes: readonly string[], leadership: Leadership): Goal[] 
     // Only a second recovery shows what the first has left on the disk.
     { ...powerLoss, presets: [{ isSecond: true }] },
     { ...kill, on: 'a majority' },
-    { effect: 'shuts-down', what: 'graceful stop', on: leader, isFirst: true },
-    ...each.slice(leadership === 'none' ? 1 : -1).map((on) => ({ ...longIsolation, on })),
+    { effect: 'shuts-down', what: 'graceful stop', ...once, isFirst: true },
+    ...(isKnown ? each.slice(-1) : others).map((on) => ({ ...longIsolation, on })),
     { effect: 'changes-members', what: 'change of members', on: 'any node' },
     { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node', isFirst: true },
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node' },
   ];
 }
 
-export function victimOf({ on, stage }: Goal): string {
+export function victimOf({ on, among, stage }: Goal): string {
+  if (among !== undefined) return among.join(' or ');
   if (on === 'all nodes' && stage !== undefined) return 'all services';
   return typeof on === 'string' ? on : on.node;
 }

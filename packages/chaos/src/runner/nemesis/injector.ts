@@ -13,7 +13,7 @@ import type { Fault, FaultContext, FaultState } from './fault.ts';
 import { indeterminate, type Evidence, type Measured } from './injection.ts';
 import { deprecatedFaultFields } from './deprecated-fields.ts';
 import type { LiveRun } from './nemesis.ts';
-import { chooseNode } from './nodes.ts';
+import { awaitGuess, chooseNode } from './nodes.ts';
 import { isOfNetwork, mayRestart } from './occupancy.ts';
 
 /** Receives the records of a nemesis; a `Recorder` implements it. */
@@ -192,7 +192,12 @@ export class Injector {
       environment: effects === undefined ? EnvironmentWrapper.of(environment).environment : environment,
       signal,
       begins,
-      choose: (target) => chooseNode(environment, target, busy()),
+      choose: async (target) => {
+        // Under another fault no leader may appear, and that one would last longer than planned.
+        if (target.prefer === 'leader' && this.active.length === 0)
+          await awaitGuess(environment, { signal, wait: (milliseconds) => wait(milliseconds, signal) });
+        return await chooseNode(environment, target, busy());
+      },
       run,
       ...(run && deprecatedFaultFields(run)),
       overlapped: () => this.#overlapped.has(id),

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
+import { guessesLeader } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
 import type { ListedFault } from './define-fault.ts';
@@ -95,7 +96,10 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
         overlap,
         stretch:
           (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs,
-        leadership,
+        leadership: guessesLeader(environment) ? ('guessed' as const) : leadership,
+        listsFaults: !isDefault,
+        // Maelstrom's partitions last from no time to twice the interval.
+        hasUnevenLengths: environment.relay !== undefined,
         application: run?.application,
         isOpenEnded,
         named: [named, groups.flat()],

@@ -1,5 +1,5 @@
 import { poll } from '../../util/retry.ts';
-import { hasStatus } from '../environment/ask-status.ts';
+import { guessesLeader, hasStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { pollRoles } from '../environment/role-poller.ts';
 import { ChaosError } from '../../errors.ts';
@@ -11,8 +11,9 @@ const RESTART = { pollMs: 75, polls: 200, mostMs: 40_000 };
 const POLL_MS = 250;
 
 /** What descriptions call the node that leads. */
-export function leaderTitle({ system }: Environment): string {
-  return system.leadership === 'fixed' ? 'the primary' : 'the leader';
+export function leaderTitle(environment: Environment): string {
+  if (guessesLeader(environment)) return 'the guessed leader';
+  return environment.system.leadership === 'fixed' ? 'the primary' : 'the leader';
 }
 
 /** The node that a target means now. It is one of `busy` only if there is no other. */
@@ -22,7 +23,8 @@ export async function chooseNode(
   busy: readonly string[] = [],
 ): Promise<{ node: string; note: string }> {
   const roles = await pollRoles(environment);
-  const leader = environment.system.leadership === 'none' ? undefined : roles.leader?.node;
+  const hasLeader = environment.system.leadership !== 'none' || guessesLeader(environment);
+  const leader = hasLeader ? roles.leader?.node : undefined;
   const nodes = targetsOf(environment);
   const alive = nodes.filter((node) => roles.answering.includes(node));
   const free = alive.filter((node) => !busy.includes(node));
@@ -57,6 +59,22 @@ export async function awaitLeader(context: FaultContext): Promise<string> {
     await context.wait(POLL_MS);
   }
   throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
+}
+
+/** The environments in which a wait for a guess of the leader was in vain. */
+const leaderless = new WeakSet<Environment>();
+
+/** A guess needs an election and then some heartbeats. Without one the fault goes on, and hits the node whose turn it is. */
+export async function awaitGuess(
+  environment: Environment,
+  { signal, wait }: Pick<FaultContext, 'signal' | 'wait'>,
+): Promise<void> {
+  if (!guessesLeader(environment) || leaderless.has(environment)) return;
+  for (let attempt = 1; attempt <= LEADER_POLLS && !signal.aborted; attempt++) {
+    if ((await pollRoles(environment)).leader !== undefined) return;
+    await wait(POLL_MS);
+  }
+  leaderless.add(environment);
 }
 
 /** Waits until these nodes answer, by default all, so that the next fault finds a cluster. Otherwise says which ones do not. */

@@ -4,13 +4,12 @@
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../util/random.ts';
-import type { Leadership } from '../environment/system.ts';
 import type { Application } from '../history/application.ts';
 import { reachesMajority, type Reach } from '../history/effects.ts';
 import type { ScheduledFault } from './fault-plan.ts';
 import type { Fault, Target } from './fault.ts';
 import { lackingTime, type Planner } from './fit-plan.ts';
-import { goalsOf, nameOfGoal, type Goal } from './goals.ts';
+import { goalsOf, nameOfGoal, type Goal, type KnownLeadership } from './goals.ts';
 import { mayOverlap } from './occupancy.ts';
 import { shuffle } from './shuffle.ts';
 import {
@@ -27,7 +26,9 @@ import {
 import { takeTurns } from './turns.ts';
 
 export interface GoalOptions {
-  readonly leadership: Leadership;
+  readonly leadership: KnownLeadership;
+  /** Set if the test lists its faults. Such a plan has few, so none of them is reserved for the first node. */
+  readonly listsFaults?: boolean;
   readonly application?: Application | undefined;
   /** Lists of kinds, each of which comes once before anything else is chosen. */
   readonly named: readonly (readonly Fault[])[];
@@ -153,9 +154,12 @@ export function isSequence({ effects = [] }: Fault): boolean {
 }
 
 function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, random: Random): Draft[] {
-  const ofGoals = goalsOf(options.nodes, options.leadership, options.application).flatMap((goal) =>
-    draftsFor(goal, faults, random),
-  );
+  const { nodes, leadership, application, seed, listsFaults = false } = options;
+  const goals = goalsOf(nodes, leadership, application, {
+    order: (some) => shuffle(some, new SeededRandom(seed)),
+    isolatesFirst: !listsFaults,
+  });
+  const ofGoals = goals.flatMap((goal) => draftsFor(goal, faults, random));
   const others = shuffle(
     faults.filter((fault) => !ofGoals.some((draft) => draft.fault === fault)),
     random,

@@ -22,6 +22,8 @@ export interface TimetableOptions {
   readonly overlap?: number;
   /** Multiplies the length of faults and gaps. Default 1. */
   readonly stretch?: number;
+  /** Whether the first isolation gets time from the other faults, if no long one fits. */
+  readonly hasUnevenLengths?: boolean;
 }
 
 /** A fault that has been chosen, and has no time yet. */
@@ -54,6 +56,9 @@ const SLOW_WEIGHT = { slots: 1.5, gap: 4 };
 /** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
 const NESTING_MS = { before: 1100, after: 500 };
 
+/** An isolation lasts `times` as long as other faults, if `stretch` leaves these long enough to take effect. */
+const UNEVEN = { times: 3, leastStretch: 1.5 };
+
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 export const slotsOf = ({ fault }: Draft): number => (fault.isSlow === true ? SLOW_WEIGHT.slots : 1);
@@ -69,9 +74,10 @@ export function assignTimes(
   const extraOf = (some: readonly Draft[]): number => sum(some.map(({ extraMs = 0 }) => extraMs));
   const usableMs = (durationMs - LEAD_MS - TAIL_MS - extraOf(drafts)) / stretch;
   const nestingMs = NESTING_MS.before + NESTING_MS.after;
+  const longest = options.hasUnevenLengths === true && stretch >= UNEVEN.leastStretch ? isolationToProlong(drafts) : undefined;
   const windows = addOverlaps(drafts, faults, overlap, random).map((together) => ({
     together,
-    faultMs: 3000 + 1200 * random.fraction() + nestingMs * (together.length - 1),
+    faultMs: (3000 + 1200 * random.fraction()) * (together.some((draft) => draft === longest) ? UNEVEN.times : 1) + nestingMs * (together.length - 1),
     gapMs: 2000 + 800 * random.fraction(),
     weight: together.some(({ fault }) => fault.isSlow === true) ? SLOW_WEIGHT.gap : 1,
   }));
@@ -99,6 +105,13 @@ export function assignTimes(
     atMs += extraMs + faultMs * scale + LEAST_GAP_MS + spareMs(gapMs) * share * weight;
   }
   return plan;
+}
+
+/** A node that gives up after a few retries survives a short isolation, and so does a leader whose followers are slow to replace it. */
+function isolationToProlong(drafts: readonly Draft[]): Draft | undefined {
+  const isolations = drafts.filter(({ fault, goal }) => goal !== undefined && fault.effects?.includes('isolates'));
+  if (drafts.length < 2 || isolations.some(({ extraMs = 0 }) => extraMs > 0)) return undefined;
+  return isolations.find(({ target, isEarly }) => target?.prefer === 'leader' || isEarly);
 }
 
 /** A fault between two nodes needs only one target, since any other node can be at the far end of the link. */

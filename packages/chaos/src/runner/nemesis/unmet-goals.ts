@@ -9,7 +9,7 @@ export function findUnmetGoals({ run, faults, leaderTerms, application }: RunVie
   if (run === undefined) return [];
   const { nodes, spared = [], leadership, hasFixedMembers = false } = run;
   const targets = nodes.filter((node) => !spared.includes(node));
-  const hits = ({ on }: Goal, fault: Window): boolean => {
+  const hits = ({ on, among }: Goal, fault: Window): boolean => {
     switch (on) {
       case 'any node':
         return true;
@@ -23,7 +23,7 @@ export function findUnmetGoals({ run, faults, leaderTerms, application }: RunVie
           fault.nodes.includes(leaderTerms.findLast(({ from }) => from <= fault.from)?.node ?? '')
         );
       default:
-        return fault.nodes.includes(on.node);
+        return (among ?? [on.node]).some((node) => fault.nodes.includes(node));
     }
   };
   const meets = (goal: Goal, fault: Window): boolean =>
@@ -37,7 +37,8 @@ export function findUnmetGoals({ run, faults, leaderTerms, application }: RunVie
       ? !hasFixedMembers
       : nodes.length > 1 || !['isolates', 'degrades-links'].includes(effect);
   const { installed } = faults;
-  return goalsOf(targets, leadership, application).filter(
+  const hasGuess = leaderTerms.some(({ isGuess }) => isGuess);
+  return goalsOf(targets, hasGuess ? 'guessed' : leadership, application).filter(
     (goal) => applies(goal) && !installed.some((fault) => meets(goal, fault)),
   );
 }

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 
 import { addClockSample } from '../verdict/clock-samples.ts';
 import type { ClockSample } from '../verdict/results.ts';
-import { hasStatus } from '../environment/ask-status.ts';
+import { guessesLeader, hasStatus } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { RolePoller, type Leader } from '../environment/role-poller.ts';
 import { ChaosError } from '../../errors.ts';
@@ -13,7 +13,7 @@ import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
 
 export interface ClusterMonitorOptions {
-  readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens'>;
+  readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens' | 'relay'>;
   readonly recorder: Recorder;
   /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
@@ -81,8 +81,8 @@ export class ClusterMonitor {
   async #watch(node: NodeAddress): Promise<void> {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
-    // Without `status`, roles never change.
-    const statusMs = hasStatus(environment.system, node) ? intervalMs : 10 * intervalMs;
+    // Without `status` or a guess, roles never change.
+    const statusMs = hasStatus(environment.system, node) || guessesLeader(environment) ? intervalMs : 10 * intervalMs;
     await Promise.all([
       this.#repeat(statusMs, () => this.#poller.poll([node], this.#end.signal), isThere),
       this.#repeat(clockIntervalMs, () => this.#readClock(node), isThere),
@@ -106,8 +106,15 @@ export class ClusterMonitor {
     const claims = [...this.#poller.claimants];
     if (known?.term === leader.term && claims.indexOf(leader.node) <= claims.indexOf(known.node)) return;
     this.#leader = leader;
-    const description = `${leader.node} is the leader in term ${leader.term}`;
-    this.#options.recorder.note({ kind: 'leader', ...leader, description });
+    const { environment, recorder } = this.#options;
+    const facts = guessesLeader(environment)
+      ? {
+          description: `${leader.node} is probably the leader, by its messages`,
+          isGuess: true,
+          at: environment.relay?.leadsSince?.(leader.node) ?? recorder.now(),
+        }
+      : { description: `${leader.node} is the leader in term ${leader.term}` };
+    recorder.note({ kind: 'leader', ...leader, ...facts });
   }
 
   async #readClock({ id }: NodeAddress): Promise<void> {

@@ -161,10 +161,11 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
   const { elections, terms, invariants, reigns: leaderTerms } = results;
   if (hasRaftLogs !== false)
     return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
-  if (hasLeader === false || leaderTerms.length === 0) return [];
+  const isGuess = leaderTerms.some((term) => term.isGuess);
+  if ((hasLeader === false && !isGuess) || leaderTerms.length === 0) return [];
   const names = listLeaders(leaderTerms);
   return [
-    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}`,
+    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}${isGuess ? ' (a guess from the messages)' : ''}`,
   ];
 }
 

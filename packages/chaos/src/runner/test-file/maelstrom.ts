@@ -31,6 +31,9 @@ export interface MaelstromOptions {
 
 export const MAX_PROGRAMS = 100;
 
+/** The workloads that put their writes in one order. In the others, the hub of a star would be mistaken for a leader. */
+const ORDERED_WORKLOADS: readonly string[] = ['lin-kv', 'kafka', 'txn-list-append', 'txn-rw-register'];
+
 export const maelstromSchema = z.strictObject({
   bin: z.union(
     [z.string().min(1), z.array(z.string()).min(1)],
@@ -71,6 +74,7 @@ export function maelstromParts(
         seed,
         latency: { meanMs: latency, distribution: latencyDist },
         logged: log,
+        mayHaveLeader: ORDERED_WORKLOADS.includes(workload),
         setUp:
           workload === 'broadcast'
             ? [{ type: 'topology', topology: neighboursIn(topology, options.nodes) }]

@@ -24,10 +24,12 @@ export interface Counts {
   readonly info: number;
 }
 
-/** The period in which a node was leader, as the nodes reported it. */
+/** The period in which a node was leader, as the nodes reported it or as the runner guessed. */
 export interface LeaderTerm {
   readonly node: string;
   readonly term: number;
+  /** Set if the runner has inferred the leader from the messages of the nodes. */
+  readonly isGuess?: boolean;
   /** Nanoseconds since the start of the run. */
   readonly from: number;
   readonly to: number;
@@ -88,8 +90,11 @@ export class RunView {
   /** The last one lasts until the last event. */
   get leaderTerms(): LeaderTerm[] {
     const notes = this.notes.filter(({ kind, node }) => kind === 'leader' && node !== undefined);
-    return notes.map(({ node = '', term = 0, time: from }, at) => {
-      return { node, term, from, to: notes[at + 1]?.time ?? this.last.time };
+    // A guess is noted some time after the messages that led to it began.
+    const starts = notes.map(({ time, at = time }, place) => Math.max(at, notes[place - 1]?.time ?? 0));
+    return notes.map(({ node = '', term = 0, isGuess }, place) => {
+      const [from = 0, to = this.last.time] = starts.slice(place, place + 2);
+      return { node, term, ...(isGuess === true && { isGuess }), from, to };
     });
   }
 

@@ -7,6 +7,7 @@ import { quote } from '../../../util/quote.ts';
 import type { Mistake, RelayObserver } from '../message-relay.ts';
 import { DelayQueue } from './delay-queue.ts';
 import { Journal } from './journal.ts';
+import type { LeaderGuess } from './leader-guess.ts';
 import { MessageLinks, type Latency } from './message-links.ts';
 import { bodyOf, describeLine, isClient, makeMessage, readMessage, type Message } from './message.ts';
 import { SERVICE_NAMES, Services } from './services.ts';
@@ -26,6 +27,7 @@ export interface RouterOptions {
   readonly directory: string;
   readonly logged: readonly Logged[];
   readonly observer: RelayObserver;
+  readonly leaderGuess: LeaderGuess | undefined;
 }
 
 export class MessageRouter {
@@ -56,7 +58,7 @@ export class MessageRouter {
 
   /** Takes what a node has printed. */
   receive(node: StdioNode, lines: readonly string[]): void {
-    const { nodes, observer } = this.#options;
+    const { nodes, observer, leaderGuess } = this.#options;
     const now = observer.now();
     if (lines.length > 0) this.outputs++;
     for (const printed of lines) {
@@ -68,8 +70,11 @@ export class MessageRouter {
         this.refuse(message, `its src is not its name, ${node.id}, which init has as node_id`);
       else if (!this.#exists(message.dest)) this.refuse(message, 'its dest is no node, client or service');
       else {
-        // A node that waits for a peer before it answers `init` must hear from it.
-        if (nodes.has(message.dest)) node.admitPeers();
+        if (nodes.has(message.dest)) {
+          // A node that waits for a peer before it answers `init` must hear from it.
+          node.admitPeers();
+          leaderGuess?.add(node.id, message.dest, now);
+        }
         if (!SERVICE_NAMES.includes(message.dest)) node.sent++;
         this.send(message, now);
       }

@@ -24,6 +24,7 @@ import { readLastLines } from '../process/exits/log-tail.ts';
 import { WINDOWS_REMEDY } from '../shell.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { ClientChannel } from './client-channel.ts';
+import { LeaderGuess } from './leader-guess.ts';
 import type { MessageLinks } from './message-links.ts';
 import { MessageRouter, type RouterOptions } from './message-router.ts';
 import type { Message } from './message.ts';
@@ -44,6 +45,8 @@ export interface StdioOptions
   readonly argv: readonly string[];
   /** The requests that a node gets after `init`, at each of its starts. */
   readonly setUp: readonly Body[];
+  /** Whether a program for the workload may have a leader. */
+  readonly mayHaveLeader: boolean;
 }
 
 export async function createStdioEnvironment(options: StdioOptions): Promise<Environment> {
@@ -93,9 +96,11 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       print: (line) => this.#observer?.print(line),
       onMistake: (mistake) => this.#onMistake(mistake),
     };
-    this.#router = new MessageRouter({ ...options, nodes: this.#nodes, observer });
+    // Each of two nodes sends to all others, and only to one.
+    const leaderGuess = options.mayHaveLeader && nodes.length > 2 ? new LeaderGuess(nodes, () => this.#now()) : undefined;
+    this.#router = new MessageRouter({ ...options, nodes: this.#nodes, observer, leaderGuess });
     this.network = this.traffic = this.#router.links;
-    this.relay = { counts: this.#router.counts, observe: (given) => (this.#observer = given) };
+    this.relay = { counts: this.#router.counts, observe: (given) => (this.#observer = given), ...(leaderGuess && { leadsSince: leaderGuess.leadsSince }) };
     const events: NodeEvents = {
       onLines: (node, lines) => this.#router.receive(node, lines),
       onExit: (node, end) => this.#onExit(node, end),

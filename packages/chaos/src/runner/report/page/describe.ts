@@ -12,9 +12,9 @@ export function describe(model: Model, target: Target): Description {
     case 'fault':
       return describeFault(model, target.fault);
     case 'reign': {
-      const { node, term, from, to } = target.reign;
+      const { node, term, from, to, isGuess = false } = target.reign;
       return {
-        heading: model.hasTerms ? `${node} leads in term ${term}` : `${node} leads`,
+        heading: model.hasTerms ? `${node} leads in term ${term}` : `${node} ${isGuess ? 'probably leads, by its messages' : 'leads'}`,
         mark: 'mark-reign',
         facts: [
           ['from', format.moment(from)],

@@ -55,8 +55,9 @@ export function drawTitles(frame: Frame, lanes: Lanes, rows: readonly Row[]): vo
     ctx.fillText(text, 0, top - 9);
   };
   if (lanes.faults.height > 0) title('Faults', lanes.faults.top);
-  const { hasLeader, hasTerms } = frame.model;
-  title(hasTerms ? 'Leaders, by term' : hasLeader ? 'Leaders' : 'Nodes', lanes.nodes.top);
+  const { hasLeader, hasGuessedLeader, hasTerms } = frame.model;
+  const leaders = hasTerms ? 'Leaders, by term' : hasLeader ? 'Leaders' : 'Nodes';
+  title(hasGuessedLeader ? 'Leaders, guessed' : leaders, lanes.nodes.top);
   if (lanes.clocks !== undefined) title('Clock offsets', lanes.clocks.top);
   const shared = rows.some((row) => row.processes.length > 1);
   title(shared ? `Processes, mod ${rows.length}` : 'Processes', lanes.rows.top);

@@ -37,7 +37,10 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
     if (span === undefined) continue;
     ctx.fillStyle = theme.terms[leaderTerm.term % theme.terms.length]!;
     ctx.fillRect(span.x, top + 1, span.width, height - 3);
-    if (model.hasTerms) drawTerm(frame, leaderTerm.term, span.x, span.width, top + height / 2);
+    const { term, isGuess = false } = leaderTerm;
+    if (isGuess) drawDashedOutline(frame, span.x, span.width, top + 1, height - 3);
+    const labels = isGuess ? ['probably the leader', '?'] : model.hasTerms ? [`term ${term}`, String(term)] : [];
+    drawLabel(frame, labels, span.x, span.width, top + height / 2);
   }
   // Faults that overlap are stacked, so that none hides another.
   const own = model.faults.filter((fault) => fault.nodes.includes(name));
@@ -51,9 +54,19 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
   }
 }
 
-function drawTerm(frame: Frame, term: number, x: number, width: number, middle: number): void {
+function drawDashedOutline({ ctx, theme }: Frame, x: number, width: number, top: number, height: number): void {
+  ctx.save();
+  ctx.strokeStyle = theme.ink;
+  ctx.lineWidth = 1;
+  ctx.setLineDash([3, 3]);
+  ctx.strokeRect(x + 0.5, top + 0.5, width - 1, height - 1);
+  ctx.restore();
+}
+
+/** Draws the first of the labels that fits. */
+function drawLabel(frame: Frame, labels: readonly string[], x: number, width: number, middle: number): void {
   const { ctx, theme } = frame;
-  const text = [`term ${term}`, String(term)].find((label) => ctx.measureText(label).width + 6 <= width);
+  const text = labels.find((label) => ctx.measureText(label).width + 6 <= width);
   if (text === undefined) return;
   ctx.fillStyle = theme.ink;
   ctx.fillText(text, x + width / 2, middle - 0.5);

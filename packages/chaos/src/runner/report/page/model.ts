@@ -49,6 +49,8 @@ export interface Model {
   readonly clockSamples: readonly ClockSample[];
   readonly duration: number;
   readonly hasLeader: boolean;
+  /** Whether the runner has inferred the leaders from the messages of the nodes. */
+  readonly hasGuessedLeader: boolean;
   /** Whether leaders have terms that mean something. */
   readonly hasTerms: boolean;
 }
@@ -99,6 +101,7 @@ export function makeModel(data: ReportData): Model {
     clockSamples: clocks.flatMap((line) => line.incarnations.flat()),
     duration: Math.max(data.duration, 1),
     hasLeader: experiment.hasLeader !== false,
+    hasGuessedLeader: data.results.reigns.some(({ isGuess }) => isGuess),
     hasTerms: experiment.hasLeader !== false && (experiment.hasRaftLogs !== false || data.results.terms > 1),
   };
 }
