@@ -36,6 +36,8 @@ export interface MessageExcerpt {
     readonly from: string;
     readonly to: string;
     readonly text: string;
+    /** The part of the text that has a value of the violation. */
+    readonly carries?: string;
   }[];
 }
 

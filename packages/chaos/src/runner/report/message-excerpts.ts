@@ -1,15 +1,19 @@
 import type { JournalEntry } from '../environment/stdio/journal.ts';
-import { OperationPairing } from '../history/completed-operation.ts';
+import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
 import type { CheckReport } from '../verdict/results.ts';
+import { findCarried, valuesOf, type KeyedValue } from './carried-values.ts';
 import type { MessageExcerpt } from './data.ts';
 
-const MOST = { excerpts: 6, operations: 4, messages: 16 };
+/** `carriers` are the messages with a value of the violation. They come in addition, since heartbeats would crowd them out. */
+const MOST = { excerpts: 6, operations: 4, messages: 16, carriers: 8 };
 
 interface Focus extends Omit<MessageExcerpt, 'messages'> {
   /** The smaller, the more a message that was sent at this time tells; infinite for one that is not shown. */
   readonly distance: (sent: number) => number;
+  /** The values of the violation, and when its first operation began. An equal value before that is of another operation. */
+  readonly sought?: { readonly values: readonly KeyedValue[]; readonly since: number };
 }
 
 /** The messages of a node around each operation of each check's first violation, and before a crash or a malformed line. */
@@ -19,48 +23,93 @@ export async function excerptMessages(
   checks: readonly CheckReport[],
 ): Promise<MessageExcerpt[]> {
   const excerpts = findFocuses(history, checks).map((focus) => ({
-    ...focus,
-    messages: [] as JournalEntry[],
+    focus,
+    around: new NearestMessages(focus, MOST.messages),
+    carriers: new NearestMessages(focus, MOST.carriers),
   }));
   if (excerpts.length === 0) return [];
   for await (const entry of journal)
-    for (const { node, distance, messages } of excerpts) {
-      if (entry.from !== node && entry.to !== node) continue;
-      const furthest = messages[MOST.messages - 1];
-      if (!(distance(entry.sent) < (furthest === undefined ? Infinity : distance(furthest.sent)))) continue;
-      messages.push(entry);
-      messages.sort((a, b) => distance(a.sent) - distance(b.sent)).splice(MOST.messages);
+    for (const { focus, around, carriers } of excerpts) {
+      if (entry.from !== focus.node && entry.to !== focus.node) continue;
+      if (around.hasRoomFor(entry)) around.add(entry);
+      if (carriers.hasRoomFor(entry) && carriedBy(entry, focus) !== undefined) carriers.add(entry);
     }
   return excerpts
-    .filter(({ messages }) => messages.length > 0)
-    .map(({ distance: _, messages, ...rest }) => ({
-      ...rest,
-      messages: messages.sort((a, b) => a.sent - b.sent),
-    }));
+    .filter(({ around }) => around.entries.length > 0)
+    .map(({ focus, around, carriers }) => {
+      const { node, subject, from, to } = focus;
+      const messages = [...new Set([...around.entries, ...carriers.entries])]
+        .sort((a, b) => a.sent - b.sent)
+        .map((entry) => {
+          const carries = carriedBy(entry, focus);
+          return carries === undefined ? entry : { ...entry, carries };
+        });
+      return { node, subject, from, to, messages };
+    });
+}
+
+function carriedBy({ sent, text }: JournalEntry, { sought }: Focus): string | undefined {
+  return sought === undefined || sent < sought.since ? undefined : findCarried(text, sought.values);
+}
+
+/** Keeps the messages that are nearest to a focus. */
+class NearestMessages {
+  readonly entries: JournalEntry[] = [];
+  readonly #distance: Focus['distance'];
+  readonly #most: number;
+
+  constructor({ distance }: Focus, most: number) {
+    this.#distance = distance;
+    this.#most = most;
+  }
+
+  hasRoomFor({ sent }: JournalEntry): boolean {
+    const furthest = this.entries[this.#most - 1];
+    return this.#distance(sent) < (furthest === undefined ? Infinity : this.#distance(furthest.sent));
+  }
+
+  add(entry: JournalEntry): void {
+    this.entries.push(entry);
+    this.entries.sort((a, b) => this.#distance(a.sent) - this.#distance(b.sent)).splice(this.#most);
+  }
 }
 
 function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckReport[]): Focus[] {
-  const named = new Set(
-    checks.flatMap(({ violations }) => violations[0]?.operations?.slice(-MOST.operations) ?? []),
-  );
+  const violations = checks.flatMap((check) => check.violations.slice(0, 1));
+  const named = new Set(violations.flatMap(({ operations = [] }) => operations.slice(-MOST.operations)));
   const pairing = new OperationPairing();
+  const completed = new Map<number, CompletedOperation>();
   const focuses: Focus[] = [];
+  let isCounter = false;
   for (const event of history) {
-    const { kind, node: culprit = '', description = '' } = noteOf(event) ?? {};
+    const { kind, node = '', description = '', run } = noteOf(event) ?? {};
+    // The amounts of a counter repeat, and so tell no add from another.
+    isCounter ||= run?.workload.endsWith('counter') === true;
     if (kind === 'crash' || kind === 'protocol')
       focuses.push({
-        node: culprit,
+        node,
         subject: description,
         from: event.time,
         to: event.time,
         distance: (sent) => (sent > event.time ? Infinity : event.time - sent),
       });
-    const { index = -1, node = '', time = 0, endTime = 0 } = pairing.add(event) ?? {};
-    // What a node sends because of a request often follows its reply.
-    const distance = (sent: number): number =>
-      sent < time ? 4 * (time - sent) : Math.min(sent - time, Math.abs(sent - endTime));
-    if (named.has(index)) focuses.push({ node, subject: index, from: time, to: endTime, distance });
+    const operation = pairing.add(event);
+    if (operation !== undefined && named.has(operation.index)) completed.set(operation.index, operation);
   }
-  const rankOf = ({ subject }: Focus): number => [...named].indexOf(Number(subject));
-  return focuses.sort((a, b) => rankOf(a) - rankOf(b)).slice(0, MOST.excerpts);
+  for (const { operations: indices = [], key } of violations) {
+    const operations = indices.flatMap((index) => completed.get(index) ?? []);
+    const values = operations.flatMap(valuesOf).filter((one) => !isCounter && one.key === (key ?? one.key));
+    const sought = { values, since: Math.min(...operations.map(({ time }) => time)) };
+    for (const operation of operations)
+      if (focuses.every(({ subject }) => subject !== operation.index))
+        focuses.push({ ...focusOn(operation), sought });
+  }
+  return focuses.slice(0, MOST.excerpts);
+}
+
+function focusOn({ index, node = '', time, endTime }: CompletedOperation): Focus {
+  // What a node sends because of a request often follows its reply.
+  const distance = (sent: number): number =>
+    sent < time ? 4 * (time - sent) : Math.min(sent - time, Math.abs(sent - endTime));
+  return { node, subject: index, from: time, to: endTime, distance };
 }

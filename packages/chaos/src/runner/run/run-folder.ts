@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
-import { JOURNAL_FILE } from '../environment/stdio/journal.ts';
+import { JOURNAL_FILE, LONG_MESSAGES_FILE } from '../environment/stdio/journal.ts';
 import { StoredHistory } from '../history/stored-history.ts';
 import { fromFolderName, toFolderName, type Instant } from '../../util/temporal.ts';
 
@@ -16,6 +16,7 @@ export const RUN_FILES = {
   clocks: 'clocks.jsonl',
   live: 'live.jsonl',
   messages: JOURNAL_FILE,
+  longMessages: LONG_MESSAGES_FILE,
   plan: 'plan.json',
   shrunkPlan: 'shrunk-plan.json',
   results: 'results.json',

@@ -1,17 +1,23 @@
 // The file `messages.tsv` of a run. Each line has the microsecond at which a message was sent, that at which it arrived or the
-// word `lost`, its sender, its receiver, and the beginning of its text.
+// word `lost`, its sender, its receiver, and the beginning of its text. Which messages surround a violation is known only after the
+// run, so `long-messages.tsv.gz` repeats every line that was cut, in the same order and with its whole text.
 import { appendFileSync, createReadStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream';
+import { constants, createGunzip, gzipSync } from 'node:zlib';
 
 import { messageOf } from '../../../errors.ts';
 import { warn } from '../../../util/unknown-names.ts';
 import type { Message } from './message.ts';
 
 export const JOURNAL_FILE = 'messages.tsv';
-const MAX_CHARACTERS = 256 * 1_048_576;
-const TEXT_CHARACTERS = 240;
+export const LONG_MESSAGES_FILE = 'long-messages.tsv.gz';
+const MEBIBYTE = 1_048_576;
+/** Of each file, in characters: the most of one message, and of all. Those of `long` count before they are compressed. */
+const LIMITS = { all: { text: 240, file: 256 * MEBIBYTE }, long: { text: 65_536, file: 1024 * MEBIBYTE } };
 const BUFFER_CHARACTERS = 65_536;
+const CUT = '...';
 
 /** Times are nanoseconds since the start of the run. */
 export interface JournalEntry {
@@ -24,30 +30,71 @@ export interface JournalEntry {
 }
 
 export class Journal {
-  readonly #path: string;
-  #buffer = '';
-  #left = MAX_CHARACTERS;
+  readonly #all: BoundedFile;
+  readonly #long: BoundedFile;
 
   constructor(directory: string) {
-    this.#path = join(directory, JOURNAL_FILE);
+    this.#all = new BoundedFile(join(directory, JOURNAL_FILE), LIMITS.all.file, (text) => text);
+    // Concatenated gzip members are a valid gzip file.
+    this.#long = new BoundedFile(join(directory, LONG_MESSAGES_FILE), LIMITS.long.file, (text) =>
+      gzipSync(text, { level: constants.Z_BEST_SPEED }),
+    );
+  }
+
+  /** What the journal lacks, as a sentence. */
+  get gap(): string | undefined {
+    if (this.#all.isFull) return `${JOURNAL_FILE} is full, and lacks the later messages.`;
+    return this.#long.isFull
+      ? `${LONG_MESSAGES_FILE} is full, so the later messages are cut at ${LIMITS.all.text} characters.`
+      : undefined;
+  }
+
+  add({ from, dest, line }: Message, sent: number, arrived: number | null): void {
+    if (this.#all.isFull) return;
+    const end = arrived === null ? 'lost' : Math.ceil(arrived / 1000);
+    const head = `${Math.ceil(sent / 1000)}\t${end}\t${from}\t${dest}\t`;
+    this.#all.append(`${head}${cut(line, LIMITS.all.text)}\n`);
+    if (line.length > LIMITS.all.text && !this.#long.isFull)
+      this.#long.append(`${head}${cut(line, LIMITS.long.text)}\n`);
+  }
+
+  flush(): void {
+    this.#all.flush();
+    this.#long.flush();
+  }
+}
+
+/** JSON may contain characters at which a reader ends a line. */
+function cut(line: string, most: number): string {
+  return (line.length > most ? `${line.slice(0, most)}${CUT}` : line).replace(/[\r\u2028\u2029]/g, ' ');
+}
+
+/** A buffered file that takes no more after its limit, or after an error. */
+class BoundedFile {
+  readonly #path: string;
+  readonly #encode: (text: string) => string | Uint8Array;
+  #buffer = '';
+  #left: number;
+
+  constructor(path: string, characters: number, encode: (text: string) => string | Uint8Array) {
+    this.#path = path;
+    this.#left = characters;
+    this.#encode = encode;
   }
 
   get isFull(): boolean {
     return this.#left <= 0;
   }
 
-  add({ from, dest, line }: Message, sent: number, arrived: number | null): void {
-    if (this.isFull) return;
-    const text = line.length > TEXT_CHARACTERS ? `${line.slice(0, TEXT_CHARACTERS)}...` : line;
-    const end = arrived === null ? 'lost' : Math.ceil(arrived / 1000);
-    this.#buffer += `${Math.ceil(sent / 1000)}\t${end}\t${from}\t${dest}\t${text}\n`;
+  append(text: string): void {
+    this.#buffer += text;
     if (this.#buffer.length > BUFFER_CHARACTERS) this.flush();
   }
 
   flush(): void {
     this.#left -= this.#buffer.length;
     try {
-      appendFileSync(this.#path, this.#buffer);
+      appendFileSync(this.#path, this.#encode(this.#buffer));
     } catch (error) {
       this.#left = 0;
       warn(`the journal of messages ends here: ${messageOf(error)}`);
@@ -56,18 +103,41 @@ export class Journal {
   }
 }
 
-/** Gives nothing for a run without a journal. */
+/** The messages, whole where the run has kept them. Gives nothing for a run without a journal. */
 export async function* readJournal(directory: string): AsyncGenerator<JournalEntry> {
   const path = join(directory, JOURNAL_FILE);
   if (!existsSync(path)) return;
-  for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Infinity })) {
-    const [sent, arrived, from = '', to = '', ...text] = line.split('\t');
-    yield {
-      sent: 1000 * Number(sent),
-      arrived: arrived === 'lost' ? null : 1000 * Number(arrived),
-      from,
-      to,
-      text: text.join(' '),
-    };
+  const long = readLongLines(join(directory, LONG_MESSAGES_FILE));
+  try {
+    for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Infinity })) {
+      // A whole message ends with a brace.
+      const whole = line.endsWith(CUT) ? ((await long.next()).value ?? line) : line;
+      const [sent, arrived, from = '', to = '', ...text] = whole.split('\t');
+      yield {
+        sent: 1000 * Number(sent),
+        arrived: arrived === 'lost' ? null : 1000 * Number(arrived),
+        from,
+        to,
+        text: text.join(' '),
+      };
+    }
+  } finally {
+    await long.return(undefined);
+  }
+}
+
+async function* readLongLines(path: string): AsyncGenerator<string, undefined> {
+  if (!existsSync(path)) return;
+  const input = pipeline(createReadStream(path), createGunzip(), () => undefined).setEncoding('utf8');
+  let rest = '';
+  try {
+    for await (const chunk of input as AsyncIterable<string>) {
+      const lines = chunk.split('\n');
+      lines[0] = rest + (lines[0] ?? '');
+      rest = lines.pop() ?? '';
+      yield* lines;
+    }
+  } catch (error) {
+    warn(`the later messages stay cut, because ${LONG_MESSAGES_FILE} cannot be read: ${messageOf(error)}`);
   }
 }

@@ -97,10 +97,15 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       onMistake: (mistake) => this.#onMistake(mistake),
     };
     // Each of two nodes sends to all others, and only to one.
-    const leaderGuess = options.mayHaveLeader && nodes.length > 2 ? new LeaderGuess(nodes, () => this.#now()) : undefined;
+    const leaderGuess =
+      options.mayHaveLeader && nodes.length > 2 ? new LeaderGuess(nodes, () => this.#now()) : undefined;
     this.#router = new MessageRouter({ ...options, nodes: this.#nodes, observer, leaderGuess });
     this.network = this.traffic = this.#router.links;
-    this.relay = { counts: this.#router.counts, observe: (given) => (this.#observer = given), ...(leaderGuess && { leadsSince: leaderGuess.leadsSince }) };
+    this.relay = {
+      counts: this.#router.counts,
+      observe: (given) => (this.#observer = given),
+      ...(leaderGuess && { leadsSince: leaderGuess.leadsSince }),
+    };
     const events: NodeEvents = {
       onLines: (node, lines) => this.#router.receive(node, lines),
       onExit: (node, end) => this.#onExit(node, end),
@@ -120,9 +125,9 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     const texts = [
       lagging.length > 0 &&
         `For seconds, ${lagging.join(', ')} read messages more slowly than they came. If this machine is overloaded, timeouts and missing data may be due to that; try a lower --rate.`,
-      this.#router.journal.isFull && 'messages.tsv is full, and lacks the later messages.',
+      this.#router.journal.gap,
     ];
-    return texts.flatMap((text) => (text === false ? [] : { text, doubts: 'nothing' }));
+    return texts.flatMap((text) => (typeof text === 'string' ? { text, doubts: 'nothing' } : []));
   }
 
   capability(fault: FaultClass): Capability {

@@ -14,7 +14,9 @@ export function describe(model: Model, target: Target): Description {
     case 'reign': {
       const { node, term, from, to, isGuess = false } = target.reign;
       return {
-        heading: model.hasTerms ? `${node} leads in term ${term}` : `${node} ${isGuess ? 'probably leads, by its messages' : 'leads'}`,
+        heading: model.hasTerms
+          ? `${node} leads in term ${term}`
+          : `${node} ${isGuess ? 'probably leads, by its messages' : 'leads'}`,
         mark: 'mark-reign',
         facts: [
           ['from', format.moment(from)],

@@ -39,7 +39,11 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
     ctx.fillRect(span.x, top + 1, span.width, height - 3);
     const { term, isGuess = false } = leaderTerm;
     if (isGuess) drawDashedOutline(frame, span.x, span.width, top + 1, height - 3);
-    const labels = isGuess ? ['probably the leader', '?'] : model.hasTerms ? [`term ${term}`, String(term)] : [];
+    const labels = isGuess
+      ? ['probably the leader', '?']
+      : model.hasTerms
+        ? [`term ${term}`, String(term)]
+        : [];
     drawLabel(frame, labels, span.x, span.width, top + height / 2);
   }
   // Faults that overlap are stacked, so that none hides another.
@@ -54,7 +58,13 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
   }
 }
 
-function drawDashedOutline({ ctx, theme }: Frame, x: number, width: number, top: number, height: number): void {
+function drawDashedOutline(
+  { ctx, theme }: Frame,
+  x: number,
+  width: number,
+  top: number,
+  height: number,
+): void {
   ctx.save();
   ctx.strokeStyle = theme.ink;
   ctx.lineWidth = 1;

@@ -8,6 +8,8 @@ type Message = MessageExcerpt['messages'][number];
 
 const COLUMN = 48;
 const ROW = 26;
+/** A longer text may not fit into its row, and can be unfolded. */
+const SHORT_TEXT = 60;
 
 /** Sequence diagrams of the messages around the first violations; undefined if the run has none. */
 export function makeMessages(model: Model): HTMLElement | undefined {
@@ -16,7 +18,7 @@ export function makeMessages(model: Model): HTMLElement | undefined {
   return section(
     'messages',
     'Messages',
-    'What each node of a violation sent and received. Shaded rows are from the time of its operation. All messages are in messages.tsv.',
+    'What each node of a violation sent and received. Shaded rows are from the time of its operation, and marked ones carry a value of the violation. Click a message to see all of it. messages.tsv lists all messages.',
     ...excerpts.flatMap((excerpt) => [h('h3', {}, titleOf(model, excerpt)), drawExcerpt(excerpt)]),
   );
 }
@@ -54,7 +56,7 @@ function drawExcerpt({ node, from, to, messages }: MessageExcerpt): HTMLElement 
         }),
       ),
       h('span', {}, describeFate(message)),
-      h('code', { title: message.text }, format.visible(bodyOf(message))),
+      drawText(message),
     ),
   );
   const labels = svg(
@@ -68,6 +70,16 @@ function drawExcerpt({ node, from, to, messages }: MessageExcerpt): HTMLElement 
     h('div', { class: 'message' }, h('span', {}, 'sent at'), labels),
     ...rows,
   );
+}
+
+function drawText(message: Message): HTMLElement {
+  const { carries } = message;
+  const body = format.visible(bodyOf(message));
+  const mark =
+    carries === undefined ? [] : [h('mark', {}, format.clip(format.visible(carries), SHORT_TEXT)), ' '];
+  const line = h('code', {}, ...mark, format.clip(body, 4 * SHORT_TEXT));
+  if (body.length <= SHORT_TEXT && carries === undefined) return line;
+  return h('details', {}, h('summary', {}, line), h('pre', {}, body));
 }
 
 /** A lost message ends in a cross before its receiver. */

@@ -168,7 +168,9 @@ function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
   return section(
     'reigns',
     'Leaders',
-    model.hasGuessedLeader ? 'A guess: the node that kept sending to all others, while a majority sent only to it. The verdict does not depend on it.' : 'As reported by the nodes. A partitioned leader may consider itself the leader for a while.',
+    model.hasGuessedLeader
+      ? 'A guess: the node that kept sending to all others, while a majority sent only to it. The verdict does not depend on it.'
+      : 'As reported by the nodes. A partitioned leader may consider itself the leader for a while.',
     rows.length === 0
       ? h('p', {}, 'No leader was observed.')
       : table(
