@@ -23,7 +23,8 @@ describe('test', () => {
   it('takes the flags of Maelstrom, also after an en dash, and its run can be judged again', async () => {
     const flags =
       '-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 2 --rate 50 –-availability total';
-    const more = '--consistency-models read-committed,read-uncommitted --log-net-recv --no-ssh --seed 1';
+    const more =
+      '--consistency-models PL-2,read-uncommitted --log-net-recv --no-ssh --leave-db-running --logging-json --seed 1';
     const { code, text } = await cli(
       'test',
       '--bin',
@@ -44,7 +45,7 @@ describe('test', () => {
     ).toMatchObject({ code: 0 });
   });
 
-  it('reads a flag with one hyphen, and plans a long partition in the time of a challenge', async () => {
+  it('reads a flag with one hyphen, and plans a long isolation and another partition in the time of a challenge', async () => {
     const flags = '-w echo --node-count 3 --time-limit 20 -nemesis partition --seed 1';
     // The plan is stored before the nodes' first answer ends the run.
     const args = ['--bin', NODE, '--store', folder, ...flags.split(' '), 'echo', 'surplus'];
@@ -53,6 +54,7 @@ describe('test', () => {
     const { faults } = await readFaultPlan(join(folder, 'latest', 'plan.json'));
     // A node that gives up after a few retries would survive a short one.
     expect(Math.max(...faults.map(({ startMs, stopMs }) => stopMs - startMs))).toBeGreaterThan(8000);
+    expect(new Set(faults.map(({ action }) => action.kind)).size).toBe(2);
   });
 
   it.each([

@@ -9,7 +9,6 @@ import type { Output } from '../runner/run/progress.ts';
 import { list, SETTINGS, whole } from '../runner/run/settings.ts';
 import { maelstromSchema, MAX_PROGRAMS } from '../runner/test-file/maelstrom.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
-import { isolationLevel } from '../runner/workloads/options.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
 import type { Workload } from '../runner/workloads/workload.ts';
 import { definedOf } from '../util/defined-of.ts';
@@ -17,6 +16,7 @@ import { readTextFile } from '../util/read-text-file.ts';
 import { describeUnknown } from '../util/unknown-names.ts';
 import { findPath } from './files.ts';
 import { DEFAULTS } from './maelstrom-flags.ts';
+import { levelsOfModels } from './maelstrom-models.ts';
 import {
   faultsOf,
   flagOf,
@@ -54,7 +54,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
     )
     .optional(),
   consistencyModels: z
-    .preprocess((given) => list.parse(given), z.array(isolationLevel).min(1))
+    .preprocess((given) => list.parse(given), z.array(z.string()).min(1))
     .default([DEFAULTS.consistencyModels]),
   keyCount: SETTINGS.keys.optional(),
   maxTxnLength: whole(1, 1000).default(DEFAULTS.maxTxnLength),
@@ -63,6 +63,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
     .number('expected seconds')
     .positive('expected seconds, above 0')
     .default(DEFAULTS.nemesisInterval),
+  leaveDbRunning: z.boolean().optional(),
   logStderr: z.boolean().optional(),
   logNetSend: z.boolean().optional(),
   logNetRecv: z.boolean().optional(),
@@ -70,7 +71,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
 
 type Flags = z.output<typeof schema>;
 
-const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyChecking'];
+const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyChecking', 'loggingJson'];
 /** The nemesis plans no shorter faults, in seconds. */
 const LEAST_INTERVAL = 2;
 
@@ -111,6 +112,10 @@ async function testOf(
   const nemesis = asked.filter((fault) => count > 1 || fault !== 'partition');
   if (nemesis.length < asked.length)
     output.write('One node cannot be partitioned, so this run has no partition.\n');
+  if (flags.leaveDbRunning === true)
+    output.write(
+      '--leave-db-running has no effect: a node can talk only to the runner, and ends with it. Its log is kept.\n',
+    );
   const logged = { stderr: flags.logStderr, send: flags.logNetSend, recv: flags.logNetRecv };
   const log = (['stderr', 'send', 'recv'] as const).filter((what) => logged[what]);
   return {
@@ -120,7 +125,10 @@ async function testOf(
     nodes,
     nemesis,
     timeLimit,
-    interval: Math.max(LEAST_INTERVAL, Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval))),
+    interval: Math.max(
+      LEAST_INTERVAL,
+      Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval)),
+    ),
     concurrency: parseInt(concurrency) * (concurrency.endsWith('n') ? count : 1),
     ...definedOf({ name, waive, availability }),
   };
@@ -158,9 +166,8 @@ function workloadOf({
 }: Flags): Workload {
   const keys = definedOf({ keys: keyCount });
   const logs = { ...keys, writesPerKey: maxWritesPerKey };
-  const isolation = ISOLATION_LEVELS.find((level) =>
-    consistencyModels.every((model) => impliesLevel(level, model)),
-  );
+  const levels = levelsOfModels(consistencyModels, name.startsWith('txn-'));
+  const isolation = ISOLATION_LEVELS.find((level) => levels.every((asked) => impliesLevel(level, asked)));
   const transactions = { ...logs, ...definedOf({ isolation }), maxSteps: maxTxnLength };
   const options = {
     'lin-kv': keys,

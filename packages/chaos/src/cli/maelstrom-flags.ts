@@ -18,8 +18,10 @@ export const DEFAULTS = {
   maxWritesPerKey: 16,
 } as const;
 
-/** Maelstrom inherits these from Jepsen, and they have no effect there either. */
+/** Maelstrom inherits these from Jepsen. None of them changes a test, and only the first two have an effect there. */
 const WITHOUT_EFFECT = [
+  '--leave-db-running',
+  '--logging-json',
   '--no-ssh',
   '--username <name>',
   '--password <text>',
