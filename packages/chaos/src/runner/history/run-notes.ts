@@ -59,6 +59,8 @@ export interface RunEnd {
   readonly ending?: FinalState;
   /** Set if the runner carried the messages. Those of `servers` are neither from nor to a client. */
   readonly messages?: { readonly all: number; readonly servers: number };
+  /** The rate that the test asks for, if `minOperations` does not follow from it and the generator could have kept it up. */
+  readonly ratePerSecond?: number;
 }
 
 /** How a run left the cluster. */

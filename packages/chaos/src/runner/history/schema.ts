@@ -77,6 +77,7 @@ const runEnd = z.looseObject({
   wasStopped: z.boolean(),
   ending: finalState.optional(),
   messages: z.object({ all: index, servers: index }).optional(),
+  ratePerSecond: z.number().optional(),
 });
 
 const application = z.object({

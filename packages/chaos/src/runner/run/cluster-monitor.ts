@@ -82,7 +82,8 @@ export class ClusterMonitor {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
     // Without `status` or a guess, roles never change.
-    const statusMs = hasStatus(environment.system, node) || guessesLeader(environment) ? intervalMs : 10 * intervalMs;
+    const statusMs =
+      hasStatus(environment.system, node) || guessesLeader(environment) ? intervalMs : 10 * intervalMs;
     await Promise.all([
       this.#repeat(statusMs, () => this.#poller.poll([node], this.#end.signal), isThere),
       this.#repeat(clockIntervalMs, () => this.#readClock(node), isThere),

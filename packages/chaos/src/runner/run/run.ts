@@ -272,6 +272,8 @@ export class Run {
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
         ...(relay && { messages: relay.counts }),
+        ...(relay &&
+          !this.#clients.isLimitedByGenerator && { ratePerSecond: this.#experiment.ratePerSecond }),
       },
     });
   }

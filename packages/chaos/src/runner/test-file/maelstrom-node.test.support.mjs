@@ -1,6 +1,7 @@
 // A node for each of Maelstrom's workloads. The arguments are the workload and, optionally, the name of a bug.
 import { appendFileSync, existsSync, readFileSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setInterval } from 'node:timers';
 
 const [workload, bug] = process.argv.slice(2);
 const awaited = new Map();
@@ -127,10 +128,15 @@ const nextId = async () =>
 const handlers = {
   init({ node_id: id, node_ids: all }) {
     [self, peers] = [id, all.filter((node) => node !== id)];
+    if (bug === 'heartbeats' && self === 'n1')
+      setInterval(() => peers.forEach((peer) => void call(peer, { type: 'heartbeat' })), 90).unref();
   },
+  heartbeat() {},
   echo: ({ echo }) => (bug in ECHOES ? ECHOES[bug](echo) : { echo }),
   generate: async ({ msg_id: id }) =>
-    bug === 'busy' && id === 2 ? { type: 'error', code: 11 } : { id: await nextId() },
+    bug === 'busy' && id === 2
+      ? { type: 'error', code: 11 }
+      : { id: bug === 'null-id' ? null : await nextId() },
   ...{
     broadcast: sets,
     'g-set': sets,

@@ -15,6 +15,7 @@ import { describeFigures } from '../verdict/figures.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { defineTest } from './define-test.ts';
+import { maelstromNodes } from './maelstrom.ts';
 import type { TestDefinition } from './test-definition.ts';
 
 const NODE = fileURLToPath(new URL('maelstrom-node.test.support.mjs', import.meta.url));
@@ -56,9 +57,15 @@ function run(name: string, bug = '', more: Partial<TestDefinition> = {}): Promis
   }).run({ store });
 }
 
-function withFault(name: string, action: object): Partial<TestDefinition> {
+function withFault(name: string, action: object, count = 2): Partial<TestDefinition> {
   const faults = [{ id: 'f1', startMs: 1000, stopMs: 1500, action }];
-  const plan = { seed: 1, nodes: ['n0', 'n1'], timeLimitSeconds: 3, faults, leftOut: [] } as FaultPlan;
+  const plan = {
+    seed: 1,
+    nodes: maelstromNodes(count),
+    timeLimitSeconds: 3,
+    faults,
+    leftOut: [],
+  } as FaultPlan;
   return {
     workload: workloadOf(name),
     nemesis: nemesis({ plan }),
@@ -91,14 +98,13 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     const { results, history, folder } = await run(name, bug);
     expect(results.verdict).toBe('invalid');
     expect(results.reasons[0]).toMatch(sentence);
-    expect(results.remarks).toEqual([]);
+    expect(results.remarks?.join()).not.toContain('add --waive');
     expect((await judgeHistory(history)).reasons).toEqual(results.reasons);
     expect(await readFile(folder.file('report'), 'utf8')).toContain('"messages":[{"node":"n');
   });
 
   it.each([
     ['broadcast', 'repeats', {}, 'integrity'],
-    ['lin-kv', 'refuses', {}, 'integrity'],
     ['txn-rw-register', 'local', { isolation: 'read-committed' }, 'durability,convergence'],
     ['txn-rw-register', 'zero', {}, 'integrity'],
   ] as const)(
@@ -113,6 +119,29 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
       expect((await run(name, bug, { ...more, waive })).results.reasons).toEqual([]);
     },
   );
+
+  it('is not linearizable if it calls a written key missing, unless the test has waived integrity', async () => {
+    const { results } = await run('lin-kv', 'refuses');
+    expect(results.linearizability.verdict).toBe('invalid');
+    expect(results.remarks?.join()).not.toContain('waive');
+    expect((await run('lin-kv', 'refuses', { waive: ['integrity'] })).results.reasons).toEqual([]);
+  });
+
+  it('is told the waiver for a malformed reply that Maelstrom lets pass', async () => {
+    const { results } = await run('unique-ids', 'null-id', { nodes: 1 });
+    expect(results.remarks?.[0]).toMatch(/stricter than Maelstrom.* add --waive protocol\.$/);
+  });
+
+  it.each([
+    ['lin-kv', ['n1'], 'n1 (the guessed leader) separated from all others'],
+    ['broadcast', [], 'n2 separated from all others'],
+  ])('has a guessed leader only if %s can have one', async (name, leaders, description) => {
+    const action = { kind: 'partition-one', target: { prefer: 'leader', draw: 0, node: 'n2' } };
+    const { results } = await run(name, 'heartbeats', { ...withFault(name, action, 3), nodes: 3 });
+    expect(results.faults.windows).toMatchObject([{ description }]);
+    expect(results.reigns).toMatchObject(leaders.map((node) => ({ node, isGuess: true })));
+    expect(results, results.reasons.join()).toMatchObject({ verdict: 'valid', elections: 0 });
+  });
 
   it.each([
     ['debugs', 'invalid', /n0 printed `got a request`, but it is not JSON.*standard error/],

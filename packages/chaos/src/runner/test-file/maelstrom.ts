@@ -12,6 +12,7 @@ import { LATENCY_DISTRIBUTIONS } from '../environment/stdio/message-links.ts';
 import { isClient } from '../environment/stdio/message.ts';
 import { SERVICE_NAMES } from '../environment/stdio/services.ts';
 import { createStdioEnvironment } from '../environment/stdio/stdio-environment.ts';
+import { RULES } from '../history/run-notes.ts';
 import type { Experiment } from '../run/experiment.ts';
 import { whole } from '../run/settings.ts';
 
@@ -86,7 +87,8 @@ export function maelstromParts(
     quietMs: 0,
     stricterThan: {
       tool: 'Maelstrom',
-      rules: ['durability', 'convergence', 'liveness', 'exposure', 'integrity'],
+      // Maelstrom fails a node that has exited, and an echo without a proper reply.
+      rules: RULES.filter((rule) => rule !== 'crashes' && (rule !== 'protocol' || workload !== 'echo')),
     },
   };
 }

@@ -14,7 +14,8 @@ import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './r
 import { remarkOnOutages } from './rules/availability.ts';
 import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
-import { judgeRules, remarkOnStricterRules } from './rules/judge-rules.ts';
+import { judgeRules } from './rules/judge-rules.ts';
+import { remarkOnRate, remarkOnStricterRules } from './rules/stricter-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
 import { countElections, summarizeFaults } from './timeline.ts';
@@ -97,6 +98,7 @@ export function concludeRun(findings: RunFindings): Results {
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
         : []),
       ...remarkOnStricterRules(view, reports),
+      ...remarkOnRate(view),
       ...remarkOnShutdowns(view),
       ...remarkOnDurability(view, ofData),
     ],

@@ -30,7 +30,9 @@ export function countElections(
 ): { elections: number; terms: number } {
   // A status may pair a node's former role with its new term, so polls show at most one election in a term.
   const winners = new Map([...leaderTerms, ...leaders].map(({ node, term }) => [term, node]));
-  const polled = leaderTerms.filter(({ node, term, isGuess }) => isGuess !== true && (term === 0 || winners.get(term) === node));
+  const polled = leaderTerms.filter(
+    ({ node, term, isGuess }) => isGuess !== true && (term === 0 || winners.get(term) === node),
+  );
   const won = new Set([...polled, ...leaders].map(({ node, term }) => `${term} ${node}`));
   const terms = leaderTerms.reduce((highest, { term }) => Math.max(highest, term), highestTerm);
   return { elections: won.size, terms };

@@ -55,6 +55,8 @@ export class RunView {
   readonly events = { all: 0, main: 0 };
   /** The number of operations that were invoked, including the reads that compare the nodes. */
   invocations = 0;
+  /** How long the phase `main` lasted, once it is over, and how many operations began in it. */
+  mainPhase = { nanoseconds: 0, invocations: 0 };
   /** The operations that succeeded, less the polls of a watch, which do so even if the system makes no progress. */
   succeeded = 0;
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
@@ -162,6 +164,8 @@ export class RunView {
     const { run = this.run, end = this.end, nodes = this.#finalNodes } = note ?? {};
     if (run !== this.run) this.#refusals = new Refusals(refusalsOf(run));
     [this.run, this.end, this.#finalNodes] = [run, end, nodes];
+    if ([...this.phases.keys()].at(-1) === 'main')
+      this.mainPhase = { nanoseconds: time - (this.phases.get('main') ?? 0), invocations: this.invocations };
     this.phases.set(phase, time);
     if (phase !== 'quiet') this.outages.restart(time, run?.nodes ?? []);
   }

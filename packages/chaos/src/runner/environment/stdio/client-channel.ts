@@ -57,12 +57,11 @@ export class ClientChannel implements Channel {
           resolve(reply);
         } else if (isStray(reply, id))
           correction ??= setTimeout(() => {
-            end();
+            // If the test waives the rule, the client waits until its timeout, as Maelstrom's does.
             router.refuse(
               message,
               `a reply needs "in_reply_to": ${id} in its body, which is the msg_id of the request`,
             );
-            reject(new Error('the reply has no in_reply_to that fits'));
           }, CORRECTION_MS);
       });
       router.send(request);

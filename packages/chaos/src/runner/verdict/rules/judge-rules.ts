@@ -40,20 +40,6 @@ export function judgeRules(
   return [...ofWorkload, ...general].filter(({ name }) => !run.waived.some((rule) => rule === name));
 }
 
-/** Says so if only rules that the system's own tool does not have stand between the run and a valid verdict. */
-export function remarkOnStricterRules({ run }: RunView, reports: readonly CheckReport[]): string[] {
-  const { tool, rules = [] } = run?.stricterThan ?? {};
-  const isStricter = ({ name }: CheckReport): boolean => rules.some((rule) => rule === name);
-  const worst = reports.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : 'unknown';
-  const failed = reports.filter(({ verdict }) => verdict === worst);
-  if (failed.length === 0 || !failed.every(isStricter)) return [];
-  const names = failed.map(({ name }) => name);
-  const subject = names.length === 1 ? `The rule ${names.join()} is` : `The rules ${names.join(' and ')} are`;
-  return [
-    `${subject} stricter than ${tool}. To leave that out, add --waive ${[...(run?.waived ?? []), ...names].join()}.`,
-  ];
-}
-
 /** Whether the history so far violates a rule, whatever follows. */
 export function isRuleViolated(view: RunView): boolean {
   const { phases, service, faults } = view;
