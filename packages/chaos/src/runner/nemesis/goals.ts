@@ -47,7 +47,12 @@ const SLOW_ELECTION_MS = 12_000;
 const CLOCK_JUMP_MS = 120_000;
 
 /** The goals of a run on these nodes, the most telling first. */
-export function goalsOf(nodes: readonly string[], leadership: KnownLeadership, application?: Application, standIns = AS_LISTED): Goal[] {
+export function goalsOf(
+  nodes: readonly string[],
+  leadership: KnownLeadership,
+  application?: Application,
+  standIns = AS_LISTED,
+): Goal[] {
   if (application === undefined) return clusterGoals(nodes, leadership, standIns);
   const ofReplicas = application.services.flatMap((service) => {
     const replicas = service.nodes.filter((node) => nodes.includes(node));

@@ -51,22 +51,37 @@ describe('nemesis()', () => {
     return environment;
   };
 
-  it.each(['elected', 'none'] as const)(
-    'aims a short run at the primary if the leadership is %s',
-    async (leadership) => {
-      const target = leadership === 'none' ? { node: 'n1' } : { prefer: 'leader' };
-      for (let seed = 1; seed <= 20; seed++) {
-        const { faults } = await planOf(
-          { faults: ['partition-halves', 'kill'] },
-          threeNodes(leadership),
-          15,
-          seed,
-        );
-        expect(faults.map(({ action }) => action)).toMatchObject([
-          { kind: 'kill', target },
-          { kind: 'partition-halves', target },
-        ]);
+  const guessing = (): Environment =>
+    Object.assign(threeNodes('none'), { relay: { leadsSince: () => undefined } }) as unknown as Environment;
+
+  it.each([
+    ['known', () => threeNodes('elected')],
+    ['guessed', guessing],
+  ])('aims a short run at a leader that is %s', async (_, environmentOf) => {
+    const target = { prefer: 'leader' };
+    for (let seed = 1; seed <= 20; seed++) {
+      const { faults } = await planOf({ faults: ['partition-halves', 'kill'] }, environmentOf(), 15, seed);
+      expect(faults.map(({ action }) => action)).toMatchObject([
+        { kind: 'kill', target },
+        { kind: 'partition-halves', target },
+      ]);
+    }
+  });
+
+  it.each<[string, NemesisOptions, () => Environment]>([
+    ['isolation', { faults: ['partition'] }, () => threeNodes('none')],
+    ['isolation', { faults: ['partition'] }, guessing],
+    ['pause', {}, () => threeNodes('none')],
+  ])(
+    'lets the seed choose the victim of the first %s of %j if no leader is known',
+    async (what, options, environmentOf) => {
+      const hit = new Set<string | undefined>();
+      for (let seed = 1; seed <= 12; seed++) {
+        const { faults } = await planOf(options, environmentOf(), 10, seed, options.faults ? {} : OPEN);
+        const { action } = faults.find(({ goal }) => goal?.startsWith(what)) ?? {};
+        hit.add((action as { target?: Target }).target?.node);
       }
+      expect(hit).toEqual(new Set(['n1', 'n2', 'n3']));
     },
   );
 

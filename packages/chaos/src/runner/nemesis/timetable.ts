@@ -74,10 +74,15 @@ export function assignTimes(
   const extraOf = (some: readonly Draft[]): number => sum(some.map(({ extraMs = 0 }) => extraMs));
   const usableMs = (durationMs - LEAD_MS - TAIL_MS - extraOf(drafts)) / stretch;
   const nestingMs = NESTING_MS.before + NESTING_MS.after;
-  const longest = options.hasUnevenLengths === true && stretch >= UNEVEN.leastStretch ? isolationToProlong(drafts) : undefined;
+  const longest =
+    options.hasUnevenLengths === true && stretch >= UNEVEN.leastStretch
+      ? isolationToProlong(drafts)
+      : undefined;
   const windows = addOverlaps(drafts, faults, overlap, random).map((together) => ({
     together,
-    faultMs: (3000 + 1200 * random.fraction()) * (together.some((draft) => draft === longest) ? UNEVEN.times : 1) + nestingMs * (together.length - 1),
+    faultMs:
+      (3000 + 1200 * random.fraction()) * (together.some((draft) => draft === longest) ? UNEVEN.times : 1) +
+      nestingMs * (together.length - 1),
     gapMs: 2000 + 800 * random.fraction(),
     weight: together.some(({ fault }) => fault.isSlow === true) ? SLOW_WEIGHT.gap : 1,
   }));
@@ -109,7 +114,9 @@ export function assignTimes(
 
 /** A node that gives up after a few retries survives a short isolation, and so does a leader whose followers are slow to replace it. */
 function isolationToProlong(drafts: readonly Draft[]): Draft | undefined {
-  const isolations = drafts.filter(({ fault, goal }) => goal !== undefined && fault.effects?.includes('isolates'));
+  const isolations = drafts.filter(
+    ({ fault, goal }) => goal !== undefined && fault.effects?.includes('isolates'),
+  );
   if (drafts.length < 2 || isolations.some(({ extraMs = 0 }) => extraMs > 0)) return undefined;
   return isolations.find(({ target, isEarly }) => target?.prefer === 'leader' || isEarly);
 }

@@ -27,6 +27,13 @@ it('names the nodes that a class of fault missed, and the classes that were not 
   ]);
 });
 
+it('takes a pause of any node for that of a leader that is not known', () => {
+  const { view, at } = recordedView({ nodes: ['n1', 'n2', 'n3'], leadership: 'none' });
+  at(1).startFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));
+  at(2).stopFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));
+  expect(findUnmetGoals(view).map(({ what }) => what)).not.toContain('pause');
+});
+
 it('takes the leader of the time of the fault', () => {
   expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe('no kill hit all nodes, n2, a majority');
 });

@@ -1,3 +1,4 @@
+import { guessesLeader } from '../../environment/ask-status.ts';
 import type { Fault, TargetPlan } from '../fault.ts';
 import { isolate } from '../grudge.ts';
 import { PARTITION, type PartitionState } from '../partition.ts';
@@ -10,8 +11,10 @@ export const partitionOne: Fault<TargetPlan, PartitionState> = {
   effects: ['cuts-links', 'isolates'],
   plan: (context) => ({ target: { ...context.target(0), prefer: 'follower' } }),
   prepare: async ({ target }, context) => {
-    const { node } = await context.choose(target);
+    const { node, note } = await context.choose(target);
     const links = isolate(idsOf(context.environment), [node]);
-    return { nodes: [node], description: `${node} separated from all others`, links };
+    // A known leader has a kind of its own, `partition-leader`.
+    const who = guessesLeader(context.environment) ? `${node}${note}` : node;
+    return { nodes: [node], description: `${who} separated from all others`, links };
   },
 };
