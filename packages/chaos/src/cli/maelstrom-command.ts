@@ -9,7 +9,6 @@ import type { Output } from '../runner/run/progress.ts';
 import { list, SETTINGS, whole } from '../runner/run/settings.ts';
 import { maelstromSchema, MAX_PROGRAMS } from '../runner/test-file/maelstrom.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
-import { isolationLevel } from '../runner/workloads/options.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
 import type { Workload } from '../runner/workloads/workload.ts';
 import { definedOf } from '../util/defined-of.ts';
@@ -18,6 +17,7 @@ import { quoteForShell } from '../util/shell-words.ts';
 import { describeUnknown } from '../util/unknown-names.ts';
 import { findPath } from './files.ts';
 import { DEFAULTS } from './maelstrom-flags.ts';
+import { levelsOfModels } from './maelstrom-models.ts';
 import { faultsOf, flagOf, FLAGS, readSettings, toFlags, type RunSettings } from './options.ts';
 import { planOf, type Series } from './run-command.ts';
 
@@ -47,7 +47,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
     )
     .optional(),
   consistencyModels: z
-    .preprocess((given) => list.parse(given), z.array(isolationLevel).min(1))
+    .preprocess((given) => list.parse(given), z.array(z.string()).min(1))
     .default([DEFAULTS.consistencyModels]),
   keyCount: SETTINGS.keys.optional(),
   maxTxnLength: whole(1, 1000).default(DEFAULTS.maxTxnLength),
@@ -56,6 +56,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
     .number('expected seconds')
     .positive('expected seconds, above 0')
     .default(DEFAULTS.nemesisInterval),
+  leaveDbRunning: z.boolean().optional(),
   logStderr: z.boolean().optional(),
   logNetSend: z.boolean().optional(),
   logNetRecv: z.boolean().optional(),
@@ -63,7 +64,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
 
 type Flags = z.output<typeof schema>;
 
-const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyChecking'];
+const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyChecking', 'loggingJson'];
 /** The nemesis plans no shorter faults, in seconds. */
 const LEAST_INTERVAL = 2;
 
@@ -104,6 +105,10 @@ async function testOf(
   const nemesis = asked.filter((fault) => count > 1 || fault !== 'partition');
   if (nemesis.length < asked.length)
     output.write('One node cannot be partitioned, so this run has no partition.\n');
+  if (flags.leaveDbRunning === true)
+    output.write(
+      '--leave-db-running has no effect: a node can talk only to the runner, and ends with it. Its log is kept.\n',
+    );
   const logged = { stderr: flags.logStderr, send: flags.logNetSend, recv: flags.logNetRecv };
   const log = (['stderr', 'send', 'recv'] as const).filter((what) => logged[what]);
   return {
@@ -113,7 +118,10 @@ async function testOf(
     nodes,
     nemesis,
     timeLimit,
-    interval: Math.max(LEAST_INTERVAL, Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit))),
+    interval: Math.max(
+      LEAST_INTERVAL,
+      Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval)),
+    ),
     concurrency: parseInt(concurrency) * (concurrency.endsWith('n') ? count : 1),
     ...definedOf({ name, waive, availability }),
   };
@@ -129,13 +137,17 @@ async function namesOf({ nodes, node, nodesFile }: Flags): Promise<string[]> {
   return names.length > 0 ? names : DEFAULTS.nodes.split(',');
 }
 
-/** The interval at which every named fault, and each sequence, comes once. A fault and its gap take one and a half. */
-function longestInterval(names: readonly string[], timeLimit: number): number {
+/**
+ * The interval at which every named fault, and each sequence, comes once, and partitions as often as in Maelstrom. There, the first
+ * begins at once, and another after every two intervals. Here, a fault and its gap take one and a half.
+ */
+function longestInterval(names: readonly string[], timeLimit: number, asked: number): number {
+  const furtherPartitions = names.includes('partition') ? Math.ceil(timeLimit / (2 * asked) - 0.5) : 0;
   const long = faultsNamed(names).filter(
     ({ extraMs = 0, facilities }) => extraMs > 0 && facilities === undefined,
   );
   const usableMs = 1000 * timeLimit - LEAD_MS - TAIL_MS - sum(long.map(({ extraMs = 0 }) => extraMs));
-  return Math.floor(usableMs / (1500 * Math.max(1, names.length + long.length)));
+  return Math.floor(usableMs / (1500 * Math.max(1, names.length + long.length + furtherPartitions)));
 }
 
 function workloadOf({
@@ -147,9 +159,8 @@ function workloadOf({
 }: Flags): Workload {
   const keys = definedOf({ keys: keyCount });
   const logs = { ...keys, writesPerKey: maxWritesPerKey };
-  const isolation = ISOLATION_LEVELS.find((level) =>
-    consistencyModels.every((model) => impliesLevel(level, model)),
-  );
+  const levels = levelsOfModels(consistencyModels, name.startsWith('txn-'));
+  const isolation = ISOLATION_LEVELS.find((level) => levels.every((asked) => impliesLevel(level, asked)));
   const transactions = { ...logs, ...definedOf({ isolation }), maxSteps: maxTxnLength };
   const options = {
     'lin-kv': keys,

@@ -77,6 +77,7 @@ const runEnd = z.looseObject({
   wasStopped: z.boolean(),
   ending: finalState.optional(),
   messages: z.object({ all: index, servers: index }).optional(),
+  ratePerSecond: z.number().optional(),
 });
 
 const application = z.object({
@@ -92,6 +93,7 @@ const noteRecord = z.looseObject({
     .optional(),
   node: z.string().optional(),
   term: z.number().int().nonnegative().optional(),
+  isGuess: z.boolean().optional(),
   description: z.string(),
   log: texts.optional(),
   at: z.number().optional(),

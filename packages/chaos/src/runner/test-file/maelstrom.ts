@@ -12,6 +12,7 @@ import { LATENCY_DISTRIBUTIONS } from '../environment/stdio/message-links.ts';
 import { isClient } from '../environment/stdio/message.ts';
 import { SERVICE_NAMES } from '../environment/stdio/services.ts';
 import { createStdioEnvironment } from '../environment/stdio/stdio-environment.ts';
+import { RULES } from '../history/run-notes.ts';
 import type { Experiment } from '../run/experiment.ts';
 import { whole } from '../run/settings.ts';
 
@@ -30,6 +31,9 @@ export interface MaelstromOptions {
 }
 
 export const MAX_PROGRAMS = 100;
+
+/** The workloads that put their writes in one order. In the others, the hub of a star would be mistaken for a leader. */
+const ORDERED_WORKLOADS: readonly string[] = ['lin-kv', 'kafka', 'txn-list-append', 'txn-rw-register'];
 
 export const maelstromSchema = z.strictObject({
   bin: z.union(
@@ -71,6 +75,7 @@ export function maelstromParts(
         seed,
         latency: { meanMs: latency, distribution: latencyDist },
         logged: log,
+        mayHaveLeader: ORDERED_WORKLOADS.includes(workload),
         setUp:
           workload === 'broadcast'
             ? [{ type: 'topology', topology: neighboursIn(topology, options.nodes) }]
@@ -82,7 +87,8 @@ export function maelstromParts(
     quietMs: 0,
     stricterThan: {
       tool: 'Maelstrom',
-      rules: ['durability', 'convergence', 'liveness', 'exposure', 'integrity'],
+      // Maelstrom fails a node that has exited, and an echo without a proper reply.
+      rules: RULES.filter((rule) => rule !== 'crashes' && (rule !== 'protocol' || workload !== 'echo')),
     },
   };
 }

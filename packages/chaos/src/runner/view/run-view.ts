@@ -24,10 +24,12 @@ export interface Counts {
   readonly info: number;
 }
 
-/** The period in which a node was leader, as the nodes reported it. */
+/** The period in which a node was leader, as the nodes reported it or as the runner guessed. */
 export interface LeaderTerm {
   readonly node: string;
   readonly term: number;
+  /** Set if the runner has inferred the leader from the messages of the nodes. */
+  readonly isGuess?: boolean;
   /** Nanoseconds since the start of the run. */
   readonly from: number;
   readonly to: number;
@@ -53,6 +55,8 @@ export class RunView {
   readonly events = { all: 0, main: 0 };
   /** The number of operations that were invoked, including the reads that compare the nodes. */
   invocations = 0;
+  /** How long the phase `main` lasted, once it is over, and how many operations began in it. */
+  mainPhase = { nanoseconds: 0, invocations: 0 };
   /** The operations that succeeded, less the polls of a watch, which do so even if the system makes no progress. */
   succeeded = 0;
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
@@ -88,8 +92,11 @@ export class RunView {
   /** The last one lasts until the last event. */
   get leaderTerms(): LeaderTerm[] {
     const notes = this.notes.filter(({ kind, node }) => kind === 'leader' && node !== undefined);
-    return notes.map(({ node = '', term = 0, time: from }, at) => {
-      return { node, term, from, to: notes[at + 1]?.time ?? this.last.time };
+    // A guess is noted some time after the messages that led to it began.
+    const starts = notes.map(({ time, at = time }, place) => Math.max(at, notes[place - 1]?.time ?? 0));
+    return notes.map(({ node = '', term = 0, isGuess }, place) => {
+      const [from = 0, to = this.last.time] = starts.slice(place, place + 2);
+      return { node, term, ...(isGuess === true && { isGuess }), from, to };
     });
   }
 
@@ -157,6 +164,8 @@ export class RunView {
     const { run = this.run, end = this.end, nodes = this.#finalNodes } = note ?? {};
     if (run !== this.run) this.#refusals = new Refusals(refusalsOf(run));
     [this.run, this.end, this.#finalNodes] = [run, end, nodes];
+    if ([...this.phases.keys()].at(-1) === 'main')
+      this.mainPhase = { nanoseconds: time - (this.phases.get('main') ?? 0), invocations: this.invocations };
     this.phases.set(phase, time);
     if (phase !== 'quiet') this.outages.restart(time, run?.nodes ?? []);
   }
