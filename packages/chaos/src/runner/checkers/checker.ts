@@ -14,6 +14,8 @@ export interface CheckerViolation {
   readonly key?: string;
   /** The one of `operations` at which the violation is dated, such as a write that was lost. Default: the last one. */
   readonly at?: number;
+  /** @internal When a violation that names no operations began and ended, in nanoseconds since the start of the run. */
+  readonly period?: { readonly from: number; readonly to: number };
   /** Set if no smaller set of `operations` shows it. */
   readonly minimal?: boolean;
   /** Of an anomaly of transactions: its kind by Elle's name, and its common name, such as `write skew`. */

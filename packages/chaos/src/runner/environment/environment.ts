@@ -314,6 +314,11 @@ export interface Environment {
   logFile(node: string): string;
   /** @internal What a node or service has printed so far. Missing where its log file is always up to date. */
   readLog?(node: string): Promise<string>;
+  /**
+   * @internal Asks the environment to stamp its logs itself, with this clock of the history. Missing where a line reaches its log
+   * file at once, so that the runner can stamp it.
+   */
+  stampLogs?(now: () => number): void;
   /** Ends every node and removes containers, networks and processes; the log files remain. */
   stop(): Promise<void>;
 }

@@ -112,6 +112,15 @@ export interface FaultRecord {
   readonly measured?: Readonly<Record<string, number | string | boolean>>;
   /** @internal */
   readonly findings?: FaultFindings;
+  /** @internal Of a sequence, once it has ended. */
+  readonly steps?: readonly FaultStep[];
+}
+
+/** A step of a sequence of faults. */
+export interface FaultStep {
+  /** Nanoseconds since the start of the run. */
+  readonly time: number;
+  readonly description: string;
 }
 
 /** What the runner's own faults have found out, and the verdict depends on. */

@@ -42,6 +42,7 @@ const faultRecord = z.looseObject({
   reason: z.string().optional(),
   evidence: z.string().optional(),
   findings: z.looseObject({}).optional(),
+  steps: z.array(z.object({ time: z.number(), description: z.string() })).optional(),
   measured: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])).optional(),
 });
 

@@ -6,6 +6,7 @@ import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Link } from '../environment/environment.ts';
 import { pollRoles } from '../environment/role-poller.ts';
 import type { Effect } from '../history/effects.ts';
+import type { FaultStep } from '../history/event.ts';
 import { awaitWrite } from './await-write.ts';
 import { Cuts } from './cuts.ts';
 import { disksOf } from './disk/disks-of.ts';
@@ -34,6 +35,7 @@ export class SequenceSteps {
   readonly #cuts: Cuts;
   readonly #begin = performance.now();
   readonly #log: string[] = [];
+  readonly #steps: FaultStep[] = [];
   readonly #kills: Evidence[] = [];
   readonly #pauses: Evidence[] = [];
   readonly #down = new Set<string>();
@@ -269,6 +271,7 @@ export class SequenceSteps {
     const restarts = this.#kills.filter(({ status }) => status === 'installed').length;
     const seen = {
       evidence: this.#log.join('; '),
+      ...(this.#steps.length > 0 && { steps: this.#steps }),
       measured: {
         steps: this.#log.length,
         restarts,
@@ -319,5 +322,6 @@ export class SequenceSteps {
 
   #note(step: string): void {
     this.#log.push(`at ${formatDuration(performance.now() - this.#begin)} ${step}`);
+    if (this.#context.run) this.#steps.push({ time: this.#context.run.now(), description: step });
   }
 }

@@ -16,6 +16,8 @@ export interface ReportData {
   /** The shell command that runs this experiment again; null if it is not known. */
   readonly command: string | null;
   readonly logs: readonly NodeLog[];
+  readonly logExcerpts: readonly LogExcerpt[];
+  readonly story?: Story;
   /** Events of the history that the report could not place. */
   readonly unplaced: number;
   readonly messages?: readonly MessageExcerpt[];
@@ -57,6 +59,42 @@ export interface Overview {
 export interface NodeLog {
   readonly node: string;
   readonly path: string;
+}
+
+/** What the report holds of a log. */
+export interface LogExcerpt {
+  readonly node: string;
+  /** The size of the whole log. */
+  readonly bytes: number;
+  readonly lines: readonly LogLine[];
+}
+
+/** A line of a log, or a part that is left out. The times of a log without stamps are null. */
+export type LogLine = readonly [
+  time: number | null,
+  content: string | { readonly bytes: number; readonly until: number | null },
+];
+
+/** The first violation of a run, in the order of time. */
+export interface Story {
+  readonly sentence: string;
+  /** The range of time on which the report opens. It ends where the violation shows. */
+  readonly from: number;
+  readonly to: number;
+  readonly events: readonly StoryEvent[];
+  /** The key and the values of the violation. */
+  readonly words: readonly string[];
+}
+
+export interface StoryEvent {
+  readonly time: number;
+  readonly kind: 'operation' | 'fault' | 'step' | 'heal' | 'leader' | 'crash' | 'exit' | 'finding';
+  /** Of an operation: a remark, or empty. */
+  readonly text: string;
+  /** Of an operation: the history index of its invocation. */
+  readonly index?: number;
+  /** Set if the violation consists of it. */
+  readonly isEvidence: boolean;
 }
 
 export type FunctionName = OperationEvent['f'];

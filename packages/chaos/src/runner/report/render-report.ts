@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { stepsOfFault } from '../compat/stored/sequence-steps.ts';
 import { allChecks } from '../verdict/all-checks.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { displayText } from '../history/display-text.ts';
@@ -7,9 +8,11 @@ import type { HistoryEvent } from '../history/event.ts';
 import type { NodeLog, Overview, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
+import { excerptLogs } from './log-excerpts.ts';
 import { ownColour } from './own-colour.ts';
 import { pageScript, pageStyle } from './page-script.generated.ts';
 import { pairHistory, type PairedOperation } from './pair.ts';
+import { tellViolation } from './story.ts';
 
 export interface ReportInput {
   readonly experiment: ExperimentRecord;
@@ -17,6 +20,8 @@ export interface ReportInput {
   readonly history: readonly HistoryEvent[];
   /** Where each node's log lies, relative to the report; by default nothing is linked. */
   readonly logs?: readonly NodeLog[];
+  /** @internal The logs from which the report quotes. */
+  readonly logFiles?: readonly { readonly node: string; readonly file: string }[];
   /** The shell command that runs this again; by default that of the experiment, if it has one. */
   readonly command?: string;
   /** The figures of the whole run, if `history` is only an excerpt. */
@@ -68,12 +73,21 @@ ${scripts.map((script) => `<script>${script}</script>`).join('\n')}
 /** The data of the page, with stored phrases translated for display. */
 export function reportData(input: ReportInput): ReportData {
   const { experiment, results, overview, describe } = input;
-  const { operations, notes, unplaced } = pairHistory(input.history);
+  const paired = pairHistory(input.history);
+  const { operations, notes, unplaced } = paired;
+  const checks = allChecks(experiment, results);
+  const story = tellViolation(checks, results, paired);
+  const duration = lastMoment(input);
+  const windows = results.faults.windows.map((fault) => ({
+    ...forDisplay(fault),
+    steps: stepsOfFault(fault),
+  }));
   const columns = encodeOperations(operations);
   return {
     experiment,
-    results: { ...results, faults: { ...results.faults, windows: results.faults.windows.map(forDisplay) } },
-    checks: allChecks(experiment, results),
+    results: { ...results, faults: { ...results.faults, windows } },
+    checks,
+    ...(story && { story }),
     operations: {
       ...columns,
       errors: columns.errors.map(displayText),
@@ -81,9 +95,10 @@ export function reportData(input: ReportInput): ReportData {
     },
     ...(overview === undefined ? {} : { overview }),
     notes: notes.map(forDisplay),
-    duration: lastMoment(input),
+    duration,
     command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
+    logExcerpts: excerptLogs(input.logFiles ?? [], story, duration),
     unplaced,
     ...(input.messages && { messages: input.messages }),
   };

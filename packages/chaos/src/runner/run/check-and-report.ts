@@ -76,12 +76,14 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
   const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
   const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.view.last }, drawn);
   const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
-  const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
+  const names = [...new Set([...allNodes, ...(await folder.logNames())])];
+  const logPaths = names.map((node) => ({ node, path: folder.logPath(node) }));
+  const logFiles = names.map((node) => ({ node, file: folder.logFile(node) }));
   const describe = describerOf(workload);
   const messages =
     results.messages && (await excerptMessages(readJournal(folder.path), excerpt.history, checks));
   await folder.writeReport(
-    renderReport({ experiment, results, ...excerpt, logs: logPaths, describe, messages }),
+    renderReport({ experiment, results, ...excerpt, logs: logPaths, logFiles, describe, messages }),
   );
 }
 

@@ -236,6 +236,10 @@ it('cuts a new leader off in two steps, and lets a deposed one return to a resta
   );
   const stepsOf = (name: string): string | undefined =>
     results.faults.windows.find(({ kind }) => kind === name)?.evidence?.replace(/at [\d.]+ m?s /g, '');
+  for (const { steps = [], measured, from, to } of results.faults.windows)
+    expect(steps.filter(({ time }) => time >= from && time <= (to ?? 0))).toHaveLength(
+      Number(measured?.['steps']),
+    );
   expect(stepsOf('sequence-leaders')).toMatch(
     /; n1 cannot send; only n1 cut off; n2 cannot send; only n2 cut off/,
   );

@@ -107,6 +107,7 @@ describe('runExperiment', () => {
       'experiment.json',
       'history.jsonl',
       'index.html',
+      'log-stamps',
       'logs',
       'results.json',
     ]);

@@ -28,6 +28,7 @@ import { recordOfWorkload } from './recorded-workload.ts';
 import { runAndRepeat, type Restrictions } from './repeat-run.ts';
 import { RunFolder } from './run-folder.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS, type RunObserver } from './run.ts';
+import { stampLogs } from './stamp-logs.ts';
 
 export interface RunOptions {
   /** The folder that holds the folders of all runs. */
@@ -151,6 +152,7 @@ async function runOnce(
     },
   );
   onWaiting = (what) => run.awaits(what);
+  const stopStamping = stampLogs(made, run.recorder, folder);
   let record: ExperimentRecord;
   try {
     if (!isTrial) await folder.becomeLatest();
@@ -162,6 +164,8 @@ async function runOnce(
     await folder.writeJson('experiment', record);
     await run.perform();
   } finally {
+    // Some environments write their log files only as they stop, which says nothing about the times of the lines.
+    stopStamping();
     await run.tearDown();
   }
   const { runErrors, finalState: ending, minOperations, stoppedAtSeconds } = run;

@@ -92,6 +92,12 @@ export class RunFolder {
     return join(this.path, this.logPath(node));
   }
 
+  /** The names of all logs: of the nodes, of other services, and of client programs. */
+  async logNames(): Promise<string[]> {
+    const files = await readdir(this.file('logs')).catch(() => []);
+    return files.filter((name) => name.endsWith('.log')).map((name) => basename(name, '.log'));
+  }
+
   async writeJson(name: 'experiment' | 'results' | 'plan' | 'shrunkPlan', value: unknown): Promise<void> {
     await writeWhole(this.file(name), `${JSON.stringify(value, null, 2)}\n`);
   }

@@ -97,3 +97,8 @@ rm -rf --one-file-system "$folder"`;
 export const DETACH: string = `cd "$1" || exit
 log=$2; shift 2
 exec setsid -f "$@" </dev/null >>"$log" 2>&1`;
+
+/** Prints a file as it grows, until the input ends. Its arguments: the position of the first byte as `+N`, and the file. */
+export const FOLLOW = `tail -s 0.05 -f -c "$1" "$2" &
+read -r _
+kill $!; wait`;

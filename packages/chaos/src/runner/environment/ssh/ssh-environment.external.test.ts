@@ -66,6 +66,12 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     await create({}, { system: { user: 'tester', requires: { perl: 'apt-get install perl' } } });
     const first = await ask('n2');
     expect(first.uid).toBe(4242);
+    // Lines are stamped as they reach this file, so they must not wait for a periodic copy.
+    await until(
+      'the log',
+      () => Promise.resolve(readFileSync(join(directory, 'logs', 'n2.log'), 'utf8') !== ''),
+      { timeoutMs: 3000 },
+    );
     const words = ["it's", '$(id) `id`; *', 'two\nlines', '', '-n', '\\'];
     expect(await call('run', 'n1', ['printf', '%s|', ...words])).toBe(`${words.join('|')}|`);
     const count = () => call<ProcessCount>('processes', 'n2');

@@ -251,7 +251,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await settleAll(this.#nodes.map((node) => this.#checkPorts(node)));
     await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
     await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
-    void this.#fetchLogsUntilStopped();
+    void this.#followLogs();
     if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
     else for (const node of this.#nodes) await this.#setUpAndStart(node);
     await this.#clocks.verify();
@@ -317,10 +317,10 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await poll(hasSettled, { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal });
   }
 
-  async #fetchLogsUntilStopped(): Promise<void> {
+  async #followLogs(): Promise<void> {
     const signal = this.stopped;
-    for (await pauseFor(LOG_INTERVAL_MS, signal); !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal))
-      await Promise.all(this.#nodes.map((node) => node.fetchLog()));
+    for (; !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal))
+      await Promise.all(this.#nodes.map((node) => node.followLog(signal)));
   }
 
   #commandOf(node: SshNode): NodeCommand {

@@ -6,12 +6,12 @@ import { ChaosError } from '../../../errors.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import type { ProcessCount } from '../environment.ts';
 import { nodeActions } from '../node-actions.ts';
+import { Child } from '../process/child.ts';
 import { markerAssignment, newMarker } from '../process/marker.ts';
-import { runCommand } from '../process/run-command.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
 import { asUser, lookUpUser, type SystemUser } from '../system-user.ts';
 import type { NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
-import { DETACH, processCommand } from './remote-scripts.ts';
+import { DETACH, FOLLOW, processCommand } from './remote-scripts.ts';
 import { LIST_ADDRESSES } from './second-network.ts';
 import { SshConnection } from './ssh-connection.ts';
 import { sshFlags, type SshOptions } from './ssh-options.ts';
@@ -47,6 +47,8 @@ export class SshNode {
   #dataDir = '';
   #user: SystemUser | undefined;
   #fetching: Promise<void> = Promise.resolve();
+  #follower: Child | undefined;
+  #followsUntil: AbortSignal | undefined;
 
   constructor(plan: SshNodePlan) {
     const { id, host, ssh, socket, logFile } = plan;
@@ -148,20 +150,39 @@ export class SshNode {
     return { running: members.length - stopped, stopped };
   }
 
-  /** Adds to the log file what the node has printed since the last call. Does nothing without a connection. */
+  /** Copies what the node prints to the log file as it comes, until the signal is aborted. A further call restarts a copy that has failed. */
+  async followLog(signal: AbortSignal): Promise<void> {
+    this.#followsUntil = signal;
+    await this.#inTurn(async () => this.#follow());
+  }
+
+  /** Brings the log file up to date. Does nothing without a connection. */
   async fetchLog(): Promise<void> {
-    this.#fetching = this.#fetching.then(() => this.#fetchLog()).catch(() => undefined);
+    await this.#inTurn(async () => {
+      // Two copies at a time would double lines.
+      await this.#follower?.close();
+      this.#follower = undefined;
+      await this.#copyLog(['tail', '-c']).close();
+      this.#follow();
+    });
+  }
+
+  async #inTurn(step: () => Promise<void>): Promise<void> {
+    this.#fetching = this.#fetching.then(step).catch(() => undefined);
     await this.#fetching;
   }
 
-  async #fetchLog(): Promise<void> {
+  #follow(): void {
+    if (this.#followsUntil?.aborted !== false || this.#follower?.hasExited === false) return;
+    this.#follower = this.#copyLog(['sh', '-c', FOLLOW, 'sh']);
+  }
+
+  /** `command` gets the position of the first byte that the log file lacks, and the log on the machine. */
+  #copyLog(command: readonly string[]): Child {
     const file = openSync(this.logFile, 'a');
     try {
-      const tail = ['tail', '-c', `+${fstatSync(file).size + 1}`, this.remoteLog];
-      await runCommand(this.connection.shell(tail), {
-        stdio: ['ignore', file, 'ignore'],
-        timeoutMs: Infinity,
-      });
+      const argv = this.connection.shell([...command, `+${fstatSync(file).size + 1}`, this.remoteLog]);
+      return new Child(argv, { stdio: ['pipe', file, 'ignore'] });
     } finally {
       closeSync(file);
     }

@@ -1,5 +1,7 @@
 import { appendFileSync, closeSync, openSync, readSync, statSync, truncateSync } from 'node:fs';
 
+import { spliceStamps } from '../logs/stamps.ts';
+
 const MEBIBYTE = 1_048_576;
 const KEPT = { head: 2 * MEBIBYTE, tail: MEBIBYTE / 4, most: 8 * MEBIBYTE };
 
@@ -29,10 +31,9 @@ export class NodeLog {
     if (size <= KEPT.most) return;
     const tail = this.#read(size - KEPT.tail, size);
     truncateSync(this.path, KEPT.head);
-    appendFileSync(
-      this.path,
-      Buffer.concat([Buffer.from('\n[The runner has dropped the middle of this log.]\n'), tail]),
-    );
+    const notice = Buffer.from('\n[The runner has dropped the middle of this log.]\n');
+    appendFileSync(this.path, Buffer.concat([notice, tail]));
+    spliceStamps(this.path, KEPT.head, size - KEPT.tail, notice.length);
     this.#shown = this.#size;
   }
 

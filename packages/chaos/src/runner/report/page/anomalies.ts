@@ -3,7 +3,7 @@ import { drawAnomaly } from './anomaly-picture.ts';
 import type { Context } from './context.ts';
 import { button, disclosure, h, listOthers, section } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
-import { allowedOf, anomaliesOf, operationAt, operationsByIndex, type Anomaly } from './model.ts';
+import { allowedOf, anomaliesOf, operationAt, operationsByIndex, type Anomaly, type Model } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import { around, spanOfViolation } from './span.ts';
 import { drawTransactionAnomaly, isOfTransactions } from './transaction-anomaly.ts';
@@ -15,7 +15,7 @@ const mostOperations = 40;
 
 /** The section of anomalies and violations, shown first; undefined if there are none. */
 export function makeViolations(context: Context, timeline: Timeline): HTMLElement | undefined {
-  const anomalies = anomaliesOf(context.model);
+  const anomalies = withoutRepeats(context.model);
   const { violations } = context.model.data.results.invariants;
   if (anomalies.length + violations.length === 0) return undefined;
   return section(
@@ -25,6 +25,17 @@ export function makeViolations(context: Context, timeline: Timeline): HTMLElemen
     ...makeAnomalies(context, timeline, anomalies, false),
     ...violations.map((violation) => makeViolation(timeline, violation)),
   );
+}
+
+/** The anomalies that add something to the story, to the section of crashes, and to those of an earlier check. */
+function withoutRepeats(model: Model): Anomaly[] {
+  const { story, results } = model.data;
+  const all = anomaliesOf(model);
+  return all.filter(({ sentence, check, operations }) => {
+    if (check.name === 'crashes' && (results.crashes ?? []).length > 0) return false;
+    if (operations.length === 0 && sentence === story?.sentence) return false;
+    return all.find((one) => one.sentence === sentence)?.check === check;
+  });
 }
 
 /** The section of anomalies that the isolation level allows; undefined if there are none. */

@@ -29,7 +29,7 @@ export function drawAnomaly(
       from: operation.start,
       to: operation.end,
       isOpen: operation.outcome === 'info',
-      text: format.clip(format.summary(operation), 48),
+      text: format.clipMiddle(format.summary(operation), 48),
       mark: `outcome-${operation.outcome} shade-${shadeOf(operation.f) + 1}`,
       visit: () => jump(operation.number),
     })),

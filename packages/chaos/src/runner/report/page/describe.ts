@@ -11,6 +11,15 @@ export function describe(model: Model, target: Target): Description {
       return describeOperation(model, target.number);
     case 'fault':
       return describeFault(model, target.fault);
+    case 'step':
+      return {
+        heading: target.step.description,
+        mark: 'mark-fault',
+        facts: [
+          ['at', format.moment(target.step.time)],
+          ['step of', target.step.fault.description],
+        ],
+      };
     case 'reign': {
       const { node, term, from, to } = target.reign;
       return {

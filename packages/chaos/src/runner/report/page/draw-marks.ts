@@ -14,7 +14,7 @@ export interface ViolationMark {
   readonly operations: readonly number[];
 }
 
-/** Anomalies first, then broken invariants whose time is known, then crashes. */
+/** Anomalies first, then broken invariants whose time is known, then crashes and stalls. */
 export function violationMarksOf(model: Model): readonly ViolationMark[] {
   const { invariants } = model.data.results;
   const anomalies = anomaliesOf(model).map((anomaly): ViolationMark | undefined => {
@@ -51,7 +51,17 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
     at: time,
     operations: [],
   }));
-  return [...anomalies, ...broken, ...crashes].filter((alarm) => alarm !== undefined);
+  const stalls = model.data.notes
+    .filter(({ kind }) => kind === 'stall')
+    .map(({ description, time, at = time }): ViolationMark => ({
+      label: 'stall',
+      sentence: description,
+      from: at,
+      to: time,
+      at,
+      operations: [],
+    }));
+  return [...anomalies, ...broken, ...crashes, ...stalls].filter((alarm) => alarm !== undefined);
 }
 
 /** A faint band through all lanes for each violation. */

@@ -68,3 +68,8 @@ describe('format', () => {
     expect(summary(operation({ f: 'delete', key: 'a b' }))).toBe('delete "a b"');
   });
 });
+
+it('shortens a list to its ends and the elements of a violation', () => {
+  const list = Array.from({ length: 20 }, (_, at) => at);
+  expect(format.listAround(list, ['9', '77'])).toBe('[0, 1, …, 8, 9, 10, …, 18, 19]');
+});

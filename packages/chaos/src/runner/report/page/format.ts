@@ -17,7 +17,28 @@ export function offset(ms: number): string {
 export function value(given: Operation['value'] | undefined): string {
   if (given === undefined) return '';
   if (given === null) return 'nothing';
-  return typeof given === 'number' ? String(given) : clip(visible(JSON.stringify(given)));
+  return typeof given === 'number' ? String(given) : clipMiddle(visible(JSON.stringify(given)), 96);
+}
+
+/** Keeps the end too, since lists and appended texts differ in what came last. */
+export function clipMiddle(text: string, length: number): string {
+  const head = Math.floor(length / 2);
+  return text.length <= length ? text : `${text.slice(0, head)}…${text.slice(head + 1 - length)}`;
+}
+
+/** A list with only those of its elements that are among `words`, their neighbours, and its ends. */
+export function listAround(list: readonly Operation['value'][], words: readonly string[]): string {
+  const texts = list.map((element) => (typeof element === 'string' ? element : JSON.stringify(element)));
+  const places = [
+    0,
+    list.length - 1,
+    ...words.flatMap((word) => [texts.indexOf(word), texts.lastIndexOf(word)]),
+  ];
+  const isShown = (at: number): boolean => places.some((place) => place >= 0 && Math.abs(place - at) <= 1);
+  const parts = list.flatMap((element, at) =>
+    isShown(at) ? [value(element)] : isShown(at - 1) ? ['…'] : [],
+  );
+  return `[${parts.join(', ')}]`;
 }
 
 /** The argument of an operation; that of a `cas` is `expected → new`. */
@@ -31,7 +52,9 @@ export function summary(operation: Operation): string {
   if (operation.text !== undefined && operation.text !== '') return clip(visible(operation.text), 200);
   const steps = describeSteps(operation);
   if (steps !== undefined) return clip(`T${operation.index}: ${steps.join('; ')}`, 200);
-  const name = operation.key === '' ? visible(operation.f) : `${visible(operation.f)} ${key(operation.key)}`;
+  // A key that is a number would read as one of the values.
+  const named = /^\d+$/.test(operation.key) ? `(key ${operation.key})` : key(operation.key);
+  const name = operation.key === '' ? visible(operation.f) : `${visible(operation.f)} ${named}`;
   const { outcome } = operation;
   switch (operation.f) {
     case 'read':

@@ -1,6 +1,6 @@
 import { describeFigures } from '../../verdict/figures.ts';
 import type { FinalState, ExperimentRecord } from '../../verdict/results.ts';
-import { h, masthead, verdictBadge } from '@seaworthy/porcupine/page';
+import { h, masthead, section, verdictBadge } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 
@@ -8,8 +8,8 @@ export function makeMasthead({ data: { experiment } }: Model): HTMLElement {
   return masthead('Chaos report', `Version ${experiment.version}`, startedAt(experiment.startedAt));
 }
 
-/** The verdict and why, the key numbers, and what was run. */
-export function makeHeader(model: Model): HTMLElement {
+/** The verdict and why. `hasFigures`: also the key numbers, and what was run. */
+export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
   const { experiment, results } = model.data;
   const [reason, ...rest] = results.reasons;
   const others = rest.filter((line) => !isShownBelow(line, model));
@@ -33,9 +33,14 @@ export function makeHeader(model: Model): HTMLElement {
         `${format.plural(model.data.unplaced, 'event')} of the history fit no operation.`,
       ),
     model.data.overview !== undefined && h('p', { class: 'notice' }, excerptNotice(model)),
-    tiles(model),
-    facts(model),
+    hasFigures && tiles(model),
+    hasFigures && facts(model),
   );
+}
+
+/** The key numbers and what was run, for a report that opens on a violation. */
+export function makeRunSection(model: Model): HTMLElement {
+  return section('run', 'The run', undefined, tiles(model), facts(model));
 }
 
 /** Anomalies and violations have a section of their own. */

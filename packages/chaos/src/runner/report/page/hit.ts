@@ -4,12 +4,14 @@ import type { FaultWindow, ReportData } from '../data.ts';
 import { clockScale } from './draw-clocks.ts';
 import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
+import type { Model } from './model.ts';
 import { firstOpenAt, type Row } from './rows.ts';
 
 /** What lies under a pointer. */
 export type Target =
   | { readonly kind: 'operation'; readonly number: number }
   | { readonly kind: 'fault'; readonly fault: FaultWindow }
+  | { readonly kind: 'step'; readonly step: Model['steps'][number] }
   | { readonly kind: 'reign'; readonly reign: LeaderTerm }
   | { readonly kind: 'clock'; readonly sample: ClockSample }
   | { readonly kind: 'note'; readonly note: ReportData['notes'][number] };
@@ -31,6 +33,7 @@ export function targetAt(
     band !== undefined && y >= band.top && y < band.top + band.height;
   if (within(lanes.axis)) return noteAt(frame, x);
   if (within(lanes.faults)) return faultAt(frame, lanes, time, y);
+  if (within(lanes.steps)) return stepAt(frame, time);
   if (within(lanes.nodes)) return leaderTermAt(frame, lanes, time, y);
   if (within(lanes.clocks)) return clockAt(frame, lanes, x, y);
   if (!within(lanes.rows)) return undefined;
@@ -45,6 +48,13 @@ function noteAt(frame: Frame, x: number): Target | undefined {
     .filter(({ distance }) => distance <= slack)
     .toSorted((a, b) => a.distance - b.distance)[0];
   return near === undefined ? undefined : { kind: 'note', note: near.note };
+}
+
+function stepAt({ model, scale }: Frame, time: number): Target | undefined {
+  const [step] = model.steps
+    .filter((one) => Math.abs(one.time - time) <= slack / scale)
+    .sort((a, b) => Math.abs(a.time - time) - Math.abs(b.time - time));
+  return step === undefined ? undefined : { kind: 'step', step };
 }
 
 function faultAt(frame: Frame, { faults }: Lanes, time: number, y: number): Target | undefined {

@@ -7,6 +7,9 @@ export const gutter = 92;
 export const padRight = 18;
 
 const titleHeight = 20;
+/** Steps follow each other closely, so their labels take turns in several rows. */
+export const STEP_ROWS = 3;
+export const STEP_HEIGHT = 14;
 
 export interface Band {
   readonly top: number;
@@ -20,6 +23,8 @@ export interface Lanes {
     readonly laneHeight: number;
     readonly lanes: readonly (readonly FaultWindow[])[];
   };
+  /** The steps of sequences, if the run has any. */
+  readonly steps: Band | undefined;
   readonly nodes: Band & { readonly laneHeight: number; readonly names: readonly string[] };
   readonly clocks: Band | undefined;
   readonly rows: Band & { readonly rowHeight: number };
@@ -37,6 +42,7 @@ export function layOut(model: Model, rows: readonly Row[]): Lanes {
   const lanes = packFaults(model.faults, model.duration);
   top += lanes.length === 0 ? 0 : titleHeight;
   const faults = { ...take(lanes.length * 22), laneHeight: 22, lanes };
+  const steps = model.steps.length === 0 ? undefined : take(STEP_ROWS * STEP_HEIGHT + 4);
   const names = model.nodes.map(({ name }) => name);
   top += titleHeight;
   const nodes = { ...take(names.length * 18), laneHeight: 18, names };
@@ -46,7 +52,7 @@ export function layOut(model: Model, rows: readonly Row[]): Lanes {
   top += titleHeight;
   const rowHeight = Math.max(1, Math.min(20, 640 / Math.max(1, rows.length)));
   const operations = { ...take(Math.max(rows.length * rowHeight, 20)), rowHeight };
-  return { axis, faults, nodes, clocks, rows: operations, height: top + 8 };
+  return { axis, faults, steps, nodes, clocks, rows: operations, height: top + 8 };
 }
 
 /** Puts windows that overlap into lanes of their own, as few as will do. */

@@ -5,16 +5,18 @@ import { Context } from './context.ts';
 import { makeCoverage } from './coverage.ts';
 import { makeCrashes } from './crashes.ts';
 import { makeFooter } from './footer.ts';
-import { makeHeader, makeMasthead } from './header.ts';
+import { makeHeader, makeMasthead, makeRunSection } from './header.ts';
 import { makeIsolation } from './isolation.ts';
 import { attachKeyboard, keys } from './keyboard.ts';
 import { makeLegend } from './legend.ts';
+import { makeLogs } from './logs.ts';
 import { makeMessages } from './messages.ts';
 import { makeMinimap } from './minimap.ts';
 import { anomaliesOf, makeModel } from './model.ts';
 import { makePlots } from './plots.ts';
 import { makeSurvival, makeTables } from './tables.ts';
 import { spanOfViolation } from './span.ts';
+import { makeStory } from './story.ts';
 import { Timeline } from './timeline.ts';
 import { makeToolbar } from './toolbar.ts';
 import { isOfTransactions } from './transaction-anomaly.ts';
@@ -32,23 +34,26 @@ function build(): void {
   attachPointer(timeline);
   attachKeyboard(timeline, toolbar.focusSearch);
   const first = context.violationMarks[0];
-  if (first !== undefined && model.data.results.verdict === 'invalid')
-    context.view.show(spanOfViolation(first));
+  const opening = model.data.story ?? first;
+  if (opening !== undefined && model.data.results.verdict === 'invalid')
+    context.view.show(spanOfViolation(opening));
   const [anomaly] = anomaliesOf(model);
   if (anomaly !== undefined && isOfTransactions(model, anomaly)) timeline.highlight(anomaly);
   // In a valid run the table of isolation levels holds no finding, so the timeline comes first.
   const isValid = model.data.results.verdict === 'valid';
   const isolation = makeIsolation(model);
+  const logs = makeLogs(context, timeline);
+  const story = makeStory(context, timeline, logs);
   const findings = [
+    story,
     makeViolations(context, timeline),
     makeCrashes(context, timeline),
-    makeMessages(model),
     ...(isValid ? [] : isolation),
     makeAllowed(context, timeline),
   ];
   root.before(makeMasthead(model));
   root.append(
-    makeHeader(model),
+    makeHeader(model, story === undefined),
     ...findings.filter((part) => part !== undefined),
     section(
       'timeline',
@@ -59,6 +64,9 @@ function build(): void {
       timeline.element,
       makeLegend(context),
       keyTable(keys),
+    ),
+    ...[logs?.element, makeMessages(model), story && makeRunSection(model)].filter(
+      (part) => part !== undefined,
     ),
     makeCoverage(model),
     ...[makeSurvival(context)].filter((part) => part !== undefined),

@@ -2,6 +2,7 @@ import { lowerBound } from '@seaworthy/porcupine/page';
 import { INVARIANTS } from '../../verdict/all-checks.ts';
 import type { CheckReport, ClockSample } from '../../verdict/results.ts';
 import type { CheckerViolation } from '../../checkers/checker.ts';
+import type { FaultStep } from '../../history/event.ts';
 import { type FaultWindow, type FunctionName, type Outcome, outcomes, type ReportData } from '../data.ts';
 import { type ClockLine, clockLines } from './clock-lines.ts';
 import { type Absence, absencesOf, everyNode } from './presence.ts';
@@ -43,6 +44,8 @@ export interface Model {
   readonly index: Float64Array;
   /** The faults that were not skipped, in order of their start. */
   readonly faults: readonly FaultWindow[];
+  /** The steps of all sequences, in order of time. */
+  readonly steps: readonly (FaultStep & { readonly fault: FaultWindow })[];
   readonly nodes: readonly { readonly name: string; readonly absences: readonly Absence[] }[];
   /** In the order of the nodes. */
   readonly clocks: readonly ClockLine[];
@@ -94,6 +97,9 @@ export function makeModel(data: ReportData): Model {
     key: Int32Array.from(columns.key),
     outcome: Uint8Array.from(columns.outcome),
     faults,
+    steps: faults
+      .flatMap((fault) => (fault.steps ?? []).map((step) => ({ ...step, fault })))
+      .sort((a, b) => a.time - b.time),
     nodes,
     clocks,
     clockSamples: clocks.flatMap((line) => line.incarnations.flat()),

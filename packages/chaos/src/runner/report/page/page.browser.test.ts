@@ -6,7 +6,8 @@ import { axeViolations } from '@seaworthy/test-support/browser';
 import { type BrowserContext, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { hostileRun } from '../hostile.test.support.ts';
-import { renderReport, type ReportInput } from '../render-report.ts';
+import { writeLog } from '../logs.test.support.ts';
+import { renderReport, reportData, type ReportInput } from '../render-report.ts';
 import { synthesize } from '../synthetic.test.support.ts';
 import { skewedRun } from '../transactions.test.support.ts';
 import type { Context } from './context.ts';
@@ -213,6 +214,29 @@ describe.skipIf(!found)(
       expect(await page.locator('.tooltip.pinned').textContent()).toContain('<img');
       expect(await page.locator('img').count()).toBe(0);
       expect(await page.evaluate(() => window.pwned)).toBeUndefined();
+      expect(trouble).toEqual([]);
+    });
+
+    it('tells the violation first, and shows the logs of the chosen range as text', async () => {
+      await page.emulateMedia({ reducedMotion: 'reduce' });
+      const input = synthesize({ seconds: 75, operations: 500, processes: 3, stale: true });
+      const { to, words } = reportData(input).story!;
+      const [near, early] = ['<img src=x onerror="window.pwned=true">', `wrote ${words[0]} early`];
+      const file = writeLog(folder, 'n1', [
+        [0, `${early}\nwrote ${words[0]}0\n`],
+        [to - 1, `${near}\n`],
+      ]);
+      await open({ ...input, logFiles: [{ node: 'n1', file }] });
+      expect(await page.locator('section').first().getAttribute('id')).toBe('story');
+      expect(await page.locator('#story li').last().textContent()).toMatch(/get .*The violation shows here/);
+      const lines = page.locator('.log-line .text');
+      expect(await lines.allTextContents()).toEqual([near]);
+      expect(await page.locator('img').count()).toBe(0);
+      await page.getByRole('button', { name: 'Whole run', exact: true }).click();
+      await lines.nth(2).waitFor();
+      await page.locator('#story .chip').first().click();
+      expect(await lines.allTextContents()).toEqual([early]);
+      expect(await axeViolations(page)).toEqual([]);
       expect(trouble).toEqual([]);
     });
 

@@ -18,6 +18,7 @@ import { drawLeaders } from './draw-leaders.ts';
 import { drawViolationBands, drawViolationFlags, drawNotes } from './draw-marks.ts';
 import { drawOperations } from './draw-operations.ts';
 import { drawCursor } from './draw-overlay.ts';
+import { drawSteps } from './draw-steps.ts';
 import * as format from './format.ts';
 import type { Frame } from './frame.ts';
 import { targetAt } from './hit.ts';
@@ -177,12 +178,15 @@ export class Timeline extends OperationPane<Target> {
       drawShades(frame, lanes);
       drawViolationBands(frame, lanes, inView);
       drawFaults(frame, lanes);
+      drawSteps(frame, lanes);
       drawLeaders(frame, lanes);
       drawClocks(frame, lanes);
       drawOperations(frame, lanes, { rows, shades, mask: highlight?.mask ?? selection.mask });
       drawNotes(frame, lanes);
       drawViolationFlags(frame, lanes, inView);
-      const others = highlight === undefined ? inView.flatMap((mark) => mark.operations) : [];
+      // From close by, the operations of further violations would hide those of the first.
+      const outlined = inView[0] === alarms[0] && !this.view.isWhole ? inView.slice(0, 1) : inView;
+      const others = highlight === undefined ? outlined.flatMap((mark) => mark.operations) : [];
       this.mark(frame, [...others, ...this.#marked], (number) => this.#box(frame, number));
       const edges = highlight?.edges ?? [];
       drawEdges(
@@ -203,7 +207,9 @@ export class Timeline extends OperationPane<Target> {
   protected calloutOf(number: number): string {
     const operation = operationAt(this.context.model, number);
     // The steps of a transaction would cover the arrows.
-    return stepsOf(operation) === undefined ? format.summary(operation) : `T${operation.index}`;
+    return stepsOf(operation) === undefined
+      ? format.clipMiddle(format.summary(operation), 48)
+      : `T${operation.index}`;
   }
 
   protected drawOverlay(): void {
@@ -225,6 +231,8 @@ export class Timeline extends OperationPane<Target> {
         return target.number;
       case 'fault':
         return target.fault;
+      case 'step':
+        return target.step;
       case 'reign':
         return target.reign;
       case 'clock':

@@ -19,6 +19,7 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
   const violations = [
     ...outages.map((outage) => ({
       sentence: `no write succeeded for ${describe(view, outage)}, although the test says \`tolerates: ${tolerates}\`.`,
+      period: { from: outage.from, to: outage.to },
     })),
     ...findShortfall(view, share ?? 0),
   ];

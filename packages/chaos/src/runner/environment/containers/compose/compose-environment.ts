@@ -13,7 +13,8 @@ import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks, type DiskHost, type PlainDirectory } from '../../controls/disk/node-disks.ts';
 import { containerState, isStopped } from '../container-state.ts';
 import { besideContainer, containerTail } from '../docker/container-disks.ts';
-import { docker, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
+import { docker, engineVersion, isPodman } from '../docker/docker-cli.ts';
+import { saveLogs } from '../docker/save-logs.ts';
 import type {
   AddressChange,
   Bypass,
@@ -140,6 +141,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   #nodes: readonly ComposeNode[] = [];
   /** The containers that ran when the start ended. */
   #running: readonly ServiceContainer[] = [];
+  #logClock: (() => number) | undefined;
 
   constructor(parts: Parts) {
     super();
@@ -296,6 +298,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return join(this.#parts.directory, 'logs', `${service}.log`);
   }
 
+  stampLogs(now: () => number): void {
+    this.#logClock = now;
+  }
+
   async readLog(service: string): Promise<string> {
     const id = this.#project.firstReplicaOf(service);
     const container = (await this.#project.containers()).find((each) => each.service === id);
@@ -417,7 +423,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       const logs = Promise.allSettled(
-        containers.map(({ id, service }) => saveLogs(id, this.logFile(service))),
+        containers.map(({ id, service }) => saveLogs(id, this.logFile(service), { now: this.#logClock })),
       );
       const findings = Promise.all([this.#project.caveats(), this.#project.suspectedOldData()]);
       const [caveats, oldData] = await findings.finally(() => logs);

@@ -16,7 +16,8 @@ import { Container } from '../container.ts';
 import { Agent } from './agent.ts';
 import { installClockFiles, needsRenamedLibrary, variablesWith, type ClockFiles } from './clock-files.ts';
 import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
-import { docker, saveLogs } from './docker-cli.ts';
+import { docker } from './docker-cli.ts';
+import { saveLogs } from './save-logs.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
 
@@ -53,6 +54,8 @@ export interface ContainerPlan {
   /** Whether it loads the copy of libfaketime in which two functions are renamed. */
   readonly hasRenamedLibrary: boolean;
   readonly logFile: string;
+  /** The clock of the history, once a run has asked for stamps. */
+  readonly logClock: () => (() => number) | undefined;
 }
 
 /** One node in a container, with the agent that injects faults from inside. */
@@ -292,7 +295,7 @@ export class ContainerNode {
     await docker(['rename', this.name, former]);
     await docker(['rename', next, this.name]);
     await this.start();
-    await saveLogs(former, this.logFile, this.#savedUntil);
+    await saveLogs(former, this.logFile, { since: this.#savedUntil, now: this.#plan.logClock() });
     this.#savedUntil = undefined;
     // The data volumes are shared with the new container, and stay.
     await docker(['rm', former]);
@@ -326,7 +329,7 @@ export class ContainerNode {
     try {
       // Through a file, standard output and standard error keep their order.
       const unsaved = join(folder.path, 'log');
-      await saveLogs(this.name, unsaved, this.#savedUntil);
+      await saveLogs(this.name, unsaved, { since: this.#savedUntil });
       return (await readFile(this.logFile, 'utf8').catch(() => '')) + (await readFile(unsaved, 'utf8'));
     } finally {
       await folder.remove();
@@ -336,7 +339,7 @@ export class ContainerNode {
   /** Adds to its log file what it has printed; nothing is lost or doubled if it does not run. */
   async saveLogs(): Promise<void> {
     const now = new Date().toISOString();
-    await saveLogs(this.name, this.logFile, this.#savedUntil);
+    await saveLogs(this.name, this.logFile, { since: this.#savedUntil, now: this.#plan.logClock() });
     this.#savedUntil = now;
   }
 }

@@ -1,5 +1,3 @@
-import { closeSync, openSync } from 'node:fs';
-
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { runCommand, runCommandSync } from '../../process/run-command.ts';
 
@@ -69,22 +67,6 @@ export async function engineVersion(timeoutMs = 15_000): Promise<string> {
     const output = cause instanceof Error ? (cause.message.split('\n').pop() ?? '') : '';
     const reason = output.replace(/^docker (info|version): /, '');
     throw new ChaosError('environment_unavailable', `no Docker engine answers (${reason})`, { cause });
-  }
-}
-
-/** Adds to a file what a container printed since a moment (ISO 8601), or all of it. */
-export async function saveLogs(container: string, path: string, since?: string): Promise<void> {
-  const file = openSync(path, 'a');
-  try {
-    const span = since === undefined ? [] : ['--since', since];
-    const { error } = await runCommand(['docker', 'logs', ...span, container], {
-      stdio: ['ignore', file, file],
-      timeoutMs: Infinity,
-      detached: false,
-    });
-    if (error !== undefined) throw error;
-  } finally {
-    closeSync(file);
   }
 }
 

@@ -158,6 +158,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
   #clocks: Capability = AVAILABLE;
   #clockFolder: TemporaryFolder | undefined;
   #clockSequence = 0;
+  #logClock: (() => number) | undefined;
 
   constructor(options: DockerOptions) {
     super();
@@ -348,6 +349,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     return this.node(node).logFile;
   }
 
+  stampLogs(now: () => number): void {
+    this.#logClock = now;
+  }
+
   async readLog(node: string): Promise<string> {
     return await this.node(node).readLog();
   }
@@ -428,6 +433,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
       exits: this.exits,
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),
+      logClock: () => this.#logClock,
     });
   }
 

@@ -1,0 +1,113 @@
+import { closeSync, createReadStream, fstatSync, openSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { appendStamps, type Stamp } from '../../logs/stamps.ts';
+import { runCommand } from '../../process/run-command.ts';
+import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+
+export interface SaveOptions {
+  /** ISO 8601. By default everything is saved. */
+  readonly since?: string | undefined;
+  /** The clock of the history. With it, the log gets stamps. */
+  readonly now?: (() => number) | undefined;
+}
+
+/** Enough for the engine's timestamp at the start of a line. */
+const HEAD_BYTES = 40;
+const TIMESTAMP = /^(\d{4}-\d\d-\d\dT[\d:]{8})(\.\d+)?(Z|[+-]\d\d:\d\d) /;
+/** Lines that follow each other more closely than this share a stamp. */
+const RESOLUTION_NS = 1e5;
+const BATCH = 4096;
+
+/** Adds to a file what a container has printed. */
+export async function saveLogs(container: string, path: string, options: SaveOptions = {}): Promise<void> {
+  const { since, now } = options;
+  const args = [...(since === undefined ? [] : ['--since', since]), container];
+  if (now === undefined) return void (await appendOutput(args, path));
+  // The engine also puts timestamps inside long and unfinished lines, where they cannot be told from the text. So the log is
+  // saved without them, and a second copy gives the time of each of its lines.
+  const folder = await temporaryFolder('seaworthy-log-');
+  try {
+    const timed = join(folder.path, 'log');
+    const [start] = await Promise.all([
+      appendOutput(args, path),
+      appendOutput(['--timestamps', ...args], timed),
+    ]);
+    await copyStamps(timed, path, start, Date.now() - now() / 1e6);
+  } finally {
+    await folder.remove();
+  }
+}
+
+/** Resolves with the size that the file had before. */
+async function appendOutput(args: readonly string[], path: string): Promise<number> {
+  const file = openSync(path, 'a');
+  try {
+    const { size } = fstatSync(file);
+    const { error } = await runCommand(['docker', 'logs', ...args], {
+      stdio: ['ignore', file, file],
+      timeoutMs: Infinity,
+      detached: false,
+    });
+    if (error !== undefined) throw error;
+    return size;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Stamps the lines of `log` from the offset `start` on with the timestamps of those of `timed`. `originMs`: when the run began. */
+export async function copyStamps(timed: string, log: string, start: number, originMs: number): Promise<void> {
+  const heads = scanLines(timed, 0);
+  let pending: string[] = [];
+  let position = 0;
+  let stamps: Stamp[] = [];
+  try {
+    for await (const lines of scanLines(log, start)) {
+      for (const { end } of lines) {
+        while (position === pending.length) {
+          const next = await heads.next();
+          if (next.done === true) return;
+          [pending, position] = [next.value.map(({ head }) => head), 0];
+        }
+        const [, second, fraction = '', zone = ''] = TIMESTAMP.exec(pending[position++] ?? '') ?? [];
+        if (second === undefined) continue;
+        const time = (Date.parse(second + zone) - originMs) * 1e6 + Number(`0${fraction}`) * 1e9;
+        const last = stamps.at(-1);
+        // Standard output and standard error are stamped apart, so times may go back a little.
+        if (last !== undefined && time < last.time + RESOLUTION_NS)
+          stamps[stamps.length - 1] = { time: last.time, size: end };
+        else stamps.push({ time, size: end });
+      }
+      if (stamps.length < BATCH) continue;
+      appendStamps(log, stamps.slice(0, -1));
+      stamps = stamps.slice(-1);
+    }
+  } finally {
+    appendStamps(log, stamps);
+    await heads.return();
+  }
+}
+
+/** The beginning of each line and the offset of its end, a chunk of the file at a time. No line is held whole. */
+async function* scanLines(
+  path: string,
+  start: number,
+): AsyncGenerator<{ head: string; end: number }[], void> {
+  let [offset, head] = [start, ''];
+  for await (const chunk of createReadStream(path, { start, encoding: 'latin1' }) as AsyncIterable<string>) {
+    const lines = [];
+    for (let from = 0; from < chunk.length;) {
+      const newline = chunk.indexOf('\n', from);
+      const to = newline < 0 ? chunk.length : newline + 1;
+      head += chunk.slice(from, Math.min(to, from + HEAD_BYTES - head.length));
+      from = to;
+      if (newline < 0) break;
+      lines.push({ head, end: offset + to });
+      head = '';
+    }
+    offset += chunk.length;
+    yield lines;
+  }
+  if (head !== '') yield [{ head, end: offset }];
+}

@@ -1,0 +1,120 @@
+// When the lines of a log arrived. Each record of `log-stamps/n1.tsv` says that `logs/n1.log` had reached a
+// size at a time of the history. A stamp so costs the same for one line as for a million, and the log stays as the node wrote it.
+// Records have a fixed width, so that a reader can bisect the file.
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+
+export interface Stamp {
+  /** Nanoseconds since the start of the run. */
+  readonly time: number;
+  /** The size of the log at that time, in bytes. */
+  readonly size: number;
+}
+
+const DIGITS = 16;
+const RECORD_BYTES = 2 * (DIGITS + 1);
+const BLOCK_RECORDS = 256;
+
+/** Outside the folder of the logs, since programs take every file there for a log. */
+function stampsFileOf(logFile: string): string {
+  return join(dirname(logFile), '..', 'log-stamps', `${basename(logFile, '.log')}.tsv`);
+}
+
+function encode(stamps: readonly Stamp[]): string {
+  const field = (number: number): string => String(Math.max(0, Math.round(number))).padStart(DIGITS);
+  return stamps.map(({ time, size }) => `${field(time)}\t${field(size)}\n`).join('');
+}
+
+export function appendStamps(logFile: string, stamps: readonly Stamp[]): void {
+  if (stamps.length === 0) return;
+  const path = stampsFileOf(logFile);
+  mkdirSync(dirname(path), { recursive: true });
+  appendFileSync(path, encode(stamps));
+}
+
+/** Keeps the stamps true after the bytes from `from` to `to` of a log were replaced by `length` others. */
+export function spliceStamps(logFile: string, from: number, to: number, length: number): void {
+  const reader = StampReader.open(logFile);
+  if (reader === undefined) return;
+  try {
+    const all = Array.from({ length: reader.count }, (_, position) => reader.at(position));
+    const firstDropped = all.find(({ size }) => size > from);
+    const kept = [
+      ...all.filter(({ size }) => size <= from),
+      ...(firstDropped === undefined ? [] : [{ time: firstDropped.time, size: from + length }]),
+      ...all.flatMap(({ time, size }) => (size > to ? [{ time, size: size - to + from + length }] : [])),
+    ];
+    writeFileSync(stampsFileOf(logFile), encode(kept));
+  } finally {
+    reader.close();
+  }
+}
+
+/** Looks up stamps without reading all of them. */
+export class StampReader {
+  readonly count: number;
+  readonly #file: number;
+  readonly #blocks = new Map<number, string>();
+
+  private constructor(file: number) {
+    this.#file = file;
+    this.count = Math.floor(fstatSync(file).size / RECORD_BYTES);
+  }
+
+  /** Undefined for a log without stamps. */
+  static open(logFile: string): StampReader | undefined {
+    const path = stampsFileOf(logFile);
+    if (!existsSync(path)) return undefined;
+    const reader = new StampReader(openSync(path, 'r'));
+    if (reader.count > 0) return reader;
+    reader.close();
+    return undefined;
+  }
+
+  at(position: number): Stamp {
+    const number = Math.floor(position / BLOCK_RECORDS);
+    let block = this.#blocks.get(number);
+    if (block === undefined) {
+      const bytes = Buffer.alloc(BLOCK_RECORDS * RECORD_BYTES);
+      readSync(this.#file, bytes, 0, bytes.length, number * bytes.length);
+      this.#blocks.set(number, (block = bytes.toString('latin1')));
+    }
+    const start = (position % BLOCK_RECORDS) * RECORD_BYTES;
+    const field = (from: number): number => Number(block.slice(from, from + DIGITS)) || 0;
+    return { time: field(start), size: field(start + DIGITS + 1) };
+  }
+
+  /** When the byte at this offset had arrived; undefined if it came after the last stamp. */
+  timeOf(offset: number): number | undefined {
+    const position = this.#firstWhere(({ size }) => size > offset);
+    return position < this.count ? this.at(position).time : undefined;
+  }
+
+  sizeAt(moment: number): number {
+    const position = this.#firstWhere(({ time }) => time > moment);
+    return position === 0 ? 0 : this.at(position - 1).size;
+  }
+
+  close(): void {
+    closeSync(this.#file);
+  }
+
+  #firstWhere(holds: (stamp: Stamp) => boolean): number {
+    let [low, high] = [0, this.count];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (holds(this.at(middle))) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+}

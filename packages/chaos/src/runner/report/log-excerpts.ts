@@ -1,0 +1,214 @@
+// Chooses the part of each log that fits into a report, and gives its lines their times. The work is bounded as the result is: a
+// large log is read only around the moments that matter.
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
+
+import { StampReader } from '../environment/logs/stamps.ts';
+import type { LogExcerpt, LogLine, Story } from './data.ts';
+import { findWord } from './find-word.ts';
+
+/** For all logs together. */
+const MOST = { bytes: 3 * 1_048_576, lines: 30_000 };
+/** A run without a violation gets this share of it. */
+const VALID_SHARE = 1 / 6;
+const LINE_CHARACTERS = 2000;
+/** The search for the violation's key and values reads this much of a log, and what it finds may take this share of the excerpt. */
+const SEARCH = { bytes: 16 * 1_048_576, share: 1 / 4 };
+/** How much is kept around a moment, relative to the other moments. */
+const WEIGHT = { violation: 16, other: 1, ends: 2 };
+const MOST_OTHER_MOMENTS = 24;
+
+type Range = readonly [from: number, to: number];
+
+interface Anchor {
+  readonly offset: number;
+  readonly weight: number;
+}
+
+interface OpenLog {
+  readonly file: number;
+  readonly size: number;
+  readonly stamps: StampReader | undefined;
+}
+
+/** The excerpts of those logs that exist and are not empty. `end`: the time for what was logged after the last stamp. */
+export function excerptLogs(
+  logs: readonly { readonly node: string; readonly file: string }[],
+  story: Story | undefined,
+  end: number,
+): LogExcerpt[] {
+  const opened = logs.flatMap(({ node, file }, position) =>
+    openLog(file).map((log) => ({ ...log, node, position })),
+  );
+  try {
+    const share = story === undefined ? VALID_SHARE : 1;
+    const left = { bytes: MOST.bytes * share, lines: MOST.lines * share };
+    // The smallest come first, so that the large ones get what those leave.
+    return opened
+      .toSorted((a, b) => a.size - b.size)
+      .map((log, done) => {
+        const rest = opened.length - done;
+        const lines = excerptLog(log, story, end, { bytes: left.bytes / rest, lines: left.lines / rest });
+        left.bytes -= Math.min(log.size, left.bytes / rest);
+        left.lines -= lines.length;
+        return { ...log, lines };
+      })
+      .sort((a, b) => a.position - b.position)
+      .map(({ node, size, lines }) => ({ node, bytes: size, lines }));
+  } finally {
+    for (const { file, stamps } of opened) {
+      closeSync(file);
+      stamps?.close();
+    }
+  }
+}
+
+function openLog(path: string): OpenLog[] {
+  let file: number | undefined;
+  try {
+    file = openSync(path, 'r');
+    const stats = fstatSync(file);
+    if (stats.isFile() && stats.size > 0) return [{ file, size: stats.size, stamps: StampReader.open(path) }];
+  } catch {
+    // A node that logged nothing may have no file, and a report is worth having without a log.
+  }
+  if (file !== undefined) closeSync(file);
+  return [];
+}
+
+function excerptLog(log: OpenLog, story: Story | undefined, end: number, most: typeof MOST): LogLine[] {
+  const anchors = anchorsOf(log, story);
+  const matches = story === undefined ? [] : findMatches(log, story, most);
+  const matched = lengthOf(matches);
+  for (let bytes = log.size <= most.bytes ? log.size : most.bytes - matched; ;) {
+    const ranges = merge([...rangesAround(anchors, bytes, log.size), ...matches]);
+    const parts = ranges.map((range) => readLines(log, range));
+    const count = parts.reduce((sum, { lines }) => sum + lines.length, 0);
+    if (count <= most.lines || bytes < 1) return withTimes(log, parts, end);
+    bytes *= (0.9 * most.lines) / count;
+  }
+}
+
+function anchorsOf({ size, stamps }: OpenLog, story: Story | undefined): Anchor[] {
+  const ends = [0, size].map((offset) => ({ offset, weight: WEIGHT.ends }));
+  if (story === undefined || stamps === undefined) return ends;
+  const central = story.events.filter(({ isEvidence }) => isEvidence);
+  const others = story.events.filter(({ isEvidence }) => !isEvidence).slice(0, MOST_OTHER_MOMENTS);
+  return [
+    ...ends,
+    ...central.map(({ time }) => ({ offset: stamps.sizeAt(time), weight: WEIGHT.violation })),
+    ...others.map(({ time }) => ({ offset: stamps.sizeAt(time), weight: WEIGHT.other })),
+  ];
+}
+
+/** The widest ranges around the anchors that together have at most this length. */
+function rangesAround(anchors: readonly Anchor[], bytes: number, size: number): Range[] {
+  if (bytes >= size) return [[0, size]];
+  const within = (reach: number): Range[] =>
+    merge(
+      anchors.map(({ offset, weight }) => [
+        Math.max(0, offset - reach * weight),
+        Math.min(size, offset + reach * weight),
+      ]),
+    );
+  let [low, high] = [0, size];
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2);
+    if (lengthOf(within(middle)) <= bytes) low = middle;
+    else high = middle - 1;
+  }
+  return within(low);
+}
+
+function lengthOf(ranges: readonly Range[]): number {
+  return ranges.reduce((sum, [from, to]) => sum + to - from, 0);
+}
+
+function merge(ranges: readonly Range[]): Range[] {
+  const merged: [number, number][] = [];
+  for (const [from, to] of ranges.toSorted((a, b) => a[0] - b[0])) {
+    const last = merged.at(-1);
+    if (last !== undefined && from <= last[1]) last[1] = Math.max(last[1], to);
+    else if (from < to) merged.push([from, to]);
+  }
+  return merged;
+}
+
+/** The lines up to the violation that mention its key or a value. Each word has its share, so that a common one hides no rare one. */
+function findMatches(log: OpenLog, { words, to }: Story, most: typeof MOST): Range[] {
+  if (words.length === 0) return [];
+  const last = Math.min(log.size, log.stamps?.sizeAt(to) ?? log.size);
+  const first = Math.max(0, last - SEARCH.bytes);
+  const text = read(log, [first, last]).toString('latin1');
+  const share = SEARCH.share / words.length;
+  return words.flatMap((word) => {
+    const needle = Buffer.from(word).toString('latin1');
+    const found: Range[] = [];
+    for (let at = findWord(text, needle); at >= 0;) {
+      const newline = text.indexOf('\n', at);
+      const end = newline < 0 ? text.length : newline + 1;
+      const start = text.lastIndexOf('\n', at) + 1;
+      if (end - start <= most.bytes * share) found.push([first + start, first + end]);
+      at = findWord(text, needle, end);
+    }
+    let bytes = 0;
+    return found
+      .reverse()
+      .filter(
+        ([from, end], count) => count < most.lines * share && (bytes += end - from) <= most.bytes * share,
+      );
+  });
+}
+
+function read({ file }: OpenLog, [from, to]: Range): Buffer {
+  const bytes = Buffer.alloc(to - from);
+  return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, from));
+}
+
+interface Part {
+  readonly range: Range;
+  readonly lines: readonly { readonly offset: number; readonly text: string }[];
+}
+
+/** The whole lines of a range that are not blank. A range inside one line gives that piece of it. */
+function readLines(log: OpenLog, [from, to]: Range): Part {
+  const before = Math.min(from, 1);
+  const bytes = read(log, [from - before, to]);
+  const [firstNewline, lastNewline] = [bytes.indexOf(10), bytes.lastIndexOf(10)];
+  const start = from === 0 ? 0 : firstNewline === lastNewline ? before : firstNewline + 1;
+  const end = to === log.size || lastNewline < start ? bytes.length : lastNewline + 1;
+  const base = from - before;
+  const lines = [];
+  for (let at = start; at < end;) {
+    const newline = bytes.indexOf(10, at);
+    const next = newline < 0 || newline > end ? end : newline + 1;
+    const text = toText(bytes.subarray(at, next));
+    const isPiece = base + at > 0 && bytes[at - 1] !== 10;
+    if (text !== '') lines.push({ offset: base + at, text: isPiece ? `…${text}` : text });
+    at = next;
+  }
+  return { range: [base + start, base + end], lines };
+}
+
+/** Invalid bytes become replacement characters. */
+function toText(line: Buffer): string {
+  // A character has at most four bytes.
+  const head = line.subarray(0, 4 * LINE_CHARACTERS);
+  const text = stripVTControlCharacters(head.toString('utf8')).trimEnd();
+  if (text.length <= LINE_CHARACTERS && head.length === line.length) return text;
+  return `${text.slice(0, LINE_CHARACTERS)}… [cut from a line of ${line.length} bytes]`;
+}
+
+function withTimes({ size, stamps }: OpenLog, parts: readonly Part[], end: number): LogLine[] {
+  const timeOf = (offset: number): number | null =>
+    stamps === undefined ? null : (stamps.timeOf(offset) ?? Math.max(end, stamps.at(stamps.count - 1).time));
+  const gap = (from: number, to: number): LogLine[] =>
+    from < to ? [[timeOf(from), { bytes: to - from, until: timeOf(to - 1) }]] : [];
+  return [
+    ...parts.flatMap(({ range, lines }, position) => [
+      ...gap(parts[position - 1]?.range[1] ?? 0, range[0]),
+      ...lines.map(({ offset, text }): LogLine => [timeOf(offset), text]),
+    ]),
+    ...gap(parts.at(-1)?.range[1] ?? 0, size),
+  ];
+}

@@ -1,0 +1,83 @@
+import type { LogExcerpt, StoryEvent } from '../data.ts';
+import { findWord } from '../find-word.ts';
+import * as format from './format.ts';
+import type { Model } from './model.ts';
+import { describeEvent } from './story-text.ts';
+
+/** A row of the logs: a line of a node, a part of its log that is left out, or an event of the history. */
+export interface LogRow {
+  readonly kind: 'line' | 'gap' | 'event' | 'evidence';
+  readonly time: number;
+  /** Later than `time` only for a gap. */
+  readonly until: number;
+  /** The node, or the kind of event. */
+  readonly source: string;
+  readonly text: string;
+}
+
+export interface Query {
+  readonly text: string;
+  /** Set for a key or a value, which must stand by itself. Other text is found anywhere, in either case. */
+  readonly isWord: boolean;
+}
+
+export function hasTimes({ lines }: LogExcerpt): boolean {
+  return typeof lines[0]?.[0] === 'number';
+}
+
+export function rowsOfLog({ node, lines }: LogExcerpt): LogRow[] {
+  return lines.map(([stamp, content]): LogRow => {
+    const time = stamp ?? 0;
+    if (typeof content === 'string') {
+      const text = content.split('\t').map(format.visible).join('\t');
+      return { kind: 'line', time, until: time, source: node, text };
+    }
+    const until = content.until === null ? '' : `, up to ${format.moment(content.until)}`;
+    const text = `${format.plural(content.bytes, 'byte')} left out${until}`;
+    return { kind: 'gap', time, until: content.until ?? 0, source: node, text };
+  });
+}
+
+/** The lines of all logs with stamps and the events of the history, in order of time. */
+export function mergeRows(model: Model): LogRow[] {
+  const lines = model.data.logExcerpts.filter(hasTimes).flatMap(rowsOfLog);
+  const events = eventsOf(model).map((event): LogRow => {
+    const { label, text, detail } = describeEvent(model, event);
+    const { time, isEvidence } = event;
+    const kind = isEvidence ? 'evidence' : 'event';
+    return { kind, time, until: time, source: label, text: detail === '' ? text : `${text} (${detail})` };
+  });
+  // A line with the time of an event was in its log when the event was recorded.
+  return [...lines, ...events].sort((a, b) => a.time - b.time);
+}
+
+function eventsOf({ data, faults, steps }: Model): StoryEvent[] {
+  const event = (kind: StoryEvent['kind'], time: number, text: string): StoryEvent => ({
+    kind,
+    time,
+    text,
+    isEvidence: false,
+  });
+  const told = data.story?.events.filter(({ kind, isEvidence }) => isEvidence || kind === 'operation') ?? [];
+  const others = [
+    ...faults.flatMap(({ from, to, description }) => [
+      event('fault', from, description),
+      ...(to === null ? [] : [event('heal', to, description)]),
+    ]),
+    ...steps.map(({ time, description }) => event('step', time, description)),
+    ...data.notes.flatMap(({ kind, time, at = time, description }) =>
+      kind === 'leader' || kind === 'crash' || kind === 'exit' ? [event(kind, at, description)] : [],
+    ),
+  ];
+  return [
+    ...others.filter((one) => !told.some(({ kind, time }) => kind === one.kind && time === one.time)),
+    ...told,
+  ];
+}
+
+/** Where the query next matches in a text, or -1. */
+export function findMatch(text: string, query: Query, from = 0): number {
+  return query.isWord
+    ? findWord(text, query.text, from)
+    : text.toLowerCase().indexOf(query.text.toLowerCase(), from);
+}

@@ -1,0 +1,60 @@
+import type { StoryEvent } from '../data.ts';
+import { findWord } from '../find-word.ts';
+import * as format from './format.ts';
+import { operationAt, operationsByIndex, type Model, type Operation } from './model.ts';
+
+/** An event of a story in words. */
+export interface EventText {
+  /** What kind of event it is. */
+  readonly label: string;
+  readonly text: string;
+  readonly detail: string;
+  readonly operation?: Operation;
+}
+
+const LABELS: Readonly<Record<StoryEvent['kind'], string>> = {
+  operation: 'operation',
+  fault: 'fault',
+  step: 'step',
+  heal: 'fault ends',
+  leader: 'leader',
+  crash: 'crash',
+  exit: 'exit',
+  finding: 'finding',
+};
+
+export function describeEvent(model: Model, { kind, text, index = -1 }: StoryEvent): EventText {
+  const [number] = operationsByIndex(model, [index]);
+  if (number === undefined) return { label: LABELS[kind], text: format.visible(text), detail: '' };
+  const operation = operationAt(model, number);
+  const { outcome, node, process, start, error } = operation;
+  const details = [
+    `${node === undefined ? '' : `through ${node}, `}process ${process}`,
+    outcome === 'info' ? 'may or may not have happened' : `invoked at ${format.moment(start)}`,
+    error === undefined ? '' : format.clip(`error: ${error}`, 200),
+    text,
+  ];
+  return {
+    label: { ok: 'ok', fail: 'failed', info: 'indeterminate' }[outcome],
+    text: summarize(operation, model.data.story?.words ?? []),
+    detail: format.visible(details.filter((part) => part !== '').join('; ')),
+    operation,
+  };
+}
+
+/** A list with more elements than this is shortened. */
+const WHOLE_LIST = 8;
+
+/** The summary of an operation. Of a long list that it returned, the elements that the violation is about remain. */
+function summarize(operation: Operation, words: readonly string[]): string {
+  const { result } = operation;
+  const summary = format.summary(operation);
+  if (!Array.isArray(result) || result.length <= WHOLE_LIST) return summary;
+  const whole = JSON.stringify(result);
+  const absent = words.filter(
+    (word) => word !== operation.key && findWord(whole, JSON.stringify(word).slice(1, -1)) < 0,
+  );
+  const without = absent.length === 0 ? '' : `, without ${format.visible(absent.join(', '))}`;
+  const shortened = `${format.listAround(result, words)} (${format.plural(result.length, 'element')}${without})`;
+  return summary.replace(format.value(result), () => shortened);
+}

@@ -1,0 +1,98 @@
+import { button, h, section } from '@seaworthy/porcupine/page';
+import type { StoryEvent } from '../data.ts';
+import type { Context } from './context.ts';
+import * as format from './format.ts';
+import type { Logs } from './logs.ts';
+import { around, spanOfViolation } from './span.ts';
+import { describeEvent } from './story-text.ts';
+import type { Timeline } from './timeline.ts';
+
+/** How many of a long run of faults, steps and leaders are shown at first: before the story's first operation, and after it. */
+const SHOWN = { before: { first: 2, last: 3 }, between: { first: 6, last: 4 } };
+
+/** The first violation in the order of time; undefined if the run has none that has a place in time. */
+export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): HTMLElement | undefined {
+  const { story } = model.data;
+  if (story === undefined) return undefined;
+  const last = story.events.findLast(({ isEvidence }) => isEvidence);
+  const row = (event: StoryEvent): HTMLElement => {
+    const { label, text, detail, operation } = describeEvent(model, event);
+    const { time, kind, isEvidence } = event;
+    const visit = (): void => {
+      if (operation === undefined)
+        return timeline.showOperations([], spanOfViolation({ from: time, to: time }));
+      timeline.showOperations([operation.number], around(operation.start, operation.end, 2));
+      timeline.pinOperation(operation.number);
+    };
+    return h(
+      'li',
+      { class: `event event-${kind}${isEvidence ? ' evidence' : ''}${event === last ? ' last' : ''}` },
+      button(format.moment(time), visit, { class: 'link time', title: 'Show in the timeline' }),
+      h('span', { class: 'label' }, label),
+      h(
+        'span',
+        { class: 'what' },
+        h(operation === undefined ? 'span' : 'code', {}, text),
+        detail !== '' && h('span', { class: 'hint' }, ` ${detail}`),
+        event === last && h('strong', {}, ' The violation shows here.'),
+      ),
+      logs?.hasTimes === true &&
+        button('logs', () => logs.showMoment(time), {
+          class: 'link',
+          attributes: { 'aria-label': `Logs at ${format.moment(time)}` },
+        }),
+    );
+  };
+  const runs = splitAtOperations(story.events);
+  const hasPreamble = runs[1]?.[0] !== last;
+  const rows = runs.flatMap((run, at) =>
+    fold(run, at === 0 && hasPreamble ? SHOWN.before : SHOWN.between, row),
+  );
+  const everything = spanOfViolation({ from: story.from, to: story.to });
+  return section(
+    'story',
+    'What happened',
+    'The first violation, with the faults and leaders of its time. An operation stands at its answer, or at its invocation if it is indeterminate.',
+    model.data.results.reasons[0]?.includes(story.sentence) !== true &&
+      h('p', { class: 'sentence' }, format.visible(story.sentence)),
+    h('ol', { class: 'story' }, ...rows),
+    h(
+      'p',
+      { class: 'story-actions' },
+      button('Show this range in the timeline', () => timeline.showOperations([], everything)),
+      logs !== undefined && story.words.length > 0 && h('span', { class: 'hint' }, 'Search the logs for'),
+      ...(logs === undefined ? [] : story.words).map((word) =>
+        button(format.clip(format.visible(word), 32), () => logs?.showWord(word), { class: 'chip' }),
+      ),
+    ),
+  );
+}
+
+/** Each operation and each piece of evidence alone, and the events between them together. */
+function splitAtOperations(events: readonly StoryEvent[]): StoryEvent[][] {
+  const runs: StoryEvent[][] = [[]];
+  for (const event of events) {
+    if (event.isEvidence || event.kind === 'operation') runs.push([event], []);
+    else runs.at(-1)?.push(event);
+  }
+  return runs;
+}
+
+function fold(
+  events: readonly StoryEvent[],
+  { first, last }: typeof SHOWN.between,
+  row: (event: StoryEvent) => HTMLElement,
+): HTMLElement[] {
+  const hidden = events.slice(first, -last);
+  if (hidden.length < 3) return events.map(row);
+  const faults = hidden.filter(({ kind }) => kind === 'fault').length;
+  const among = faults === 0 ? '' : `, with ${format.plural(faults, 'fault')}`;
+  const more: HTMLElement = h(
+    'li',
+    { class: 'event more' },
+    button(`Show ${hidden.length} more events${among}`, () => more.replaceWith(...hidden.map(row)), {
+      class: 'link',
+    }),
+  );
+  return [...events.slice(0, first).map(row), more, ...events.slice(-last).map(row)];
+}

@@ -1,0 +1,132 @@
+import type { CheckerViolation } from '../checkers/checker.ts';
+import type { Json } from '../history/operation.ts';
+import type { CheckReport } from '../verdict/results.ts';
+import { findWord } from './find-word.ts';
+import type { PairedOperation } from './pair.ts';
+
+/** An operation of a story. */
+export interface Told {
+  readonly operation: PairedOperation;
+  /** Set if the checker names it. */
+  readonly isEvidence: boolean;
+  /** Why it is told, unless that is obvious. */
+  readonly remark?: string;
+}
+
+/**
+ * Of a violation with more operations, the `first` and the `last` ones are told. A failure belongs to a stall only if it is among the
+ * first `attempts`.
+ */
+const MOST = { first: 3, last: 9, attempts: 20, words: 6, wordLength: 200 };
+/** How the sentences of the linearizability checker refer to an operation. */
+const REFERENCE = /process \d+'s [^()]*\(index (\d+)/g;
+/** The parts of a sentence whose numbers are no keys or values. */
+const OTHER_NUMBERS = /\(index [^)]*\)|\b(?:process|position) \d+|\b[\d.]+ (?:ms|s|min)\b/g;
+
+/**
+ * The operations that tell a violation, and its key and values. `stalledAt` is set for a stall or an outage: when the service should have
+ * worked, and did not.
+ */
+export function findOperations(
+  check: CheckReport,
+  violation: CheckerViolation,
+  operations: readonly PairedOperation[],
+  stalledAt: number | undefined,
+): { told: Told[]; words: string[] } {
+  const { sentence, key = '' } = violation;
+  const referred = [...sentence.matchAll(REFERENCE)];
+  const indices = new Set([...(violation.operations ?? []), ...referred.map(([, index]) => Number(index))]);
+  const named = operations
+    .filter(({ invoke }) => indices.has(invoke.index))
+    .filter((_, at, { length }) => at < MOST.first || at >= length - MOST.last);
+  const told = named.map((operation) => ({ operation, isEvidence: true }));
+  if (stalledAt !== undefined) return aroundStall(sentence, operations, stalledAt);
+  if (check.name === 'liveness') {
+    const attempts = told.map((one, at) => ({
+      ...one,
+      remark: `the ${at === 0 ? 'first' : 'last'} of the attempts`,
+    }));
+    return { told: [...lastSuccess(named[0], operations), ...attempts], words: [] };
+  }
+  const values = mentioned(sentence, named);
+  const origins = referred.length === 0 ? findOrigins(values, key, named, operations) : [];
+  const words = [...new Set([key, ...values])].filter((word) => word !== '');
+  return { told: [...origins, ...told], words: words.slice(0, MOST.words) };
+}
+
+/** The arguments and results of these operations that the sentence mentions, in its order. */
+function mentioned(sentence: string, operations: readonly PairedOperation[]): string[] {
+  const text = sentence.replace(OTHER_NUMBERS, '');
+  const values = operations.flatMap(({ invoke, completion }) => [
+    ...scalarsOf(invoke.value),
+    ...scalarsOf(completion?.value ?? null),
+  ]);
+  return [...new Set(values)]
+    .map((value) => ({ value, at: value.length > MOST.wordLength ? -1 : findWord(text, value) }))
+    .filter(({ at }) => at >= 0)
+    .sort((a, b) => a.at - b.at)
+    .map(({ value }) => value)
+    .slice(0, MOST.words);
+}
+
+function scalarsOf(value: Json): string[] {
+  if (typeof value === 'string' || typeof value === 'number') return [String(value)];
+  if (typeof value !== 'object' || value === null) return [];
+  const parts: readonly Json[] = Object.values(value);
+  // A step of a transaction begins with its function.
+  const isStep = Array.isArray(value) && ['r', 'w', 'append'].some((name) => name === parts[0]);
+  return parts.slice(isStep ? 1 : 0).flatMap(scalarsOf);
+}
+
+/** Where reads disagree about a value, the operation that wrote it, if only one on that key had it as its argument. */
+function findOrigins(
+  values: readonly string[],
+  key: string,
+  named: readonly PairedOperation[],
+  operations: readonly PairedOperation[],
+): Told[] {
+  const until = Math.max(...named.map(({ invoke, completion = invoke }) => completion.time));
+  const earlier = operations.filter(({ invoke }) => invoke.key === key && invoke.time < until);
+  return values.flatMap((value) => {
+    const [writer, other] = earlier.filter((operation) => argumentOf(operation) === value);
+    return writer === undefined || other !== undefined || named.includes(writer)
+      ? []
+      : [{ operation: writer, isEvidence: false }];
+  });
+}
+
+function argumentOf({ invoke: { value } }: PairedOperation): string | undefined {
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
+}
+
+/** The last operation like a failed one that succeeded before it, through the same node. */
+function lastSuccess(failed: PairedOperation | undefined, operations: readonly PairedOperation[]): Told[] {
+  if (failed === undefined) return [];
+  const nodeOf = ({ invoke, completion }: PairedOperation): string | undefined =>
+    completion?.node ?? invoke.node;
+  const operation = operations.findLast(
+    (one) =>
+      one.completion?.type === 'ok' &&
+      one.invoke.index < failed.invoke.index &&
+      one.invoke.f === failed.invoke.f &&
+      nodeOf(one) === nodeOf(failed),
+  );
+  return operation === undefined ? [] : [{ operation, isEvidence: false, remark: 'an earlier success' }];
+}
+
+/** A stall names no operations. Its sentence may name a job that was accepted; otherwise the first failure since is told. */
+function aroundStall(
+  sentence: string,
+  operations: readonly PairedOperation[],
+  stalledAt: number,
+): { told: Told[]; words: string[] } {
+  const example = /\(([^()]*)\)\.$/.exec(sentence)?.[1] ?? '';
+  const [job, other] = operations.filter((one) => findWord(example, argumentOf(one) ?? '') >= 0);
+  if (job !== undefined && other === undefined)
+    return { told: [{ operation: job, isEvidence: true }], words: mentioned(example, [job]) };
+  const since = operations.filter(({ invoke }) => invoke.time >= stalledAt).slice(0, MOST.attempts);
+  const failed = since.find(({ completion }) => completion?.type !== 'ok');
+  if (failed === undefined) return { told: [], words: [] };
+  const first = { operation: failed, isEvidence: false };
+  return { told: [...lastSuccess(failed, operations), first], words: [] };
+}

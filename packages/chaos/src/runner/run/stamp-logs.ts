@@ -1,0 +1,58 @@
+import { statSync } from 'node:fs';
+
+import { messageOf } from '../../errors.ts';
+import { warn } from '../../util/unknown-names.ts';
+import type { Environment } from '../environment/environment.ts';
+import { appendStamps } from '../environment/logs/stamps.ts';
+import type { Recorder } from '../history/recorder.ts';
+import type { RunFolder } from './run-folder.ts';
+
+const POLL_MS = 10;
+/** However many events the history has, sizes are read only after this time for each node, which bounds the cost. */
+const PAUSE_NS = 500_000;
+/** The log of the client programs. */
+const CLIENT = 'client';
+
+/**
+ * Stamps the logs with the history's clock as they grow, until the returned function is called. Nodes write straight to their
+ * files: a pipe through the runner would block them whenever the runner is busy.
+ */
+export function stampLogs(
+  environment: Pick<Environment, 'nodes' | 'pool' | 'logFile' | 'stampLogs'>,
+  recorder: Recorder,
+  folder: RunFolder,
+): () => void {
+  environment.stampLogs?.(() => recorder.now());
+  const sizes = new Map<string, number>();
+  let dueAt = 0;
+  let hasWarned = false;
+  const stamp = (name: string, file: string, time: number): void => {
+    const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+    if (size === (sizes.get(name) ?? 0)) return;
+    sizes.set(name, size);
+    appendStamps(folder.logFile(name), [{ time, size }]);
+  };
+  const sample = (time: number): void => {
+    try {
+      const nodes = environment.pool?.names ?? environment.nodes.map(({ id }) => id);
+      dueAt = time + nodes.length * PAUSE_NS;
+      if (environment.stampLogs === undefined)
+        for (const node of nodes) stamp(node, environment.logFile(node), time);
+      if (!nodes.includes(CLIENT)) stamp(CLIENT, folder.logFile(CLIENT), time);
+    } catch (error) {
+      // The verdict does not depend on the stamps.
+      if (!hasWarned) warn(`the times of log lines in the report may be late: ${messageOf(error)}`);
+      hasWarned = true;
+    }
+  };
+  const timer = setInterval(() => sample(recorder.now()), POLL_MS).unref();
+  // What a node has logged before its answer then stands before that answer.
+  const unsubscribe = recorder.subscribe(({ time }) => {
+    if (time >= dueAt) sample(time);
+  });
+  return () => {
+    clearInterval(timer);
+    unsubscribe();
+    sample(recorder.now());
+  };
+}
