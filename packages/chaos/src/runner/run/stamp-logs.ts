@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { messageOf } from '../../errors.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { Environment } from '../environment/environment.ts';
-import { appendStamps } from '../environment/logs/stamps.ts';
+import { appendStamps, queueStamp } from '../environment/logs/stamps.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { RunFolder } from './run-folder.ts';
 
@@ -26,25 +26,29 @@ export function stampLogs(
   const sizes = new Map<string, number>();
   let dueAt = 0;
   let hasWarned = false;
+  // The verdict does not depend on the stamps.
+  const attempt = (step: () => void): void => {
+    try {
+      step();
+    } catch (error) {
+      if (!hasWarned) warn(`the report may lack the times of log lines: ${messageOf(error)}`);
+      hasWarned = true;
+    }
+  };
   const stamp = (name: string, file: string, time: number): void => {
     const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
     if (size === (sizes.get(name) ?? 0)) return;
     sizes.set(name, size);
-    appendStamps(folder.logFile(name), [{ time, size }]);
+    queueStamp(folder.logFile(name), { time, size });
   };
-  const sample = (time: number): void => {
-    try {
+  const sample = (time: number): void =>
+    attempt(() => {
       const nodes = environment.pool?.names ?? environment.nodes.map(({ id }) => id);
       dueAt = time + nodes.length * PAUSE_NS;
       if (environment.stampLogs === undefined)
         for (const node of nodes) stamp(node, environment.logFile(node), time);
       if (!nodes.includes(CLIENT)) stamp(CLIENT, folder.logFile(CLIENT), time);
-    } catch (error) {
-      // The verdict does not depend on the stamps.
-      if (!hasWarned) warn(`the times of log lines in the report may be late: ${messageOf(error)}`);
-      hasWarned = true;
-    }
-  };
+    });
   const timer = setInterval(() => sample(recorder.now()), POLL_MS).unref();
   // What a node has logged before its answer then stands before that answer.
   const unsubscribe = recorder.subscribe(({ time }) => {
@@ -54,5 +58,6 @@ export function stampLogs(
     clearInterval(timer);
     unsubscribe();
     sample(recorder.now());
+    for (const name of sizes.keys()) attempt(() => appendStamps(folder.logFile(name)));
   };
 }

@@ -1,5 +1,6 @@
-import type { FaultStep } from '../../history/event.ts';
-import type { FaultWindow } from '../../view/fault-windows.ts';
+import type { FaultRecord, FaultStep } from '../../history/event.ts';
+
+type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };
 
 const UNIT_NS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, min: 60e9, h: 3600e9 };
 const STEP = /^at ((?:[\d.]+ (?:ms|s|min|h) )+)(.+)$/;

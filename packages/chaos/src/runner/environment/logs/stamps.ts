@@ -23,6 +23,10 @@ export interface Stamp {
 const DIGITS = 16;
 const RECORD_BYTES = 2 * (DIGITS + 1);
 const BLOCK_RECORDS = 256;
+const MOST_QUEUED = 8192;
+
+/** By log file. Whoever shortens a log must reach them too. */
+const queued = new Map<string, Stamp[]>();
 
 /** Outside the folder of the logs, since programs take every file there for a log. */
 function stampsFileOf(logFile: string): string {
@@ -34,7 +38,17 @@ function encode(stamps: readonly Stamp[]): string {
   return stamps.map(({ time, size }) => `${field(time)}\t${field(size)}\n`).join('');
 }
 
-export function appendStamps(logFile: string, stamps: readonly Stamp[]): void {
+/** Adds a stamp that may stay in memory until `appendStamps`: a write for each one would hold up the clients on a busy disk. */
+export function queueStamp(logFile: string, stamp: Stamp): void {
+  const stamps = queued.get(logFile) ?? [];
+  queued.set(logFile, stamps);
+  if (stamps.push(stamp) >= MOST_QUEUED) appendStamps(logFile);
+}
+
+/** Writes the queued stamps of a log, and then these. */
+export function appendStamps(logFile: string, more: readonly Stamp[] = []): void {
+  const stamps = [...(queued.get(logFile) ?? []), ...more];
+  queued.delete(logFile);
   if (stamps.length === 0) return;
   const path = stampsFileOf(logFile);
   mkdirSync(dirname(path), { recursive: true });
@@ -43,6 +57,7 @@ export function appendStamps(logFile: string, stamps: readonly Stamp[]): void {
 
 /** Keeps the stamps true after the bytes from `from` to `to` of a log were replaced by `length` others. */
 export function spliceStamps(logFile: string, from: number, to: number, length: number): void {
+  appendStamps(logFile);
   const reader = StampReader.open(logFile);
   if (reader === undefined) return;
   try {

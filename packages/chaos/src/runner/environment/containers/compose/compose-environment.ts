@@ -1,7 +1,7 @@
 // Runs the services of a user's compose file, some of which are the nodes. `ComposeProject` starts an
 // isolated copy of the project. The images are the user's own, so every fault acts from outside: the
 // engine kills and pauses, and links are cut in a helper container that holds the node's network.
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
@@ -31,7 +31,6 @@ import type {
 } from '../../environment.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
-import { readWholeLog } from '../../process/exits/container-exits.ts';
 import { Outages } from '../../process/exits/outages.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
@@ -43,6 +42,7 @@ import type { Mount, ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
 import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
+import { readServiceLog } from './read-service-log.ts';
 import { createNode } from './create-node.ts';
 import { deriveSystem } from './derive-system.ts';
 import { passesHealthCheck } from './health-check.ts';
@@ -298,16 +298,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return join(this.#parts.directory, 'logs', `${service}.log`);
   }
 
-  stampLogs(now: () => number): void {
-    this.#logClock = now;
-  }
+  readonly stampLogs = (now: () => number): void => void (this.#logClock = now);
 
   async readLog(service: string): Promise<string> {
-    const id = this.#project.firstReplicaOf(service);
-    const container = (await this.#project.containers()).find((each) => each.service === id);
-    // The stop saves the logs before it removes the containers.
-    if (container === undefined) return await readFile(this.logFile(id), 'utf8').catch(() => '');
-    return await readWholeLog(container.id);
+    return await readServiceLog(this.#project, service, (id) => this.logFile(id));
   }
 
   protected async startNodes(): Promise<void> {
