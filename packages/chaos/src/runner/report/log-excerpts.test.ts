@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
+import { queueStamp } from '../environment/logs/stamps.ts';
 import { NodeLog } from '../environment/stdio/node-log.ts';
 import type { LogLine, Story } from './data.ts';
 import { excerptLogs } from './log-excerpts.ts';
@@ -72,7 +73,8 @@ it('bounds the number of lines and the length of each', () => {
 });
 
 it('has true times after the middle of a log was dropped', () => {
-  const file = writeLog(run, 'n1', chatter(9000));
+  const file = writeLog(run, 'n1', [...chatter(8999), [null, 'line 8999 has a queued stamp\n']]);
+  queueStamp(file, { time: 8999, size: statSync(file).size });
   new NodeLog(file).trim();
   const lines = linesOf(file, storyAt(8990));
   expect(lines.at(-1)?.[0]).toBe(8999);

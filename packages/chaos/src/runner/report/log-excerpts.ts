@@ -134,30 +134,43 @@ function merge(ranges: readonly Range[]): Range[] {
   return merged;
 }
 
-/** The lines up to the violation that mention its key or a value. Each word has its share, so that a common one hides no rare one. */
-function findMatches(log: OpenLog, { words, to }: Story, most: typeof MOST): Range[] {
+/**
+ * The lines that mention the violation's key or a value, around its first moment and before its last one. Each word has its share, so
+ * that a common one hides no rare one.
+ */
+function findMatches(log: OpenLog, { words, from, to }: Story, most: typeof MOST): Range[] {
   if (words.length === 0) return [];
-  const last = Math.min(log.size, log.stamps?.sizeAt(to) ?? log.size);
-  const first = Math.max(0, last - SEARCH.bytes);
-  const text = read(log, [first, last]).toString('latin1');
+  const [first, last] = [log.stamps?.sizeAt(from) ?? 0, log.stamps?.sizeAt(to) ?? log.size];
+  const within = (offset: number): number => Math.max(0, Math.min(offset, log.size));
+  const searched = merge([
+    [within(first - SEARCH.bytes / 4), within(first + SEARCH.bytes / 4)],
+    [within(last - SEARCH.bytes / 2), within(last)],
+  ]).map((range) => ({ offset: range[0], text: read(log, range).toString('latin1') }));
   const share = SEARCH.share / words.length;
+  const distance = ([start]: Range): number => Math.min(Math.abs(start - first), Math.abs(start - last));
   return words.flatMap((word) => {
     const needle = Buffer.from(word).toString('latin1');
-    const found: Range[] = [];
-    for (let at = findWord(text, needle); at >= 0;) {
-      const newline = text.indexOf('\n', at);
-      const end = newline < 0 ? text.length : newline + 1;
-      const start = text.lastIndexOf('\n', at) + 1;
-      if (end - start <= most.bytes * share) found.push([first + start, first + end]);
-      at = findWord(text, needle, end);
-    }
     let bytes = 0;
-    return found
-      .reverse()
+    return searched
+      .flatMap(({ offset, text }) => linesWith(needle, text, offset))
+      .filter(([start, end]) => end - start <= most.bytes * share)
+      .sort((a, b) => distance(a) - distance(b))
       .filter(
-        ([from, end], count) => count < most.lines * share && (bytes += end - from) <= most.bytes * share,
+        ([start, end], count) => count < most.lines * share && (bytes += end - start) <= most.bytes * share,
       );
   });
+}
+
+/** `text` has one character for each byte of the log from `offset` on. */
+function linesWith(word: string, text: string, offset: number): Range[] {
+  const found: Range[] = [];
+  for (let at = findWord(text, word); at >= 0;) {
+    const newline = text.indexOf('\n', at);
+    const end = newline < 0 ? text.length : newline + 1;
+    found.push([offset + text.lastIndexOf('\n', at) + 1, offset + end]);
+    at = findWord(text, word, end);
+  }
+  return found;
 }
 
 function read({ file }: OpenLog, [from, to]: Range): Buffer {

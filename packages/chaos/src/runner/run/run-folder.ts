@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { STAMPS_FOLDER } from '../environment/logs/stamps.ts';
 import { JOURNAL_FILE } from '../environment/stdio/journal.ts';
 import { StoredHistory } from '../history/stored-history.ts';
 import { fromFolderName, toFolderName, type Instant } from '../../util/temporal.ts';
@@ -21,6 +22,7 @@ export const RUN_FILES = {
   results: 'results.json',
   report: 'index.html',
   logs: 'logs',
+  logStamps: STAMPS_FOLDER,
 } as const;
 
 /**

@@ -29,8 +29,10 @@ const MOST_QUEUED = 8192;
 const queued = new Map<string, Stamp[]>();
 
 /** Outside the folder of the logs, since programs take every file there for a log. */
+export const STAMPS_FOLDER = 'log-stamps';
+
 function stampsFileOf(logFile: string): string {
-  return join(dirname(logFile), '..', 'log-stamps', `${basename(logFile, '.log')}.tsv`);
+  return join(dirname(logFile), '..', STAMPS_FOLDER, `${basename(logFile, '.log')}.tsv`);
 }
 
 function encode(stamps: readonly Stamp[]): string {
