@@ -33,7 +33,7 @@ export function findOperations(
   operations: readonly PairedOperation[],
   stalledAt: number | undefined,
 ): { told: Told[]; words: string[] } {
-  const { sentence, key = '' } = violation;
+  const { sentence, key = '', cycle = [] } = violation;
   const referred = [...sentence.matchAll(REFERENCE)];
   const indices = new Set([...(violation.operations ?? []), ...referred.map(([, index]) => Number(index))]);
   const named = operations
@@ -48,7 +48,8 @@ export function findOperations(
     }));
     return { told: [...lastSuccess(named[0], operations), ...attempts], words: [] };
   }
-  const values = mentioned(sentence, named);
+  // The keys and values of a cycle are in the sentences of its edges.
+  const values = mentioned([sentence, ...cycle.map((edge) => edge.sentence)].join(' '), named);
   const origins = referred.length === 0 ? findOrigins(values, key, named, operations) : [];
   const words = [...new Set([key, ...values])].filter((word) => word !== '');
   return { told: [...origins, ...told], words: words.slice(0, MOST.words) };

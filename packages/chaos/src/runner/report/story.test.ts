@@ -169,6 +169,8 @@ it('tells a stall with the job that it names', () => {
 });
 
 it('tells the transactions of a cycle, but none of an anomaly that is allowed', async () => {
-  expect(reportData(await skewedRun('serializable')).story?.events.map(({ index }) => index)).toEqual([2, 3]);
+  const { story } = reportData(await skewedRun('serializable'));
+  expect(story?.events.map(({ index }) => index)).toEqual([2, 3]);
+  expect(story?.words).toEqual(['1', 'y']);
   expect(reportData(await skewedRun('snapshot-isolation')).story).toBeUndefined();
 });
