@@ -4,6 +4,7 @@ export const HEAVY = [
   'packages/chaos/src/cli/spawned.test.ts',
   'packages/chaos/src/runner/environment/local/local-environment.test.ts',
   'packages/chaos/src/runner/run/aid-trials.test.ts',
+  'packages/chaos/src/runner/run/application.test.ts',
   'packages/chaos/src/runner/run/default-run.test.ts',
   'packages/chaos/src/runner/run/inconclusive.test.ts',
   'packages/chaos/src/runner/run/one-verdict.test.ts',

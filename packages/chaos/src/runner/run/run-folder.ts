@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { STAMPS_FOLDER } from '../environment/logs/stamps.ts';
 import { JOURNAL_FILE, LONG_MESSAGES_FILE } from '../environment/stdio/journal.ts';
 import { StoredHistory } from '../history/stored-history.ts';
 import { fromFolderName, toFolderName, type Instant } from '../../util/temporal.ts';
@@ -22,6 +23,7 @@ export const RUN_FILES = {
   results: 'results.json',
   report: 'index.html',
   logs: 'logs',
+  logStamps: STAMPS_FOLDER,
 } as const;
 
 /**
@@ -91,6 +93,12 @@ export class RunFolder {
 
   logFile(node: string): string {
     return join(this.path, this.logPath(node));
+  }
+
+  /** The names of all logs: of the nodes, of other services, and of client programs. */
+  async logNames(): Promise<string[]> {
+    const files = await readdir(this.file('logs')).catch(() => []);
+    return files.filter((name) => name.endsWith('.log')).map((name) => basename(name, '.log'));
   }
 
   async writeJson(name: 'experiment' | 'results' | 'plan' | 'shrunkPlan', value: unknown): Promise<void> {

@@ -1,7 +1,7 @@
 // Runs the services of a user's compose file, some of which are the nodes. `ComposeProject` starts an
 // isolated copy of the project. The images are the user's own, so every fault acts from outside: the
 // engine kills and pauses, and links are cut in a helper container that holds the node's network.
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../../../errors.ts';
@@ -13,7 +13,8 @@ import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks, type DiskHost, type PlainDirectory } from '../../controls/disk/node-disks.ts';
 import { containerState, isStopped } from '../container-state.ts';
 import { besideContainer, containerTail } from '../docker/container-disks.ts';
-import { docker, engineVersion, isPodman, saveLogs } from '../docker/docker-cli.ts';
+import { docker, engineVersion, isPodman } from '../docker/docker-cli.ts';
+import { saveLogs } from '../docker/save-logs.ts';
 import type {
   AddressChange,
   Bypass,
@@ -30,7 +31,6 @@ import type {
 } from '../../environment.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
-import { readWholeLog } from '../../process/exits/container-exits.ts';
 import { Outages } from '../../process/exits/outages.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
@@ -42,6 +42,7 @@ import type { Mount, ServiceContainer } from './compose-model.ts';
 import type { ComposeNode } from './compose-node.ts';
 import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
+import { readServiceLog } from './read-service-log.ts';
 import { createNode } from './create-node.ts';
 import { deriveSystem } from './derive-system.ts';
 import { passesHealthCheck } from './health-check.ts';
@@ -140,6 +141,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   #nodes: readonly ComposeNode[] = [];
   /** The containers that ran when the start ended. */
   #running: readonly ServiceContainer[] = [];
+  #logClock: (() => number) | undefined;
 
   constructor(parts: Parts) {
     super();
@@ -296,12 +298,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return join(this.#parts.directory, 'logs', `${service}.log`);
   }
 
+  readonly stampLogs = (now: () => number): void => void (this.#logClock = now);
+
   async readLog(service: string): Promise<string> {
-    const id = this.#project.firstReplicaOf(service);
-    const container = (await this.#project.containers()).find((each) => each.service === id);
-    // The stop saves the logs before it removes the containers.
-    if (container === undefined) return await readFile(this.logFile(id), 'utf8').catch(() => '');
-    return await readWholeLog(container.id);
+    return await readServiceLog(this.#project, service, (id) => this.logFile(id));
   }
 
   protected async startNodes(): Promise<void> {
@@ -417,7 +417,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       const logs = Promise.allSettled(
-        containers.map(({ id, service }) => saveLogs(id, this.logFile(service))),
+        containers.map(({ id, service }) => saveLogs(id, this.logFile(service), { now: this.#logClock })),
       );
       const findings = Promise.all([this.#project.caveats(), this.#project.suspectedOldData()]);
       const [caveats, oldData] = await findings.finally(() => logs);
