@@ -19,6 +19,7 @@ it('stamps a line with the next event of the history, or else with the next poll
   onTestFinished(() => rmSync(folder.path, { recursive: true }));
   mkdirSync(folder.file('logs'));
   const file = folder.logFile('n1');
+  appendFileSync(file, '');
   const recorder = new Recorder(null);
   const stop = stampLogs({ nodes: [{ id: 'n1' } as NodeAddress], logFile: () => file }, recorder, folder);
   await pauseFor(13);
