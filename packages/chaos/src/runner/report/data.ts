@@ -86,15 +86,19 @@ export interface Story {
   readonly events: readonly StoryEvent[];
   /** The key and the values of the violation. */
   readonly words: readonly string[];
+  /** How the faults relate in time to the write of the violation, if none was in force then. */
+  readonly remark?: string;
 }
 
 export interface StoryEvent {
   readonly time: number;
-  readonly kind: 'operation' | 'fault' | 'step' | 'heal' | 'leader' | 'crash' | 'exit' | 'finding';
+  readonly kind: 'operation' | 'fault' | 'step' | 'heal' | 'leader' | 'crash' | 'exit' | 'finding' | 'log';
   /** Of an operation: a remark, or empty. */
   readonly text: string;
   /** Of an operation: the history index of its invocation. */
   readonly index?: number;
+  /** Of a fault whose injection took long. */
+  readonly inForceFrom?: number;
   /** Set if the violation consists of it. */
   readonly isEvidence: boolean;
 }
@@ -137,4 +141,9 @@ export interface OperationColumns {
   readonly text?: readonly string[];
 }
 
-export type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };
+export type FaultWindow = FaultRecord & {
+  readonly from: number;
+  readonly to: number | null;
+  /** Set once `from` has been moved to the start of the injection: the time that the history records. */
+  readonly inForceFrom?: number;
+};

@@ -41,3 +41,24 @@ it('shows a message with the value of the violation, however many heartbeats are
   ]);
   expect(excerpt?.messages.filter(({ carries }) => carries).map(({ sent }) => sent)).toEqual([400]);
 });
+
+it.each([
+  ['the answer that contradicts the others', {}, [2, 0]],
+  ['a write that dates the violation', { at: 0 }, [0, 2]],
+])('begins with the messages around %s', async (_, dated, subjects) => {
+  const history = ['write', 'read'].flatMap((f, at) =>
+    ['invoke', 'ok'].map((type, end) => {
+      const index = 2 * at + end;
+      return { process: 0, f, key: '7', value: 3, node: 'n0', index, time: index, type };
+    }),
+  ) as HistoryEvent[];
+  const journal = [{ sent: 1, arrived: 1, from: 'n0', to: 'n1', text: textOf({}) }];
+  const excerpts = await excerptMessages(Readable.from(journal), history, [
+    {
+      name: 'linearizable',
+      verdict: 'invalid',
+      violations: [{ sentence: '', operations: [0, 2], ...dated }],
+    },
+  ]);
+  expect(excerpts.map(({ subject }) => subject)).toEqual(subjects);
+});

@@ -96,11 +96,12 @@ function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckRepo
     const operation = pairing.add(event);
     if (operation !== undefined && named.has(operation.index)) completed.set(operation.index, operation);
   }
-  for (const { operations: indices = [], key } of violations) {
+  for (const { operations: indices = [], key, at = indices.at(-1) } of violations) {
     const operations = indices.flatMap((index) => completed.get(index) ?? []);
     const values = operations.flatMap(valuesOf).filter((one) => !isCounter && one.key === (key ?? one.key));
     const sought = { values, since: Math.min(...operations.map(({ time }) => time)) };
-    for (const operation of operations)
+    // The operation that dates the violation tells most: a write that was lost, or else the answer that contradicts the others.
+    for (const operation of operations.toSorted((a, b) => Number(b.index === at) - Number(a.index === at)))
       if (focuses.every(({ subject }) => subject !== operation.index))
         focuses.push({ ...focusOn(operation), sought });
   }

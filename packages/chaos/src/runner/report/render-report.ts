@@ -7,12 +7,13 @@ import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import type { NodeLog, Overview, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
+import { fromInjection } from './fault-display.ts';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
 import { excerptLogs } from './log-excerpts.ts';
 import { ownColour } from './own-colour.ts';
 import { pageScript, pageStyle } from './page-script.generated.ts';
 import { pairHistory, type PairedOperation } from './pair.ts';
-import { tellViolation } from './story.ts';
+import { tellViolation, withLastLogLines } from './story.ts';
 
 export interface ReportInput {
   readonly experiment: ExperimentRecord;
@@ -76,10 +77,12 @@ export function reportData(input: ReportInput): ReportData {
   const paired = pairHistory(input.history);
   const { operations, notes, unplaced } = paired;
   const checks = allChecks(experiment, results);
-  const story = tellViolation(checks, results, paired);
+  const told = tellViolation(checks, results, paired, overview === undefined);
   const duration = lastMoment(input);
+  const logExcerpts = excerptLogs(input.logFiles ?? [], told, duration);
+  const story = told && withLastLogLines(told, notes, logExcerpts);
   const windows = results.faults.windows.map((fault) => ({
-    ...forDisplay(fault),
+    ...forDisplay(fromInjection(fault)),
     steps: stepsOfFault(fault),
   }));
   const columns = encodeOperations(operations);
@@ -98,7 +101,7 @@ export function reportData(input: ReportInput): ReportData {
     duration,
     command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
-    logExcerpts: excerptLogs(input.logFiles ?? [], story, duration),
+    logExcerpts,
     unplaced,
     ...(input.messages && { messages: input.messages }),
   };

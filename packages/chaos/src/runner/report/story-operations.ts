@@ -55,6 +55,47 @@ export function findOperations(
   return { told: [...origins, ...told], words: words.slice(0, MOST.words) };
 }
 
+/**
+ * Of an element that was acknowledged and that a read lacks: the last read that has it, and the first one since that does not. Outside a
+ * set each node has its own copy, so only the reads on the node that lacks the element count.
+ */
+export function findReadsOfLost(
+  check: CheckReport,
+  told: readonly Told[],
+  operations: readonly PairedOperation[],
+): Told[] {
+  const [write, read, other] = told.map(({ operation }) => operation);
+  if (write?.completion?.type !== 'ok' || read?.invoke.f !== 'read' || other !== undefined) return [];
+  const element = argumentOf(write);
+  const has = ({ completion }: PairedOperation): boolean | undefined =>
+    completion?.type === 'ok' && Array.isArray(completion.value)
+      ? completion.value.includes(write.invoke.value)
+      : undefined;
+  if (element === undefined || has(read) !== false) return [];
+  const node = check.name === 'set' ? undefined : nodeOf(read);
+  const reads = operations.filter(
+    (one) =>
+      one.invoke.f === 'read' &&
+      one.invoke.key === read.invoke.key &&
+      (node === undefined || nodeOf(one) === node) &&
+      (one.completion?.time ?? Infinity) < (read.completion?.time ?? 0),
+  );
+  const last = reads.findLast(has);
+  const since = Math.max(write.completion.time, last?.completion?.time ?? 0);
+  const first = reads.find((one) => one.invoke.time >= since && has(one) === false);
+  const where = node === undefined ? '' : ` on ${node}`;
+  const tell = (operation: PairedOperation | undefined, remark: string): Told[] =>
+    operation === undefined ? [] : [{ operation, isEvidence: false, remark }];
+  return [
+    ...tell(last, `the last read${where} that has ${element}`),
+    ...tell(first, `the first later read${where} that lacks ${element}`),
+  ];
+}
+
+function nodeOf({ invoke, completion }: PairedOperation): string | undefined {
+  return completion?.node ?? invoke.node;
+}
+
 /** The arguments and results of these operations that the sentence mentions, in its order. */
 function mentioned(sentence: string, operations: readonly PairedOperation[]): string[] {
   const text = sentence.replace(OTHER_NUMBERS, '');
@@ -103,8 +144,6 @@ function argumentOf({ invoke: { value } }: PairedOperation): string | undefined 
 /** The last operation like a failed one that succeeded before it, through the same node. */
 function lastSuccess(failed: PairedOperation | undefined, operations: readonly PairedOperation[]): Told[] {
   if (failed === undefined) return [];
-  const nodeOf = ({ invoke, completion }: PairedOperation): string | undefined =>
-    completion?.node ?? invoke.node;
   const operation = operations.findLast(
     (one) =>
       one.completion?.type === 'ok' &&

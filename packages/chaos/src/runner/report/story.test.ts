@@ -7,6 +7,7 @@ import type { FaultWindow, Story } from './data.ts';
 import type { PairedHistory, PairedOperation } from './pair.ts';
 import { reportData } from './render-report.ts';
 import { tellViolation } from './story.ts';
+import { synthesize } from './synthetic.test.support.ts';
 import { skewedRun } from './transactions.test.support.ts';
 
 const SECOND = 1e9;
@@ -76,7 +77,7 @@ it('tells the write, the faults, steps and leaders since, and the read that lack
     '13 fault sequence',
     '14 step n1 cut off',
     '15 leader n2',
-    '19 heal sequence',
+    '19 heal no longer in force: sequence',
     '31 operation 30!',
   ]);
   expect(story?.words).toEqual(['k', '7']);
@@ -123,8 +124,8 @@ it('tells a crash after the last faults, with the steps that an older release li
     '3 fault b',
     '3.5 step n1 paused',
     '65 step n1 resumed',
-    '70 heal b',
-    '79 fault c (the injection begins)',
+    '70 heal no longer in force: b',
+    '79 fault c',
     '80 crash n1 exited!',
   ]);
 });
@@ -162,7 +163,7 @@ it('tells a stall with the job that it names', () => {
   expect(outline(story)).toEqual([
     '2 fault restart',
     '4 operation 3!',
-    '5 heal restart',
+    '5 heal no longer in force: restart',
     '65 finding stalled!',
   ]);
   expect(story?.words).toEqual(['3']);
@@ -173,4 +174,54 @@ it('tells the transactions of a cycle, but none of an anomaly that is allowed', 
   expect(story?.events.map(({ index }) => index)).toEqual([2, 3]);
   expect(story?.words).toEqual(['1', 'y']);
   expect(reportData(await skewedRun('snapshot-isolation')).story).toBeUndefined();
+});
+
+const LOST = { sentence: 'add of 7 to k is lost.', key: 'k', operations: [10, 30] };
+const ADD = operation(10, 'add', 7);
+const FINAL_READ = operation(30, 'read', null, { value: [] });
+
+it('gives a fault the time at which its injection began, in the story and in the data of the page', () => {
+  const windows = [fault('slow', 15, 40, { measured: { injectMs: 3000 } })];
+  expect(tell('set', LOST, { operations: [ADD, FINAL_READ], windows })?.events[1]).toMatchObject({
+    time: 12 * SECOND,
+    inForceFrom: 15 * SECOND,
+  });
+  const input = synthesize({ seconds: 1, operations: 10, processes: 1, faults: false });
+  const { results } = reportData({
+    ...input,
+    results: { ...input.results, faults: { ...input.results.faults, windows } },
+  });
+  expect(results.faults.windows).toMatchObject([{ from: 12 * SECOND, inForceFrom: 15 * SECOND }]);
+});
+
+it.each([
+  [['stops'], 'n1 restarted'],
+  [['pauses'], 'n1 resumed'],
+  [['cuts-links', 'isolates'], 'n1 reconnected'],
+  [['cuts-links'], 'the cut links are restored'],
+  [['pauses', 'interrupts-recovery'], 'no longer in force: it'],
+] as const)('words the end of a fault that %j by its effect', (effects, text) => {
+  const windows = [fault('it', 15, 20, { effects, nodes: ['n1'] })];
+  expect(outline(tell('set', LOST, { operations: [ADD, FINAL_READ], windows }))).toContain(`20 heal ${text}`);
+});
+
+it('tells the last read that has a lost element and the first that lacks it', () => {
+  const read = (at: number, value: number[], node = 'n1') => operation(at, 'read', null, { value, node });
+  const reads = [read(12, []), read(14, [7]), read(16, [7], 'n2'), read(18, []), read(20, [])];
+  const operations = [read(1, []), ADD, ...reads, FINAL_READ];
+  const remarks = (name: string) =>
+    tell(name, LOST, { operations })?.events.flatMap(({ index, text }) => (text ? `${index} ${text}` : []));
+  expect(remarks('set')).toEqual(['16 the last read that has 7', '18 the first later read that lacks 7']);
+  expect(remarks('broadcast')).toEqual([
+    '14 the last read on n1 that has 7',
+    '18 the first later read on n1 that lacks 7',
+  ]);
+});
+
+it('says that no fault was in force at the write, unless one was being injected', () => {
+  const remark = (window: FaultWindow) =>
+    tell('set', LOST, { operations: [ADD, FINAL_READ], windows: [window] })?.remark;
+  expect(remark(fault('later', 15, 20))).toMatch(/^No fault was in force at the write.*came between.*shrink/);
+  expect(remark(fault('earlier', 1, 2))).toMatch(/had ended before/);
+  expect(remark(fault('slow', 15, 20, { measured: { injectMs: 4500 } }))).toBeUndefined();
 });

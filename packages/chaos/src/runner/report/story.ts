@@ -4,20 +4,22 @@ import type { CheckerViolation } from '../checkers/checker.ts';
 import { stepsOfFault } from '../compat/stored/sequence-steps.ts';
 import { displayText } from '../history/display-text.ts';
 import type { CheckReport, Results } from '../verdict/results.ts';
-import type { FaultWindow, Story, StoryEvent } from './data.ts';
+import type { FaultWindow, LogExcerpt, Story, StoryEvent } from './data.ts';
+import { describeEnd, fromInjection, lateEffectOf } from './fault-display.ts';
 import type { PairedHistory } from './pair.ts';
-import { findOperations, type Told } from './story-operations.ts';
+import { findOperations, findReadsOfLost, type Told } from './story-operations.ts';
 
 type Notes = PairedHistory['notes'];
 
 /** A single moment or a loss of service may be due to any fault before it, and is told with at least this number of them. */
 const NEAREST_FAULTS = 2;
 
-/** Undefined unless the run is invalid and a violation has a place in time. */
+/** Undefined unless the run is invalid and a violation has a place in time. `isWhole`: the history is no excerpt. */
 export function tellViolation(
   checks: readonly CheckReport[],
   results: Results,
   history: PairedHistory,
+  isWhole = true,
 ): Story | undefined {
   if (results.verdict !== 'invalid') return undefined;
   for (const check of checks) {
@@ -27,7 +29,9 @@ export function tellViolation(
     const stall = check.name === 'liveness' ? history.notes.find(({ kind }) => kind === 'stall') : undefined;
     const since = stall?.at ?? violation.period?.from;
     const { told, words } = findOperations(check, violation, history.operations, since);
-    const evidence = [...told.map(toEvent), ...moments];
+    // An excerpt cannot tell which read was the last or the first.
+    const reads = isWhole ? findReadsOfLost(check, told, history.operations) : [];
+    const evidence = [...[...reads, ...told].map(toEvent), ...moments];
     if (!evidence.some(({ isEvidence }) => isEvidence)) continue;
     const to = Math.max(...evidence.map(({ time }) => time));
     const first = Math.min(since ?? to, ...told.map(({ operation }) => operation.invoke.time));
@@ -35,13 +39,13 @@ export function tellViolation(
     const from = evidence.length === 1 ? Math.min(first, faults.at(-1)?.from ?? first) : first;
     const begin = Math.min(first, faults[0]?.from ?? first);
     const others = [
-      ...faults.flatMap((fault) => faultEvents(fault, evidence, to)),
+      ...faults.flatMap((fault) => faultEvents(fault, to)),
       ...noteEvents(history.notes, begin, to).filter(
         (event) => !moments.some(({ time, kind }) => time === event.time && kind === event.kind),
       ),
     ];
     const events = [...others, ...evidence].sort((a, b) => a.time - b.time);
-    return { sentence: violation.sentence, from, to, events, words };
+    return { sentence: violation.sentence, from, to, events, words, ...remarkOnFaults(told, faults) };
   }
   return undefined;
 }
@@ -81,36 +85,61 @@ function momentsOf(
 /** The faults in force between two moments, or else the last one before. `looksBack`: at least the last few. */
 function faultsOf({ faults }: Results, from: number, to: number, looksBack: boolean): FaultWindow[] {
   const begun = faults.windows
-    .filter((fault) => fault.status !== 'skipped' && injectedAt(fault) <= to)
+    .map((fault) => ({ ...fromInjection(fault), steps: stepsOfFault(fault) }))
+    .filter((fault) => fault.status !== 'skipped' && fault.from <= to)
     .sort((a, b) => a.from - b.from);
   const during = begun.filter((fault) => (fault.to ?? Infinity) >= from);
   const nearest = looksBack ? NEAREST_FAULTS : during.length === 0 ? 1 : 0;
   return begun.filter((fault, position) => during.includes(fault) || position >= begun.length - nearest);
 }
 
-/** A fault is recorded once it is in force, but nodes may feel it while it is being injected. */
-function injectedAt({ from, measured }: FaultWindow): number {
-  return from - Number(measured?.['injectMs'] ?? 0) * 1e6;
-}
-
-function faultEvents(fault: FaultWindow, evidence: readonly StoryEvent[], until: number): StoryEvent[] {
-  const text = displayText(fault.description);
-  const event = (kind: StoryEvent['kind'], time: number, words: string): StoryEvent => ({
+function faultEvents(fault: FaultWindow, until: number): StoryEvent[] {
+  const description = displayText(fault.description);
+  const event = (kind: StoryEvent['kind'], time: number, text: string): StoryEvent => ({
     time,
     kind,
-    text: words,
+    text,
     isEvidence: false,
   });
-  const start = fault.status === 'installed' ? text : `${text} (no effect was seen)`;
-  // What happened during the injection must not seem to precede the fault.
-  const isMet = evidence.some(({ time }) => time >= injectedAt(fault) && time < fault.from);
+  const start = fault.status === 'installed' ? description : `${description} (no effect was seen)`;
   return [
-    isMet
-      ? event('fault', injectedAt(fault), `${start} (the injection begins)`)
-      : event('fault', fault.from, start),
-    ...stepsOfFault(fault).map(({ time, description }) => event('step', time, description)),
-    ...(fault.to === null ? [] : [event('heal', fault.to, text)]),
+    { ...event('fault', fault.from, start), ...lateEffectOf(fault) },
+    ...(fault.steps ?? []).map((step) => event('step', step.time, step.description)),
+    ...(fault.to === null ? [] : [event('heal', fault.to, describeEnd({ ...fault, description }))]),
   ].filter(({ time }) => time <= until);
+}
+
+/** A fault between a write and a read looks like the cause, although the write may have been lost before it. */
+function remarkOnFaults(told: readonly Told[], faults: readonly FaultWindow[]): { remark?: string } {
+  const named = told.filter(({ isEvidence }) => isEvidence).map(({ operation }) => operation);
+  const [write, other] = named.filter(({ invoke }) => invoke.value !== null);
+  if (write?.completion?.type !== 'ok' || other !== undefined || write !== named[0] || named.length < 2)
+    return {};
+  const [invoked, acknowledged] = [write.invoke.time, write.completion.time];
+  if (
+    faults.length === 0 ||
+    faults.some(({ from, to }) => from <= acknowledged && (to ?? Infinity) >= invoked)
+  )
+    return {};
+  const listed = faults.length === 1 ? 'The fault listed' : 'The faults listed';
+  const when = faults.every(({ from }) => from > acknowledged)
+    ? 'came between the write and the violation'
+    : 'had ended before the write or came after it';
+  return {
+    remark: `No fault was in force at the write. ${listed} ${when}, and need not be the cause. "seaworthy-chaos shrink" finds out which faults are needed.`,
+  };
+}
+
+/** Adds to the story of a stall what each stalled service had logged last when the runner gave up. */
+export function withLastLogLines(story: Story, notes: Notes, logs: readonly LogExcerpt[]): Story {
+  const stalled = notes.find(({ kind, time }) => kind === 'stall' && time === story.to)?.nodes ?? [];
+  const lastLines = logs.flatMap(({ node, lines }): StoryEvent[] => {
+    if (!stalled.includes(node)) return [];
+    const [time, line] = lines.findLast(([stamp]) => stamp !== null && stamp <= story.to) ?? [];
+    if (typeof time !== 'number' || typeof line !== 'string') return [];
+    return [{ time, kind: 'log', text: `${node}: ${line}`, isEvidence: false }];
+  });
+  return { ...story, events: [...lastLines, ...story.events].sort((a, b) => a.time - b.time) };
 }
 
 /** Who led at the beginning, and every change of leader and every exit from then on. */

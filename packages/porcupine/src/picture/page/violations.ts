@@ -55,8 +55,8 @@ function makeViolation(model: Model, tour: Tour, partition: number): HTMLElement
 
 function smallest(count: number, minimal: boolean): string {
   if (count === 1) return 'This operation cannot be placed anywhere, whatever happened to the others.';
-  const rest = minimal ? 'without any one of them, the rest can' : 'there may be a smaller set';
-  return `These ${count} operations cannot be put in any order; ${rest}.`;
+  const rest = minimal ? '' : ' There may be a smaller set.';
+  return `These ${count} operations cannot be put in any order, whatever happened to the others, which may have written values that these saw.${rest}`;
 }
 
 function makeItem(model: Model, tour: Tour, number: number): HTMLElement {

@@ -136,9 +136,12 @@ function hintOf({ key, check, minimal, operations }: Anomaly, present: number): 
   const absent = missing === 0 ? '' : ` ${format.count(missing)} of its operations are not in this report.`;
   if (check.model === undefined)
     return `${onKey}${operations.length === 0 ? '' : `Shown by ${these}.`}${absent}`;
-  if (operations.length === 1) return `${onKey}This operation alone is not linearizable.${absent}`;
-  const rest = minimal === true ? 'without any one of them, the rest are' : 'there may be a smaller set';
-  return `${onKey}These ${these} are not linearizable; ${rest}.${absent}`;
+  // The checker does not remove the other operations: it lets each write take effect or not, and ignores what each read returned.
+  const whichever = 'not linearizable, whichever of the other operations took effect.';
+  if (operations.length === 1) return `${onKey}This operation is ${whichever}${absent}`;
+  // A minimal set may include the writes of the values that it saw, so the hint does not say that each operation is needed.
+  const rest = minimal === true ? '' : ' There may be a smaller set.';
+  return `${onKey}These ${these} are ${whichever} The others are not shown, and may have written values that these saw.${rest}${absent}`;
 }
 
 function makeViolation(timeline: Timeline, violation: InvariantViolation): HTMLElement {

@@ -22,11 +22,13 @@ export function clockLines(
     const deaths = faults
       .filter((fault) => fault.nodes.includes(node))
       .flatMap((fault) => {
-        if (hasEffect(fault, 'stops')) return [fault.from];
+        // A reading during the injection may still be one of the old process.
+        const from = fault.inForceFrom ?? fault.from;
+        if (hasEffect(fault, 'stops')) return [from];
         const restarts = (['restarts', 'shuts-down', 'changes-members'] as const).some((effect) =>
           hasEffect(fault, effect),
         );
-        return restarts ? [fault.from, fault.to ?? fault.from] : [];
+        return restarts ? [from, fault.to ?? from] : [];
       });
     const incarnations: ClockSample[][] = [];
     let incarnation = -1;

@@ -1,3 +1,4 @@
+import { lateEffectOf } from '../fault-display.ts';
 import { factsOf } from '@seaworthy/porcupine/page';
 import type { Description } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
@@ -104,6 +105,7 @@ function result(operation: ReturnType<typeof operationAt>): string | undefined {
 
 function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['fault']): Description {
   const end = fault.to ?? model.duration;
+  const { inForceFrom } = lateEffectOf(fault);
   return {
     heading: fault.description,
     mark: 'mark-fault',
@@ -114,6 +116,7 @@ function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['
       ['reason', fault.status === 'installed' ? undefined : fault.reason],
       ['evidence', fault.evidence],
       ['from', format.moment(fault.from)],
+      ['in force from', inForceFrom === undefined ? undefined : format.moment(inForceFrom)],
       ['to', fault.to === null ? 'never healed' : format.moment(fault.to)],
       ['for', format.duration(end - fault.from)],
       ['measured', measured(fault.measured)],

@@ -157,8 +157,10 @@ function shares(counts: Readonly<Record<'ok' | 'fail' | 'info', number>>): HTMLE
 }
 
 function facts(model: Model): HTMLElement {
-  const { experiment, results } = model.data;
+  const { experiment, results, story } = model.data;
   const { firstViolationSeconds: first, memory } = results;
+  const shows =
+    story === undefined ? '' : `; the one under "What happened" shows at ${format.moment(story.to)}`;
   const stopped = experiment.stoppedAtSeconds === undefined ? '' : '; the run was stopped';
   const pairs: readonly (readonly [name: string, text: string, wide?: boolean])[] = [
     ['System', experiment.system],
@@ -174,7 +176,13 @@ function facts(model: Model): HTMLElement {
     ...describeFigures(results).map(([name, text]) => [name, text, true] as const),
     ...(first === undefined
       ? []
-      : [['Violation', `first at ${format.moment(first * 1e9)}${stopped}`] as const]),
+      : [
+          [
+            'Violation',
+            `the earliest concerns an event at ${format.moment(first * 1e9)}${shows}${stopped}`,
+            true,
+          ] as const,
+        ]),
     ...(memory === undefined
       ? []
       : [

@@ -1,12 +1,16 @@
 import type { LogExcerpt, StoryEvent } from '../data.ts';
+import { describeEnd, lateEffectOf } from '../fault-display.ts';
 import { findWord } from '../find-word.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 import { describeEvent } from './story-text.ts';
 
-/** A row of the logs: a line of a node, a part of its log that is left out, or an event of the history. */
+/** The number of lines that are shown before and after a match. */
+const CONTEXT_LINES = 3;
+
+/** A row of the logs: a line of a node, one that is shown as the context of a match, a part of its log that is left out, or an event of the history. */
 export interface LogRow {
-  readonly kind: 'line' | 'gap' | 'event' | 'evidence';
+  readonly kind: 'line' | 'context' | 'gap' | 'event' | 'evidence';
   readonly time: number;
   /** Later than `time` only for a gap. */
   readonly until: number;
@@ -60,9 +64,9 @@ function eventsOf({ data, faults, steps }: Model): StoryEvent[] {
   });
   const told = data.story?.events.filter(({ kind, isEvidence }) => isEvidence || kind === 'operation') ?? [];
   const others = [
-    ...faults.flatMap(({ from, to, description }) => [
-      event('fault', from, description),
-      ...(to === null ? [] : [event('heal', to, description)]),
+    ...faults.flatMap((fault) => [
+      { ...event('fault', fault.from, fault.description), ...lateEffectOf(fault) },
+      ...(fault.to === null ? [] : [event('heal', fault.to, describeEnd(fault))]),
     ]),
     ...steps.map(({ time, description }) => event('step', time, description)),
     ...data.notes.flatMap(({ kind, time, at = time, description }) =>
@@ -73,6 +77,29 @@ function eventsOf({ data, faults, steps }: Model): StoryEvent[] {
     ...others.filter((one) => !told.some(({ kind, time }) => kind === one.kind && time === one.time)),
     ...told,
   ];
+}
+
+/** The matching lines, each with its neighbours in the same log. The events of the history stay, since they give the matches their place. */
+export function searchRows(rows: readonly LogRow[], query: Query): readonly LogRow[] {
+  if (query.text === '') return rows;
+  const matches = new Set(rows.filter(({ kind, text }) => kind === 'line' && findMatch(text, query) >= 0));
+  const context = new Set([...findFollowing(rows, matches), ...findFollowing(rows.toReversed(), matches)]);
+  return rows.flatMap((row): LogRow[] => {
+    if (row.kind === 'event' || row.kind === 'evidence' || matches.has(row)) return [row];
+    return context.has(row) ? [{ ...row, kind: 'context' }] : [];
+  });
+}
+
+/** The lines that follow a match in its log. Those beyond a gap are no neighbours of it. */
+function findFollowing(rows: readonly LogRow[], matches: ReadonlySet<LogRow>): LogRow[] {
+  const remaining = new Map<string, number>();
+  return rows.filter((row) => {
+    if (row.kind === 'gap') remaining.delete(row.source);
+    if (row.kind !== 'line') return false;
+    const count = remaining.get(row.source) ?? 0;
+    remaining.set(row.source, matches.has(row) ? CONTEXT_LINES : count - 1);
+    return count > 0;
+  });
 }
 
 /** Where the query next matches in a text, or -1. */

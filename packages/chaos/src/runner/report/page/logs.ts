@@ -3,7 +3,15 @@ import type { Span } from '@seaworthy/porcupine/page';
 import type { LogExcerpt } from '../data.ts';
 import type { Context } from './context.ts';
 import * as format from './format.ts';
-import { findMatch, hasTimes, mergeRows, rowsOfLog, type LogRow, type Query } from './log-rows.ts';
+import {
+  findMatch,
+  hasTimes,
+  mergeRows,
+  rowsOfLog,
+  searchRows,
+  type LogRow,
+  type Query,
+} from './log-rows.ts';
 import { spanOfViolation } from './span.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -123,18 +131,18 @@ class LogsSection implements Logs {
     return chosen.size === 0 || chosen.has(node);
   }
 
-  /** A search hides the lines that do not match. The events of the history stay, since they give the matches their place. */
-  #admits({ kind, source, text }: LogRow): boolean {
-    if (kind === 'event' || kind === 'evidence') return true;
-    if (!this.#isChosen(source)) return false;
-    return this.#query.text === '' || (kind === 'line' && findMatch(text, this.#query) >= 0);
+  #select(rows: readonly LogRow[]): readonly LogRow[] {
+    const chosen = rows.filter(
+      ({ kind, source }) => kind === 'event' || kind === 'evidence' || this.#isChosen(source),
+    );
+    return searchRows(chosen, this.#query);
   }
 
   #drawTimed(): void {
     if (!this.hasTimes) return;
     const { from, to, whole } = this.#context.view;
     this.#shown = { from, to };
-    const admitted = this.#rows.filter((row) => this.#admits(row));
+    const admitted = this.#select(this.#rows);
     const rows = admitted.filter(({ time, until }) => until >= from && time <= to);
     const inside = countLines(rows);
     const outside = countLines(admitted) - inside;
@@ -152,7 +160,7 @@ class LogsSection implements Logs {
   }
 
   #makeUntimed(log: LogExcerpt): HTMLElement {
-    const rows = rowsOfLog(log).filter((row) => this.#admits(row));
+    const rows = this.#select(rowsOfLog(log));
     const isSearched = this.#query.text !== '';
     const count = format.plural(countLines(rows), isSearched ? 'matching line' : 'line');
     const summary = `${format.visible(log.node)}: ${count}${this.hasTimes ? ', without times' : ''}`;

@@ -18,7 +18,7 @@ export function makeMessages(model: Model): HTMLElement | undefined {
   return section(
     'messages',
     'Messages',
-    'What each node of a violation sent and received. Shaded rows are from the time of its operation, and marked ones carry a value of the violation. Click a message to see all of it. messages.tsv lists all messages.',
+    'What each node of a violation sent and received, in the order of sending, which may differ from that of arrival. Shaded rows are from the time of its operation, and marked ones carry a value of the violation. Click a message to see all of it. messages.tsv lists all messages.',
     ...excerpts.flatMap((excerpt) => [h('h3', {}, titleOf(model, excerpt)), drawExcerpt(excerpt)]),
   );
 }
@@ -55,7 +55,8 @@ function drawExcerpt({ node, from, to, messages }: MessageExcerpt): HTMLElement 
           d: arrow(xOf(message.from), xOf(message.to), message.arrived === null),
         }),
       ),
-      h('span', {}, describeFate(message)),
+      h('span', {}, message.arrived === null ? 'lost' : format.moment(message.arrived, 1e5)),
+      h('span', {}, describeDelay(message)),
       drawText(message),
     ),
   );
@@ -67,7 +68,7 @@ function drawExcerpt({ node, from, to, messages }: MessageExcerpt): HTMLElement 
   return h(
     'div',
     { class: 'sequence', attributes: { tabindex: '0' } },
-    h('div', { class: 'message' }, h('span', {}, 'sent at'), labels),
+    h('div', { class: 'message' }, h('span', {}, 'sent at'), labels, h('span', {}, 'arrived at')),
     ...rows,
   );
 }
@@ -91,9 +92,8 @@ function arrow(from: number, to: number, isLost: boolean): string {
     : `${line}H${to}m${-7 * way} -4l${7 * way} 4l${-7 * way} 4`;
 }
 
-function describeFate({ sent, arrived }: Message): string {
-  if (arrived === null) return 'lost';
-  return arrived > sent ? `+${format.duration(arrived - sent)}` : '';
+function describeDelay({ sent, arrived }: Message): string {
+  return arrived !== null && arrived > sent ? `+${format.duration(arrived - sent)}` : '';
 }
 
 /** The diagram shows sender and receiver already. A text that was cut is no JSON any more. */

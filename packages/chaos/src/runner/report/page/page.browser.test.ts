@@ -95,6 +95,9 @@ describe.skipIf(!found)(
       const [anomaly] = input.results.linearizability.anomalies;
       expect(await page.locator('#violations .sentence').textContent()).toBe(anomaly!.sentence);
       expect(await page.locator('.interval-picture .operation').count()).toBe(3);
+      expect(await page.locator('#violations .hint').first().textContent()).toContain(
+        'whichever of the other',
+      );
       const first = await view();
       expect(first.whole).toBe(false);
       await page.locator('.operations button').nth(2).click();
@@ -237,6 +240,46 @@ describe.skipIf(!found)(
       await page.locator('#story .chip').first().click();
       expect(await lines.allTextContents()).toEqual([early]);
       expect(await axeViolations(page)).toEqual([]);
+      expect(trouble).toEqual([]);
+    });
+
+    it('labels its times, and shows the lines around a match and the last line of a stalled service', async () => {
+      const input = synthesize({ seconds: 75, operations: 50, processes: 1 });
+      const value = { kind: 'stall', nodes: ['worker'], at: 60e9, description: 'worker stalled' } as const;
+      const stall = { index: 1e6, time: 70e9, process: 'nemesis', type: 'info', f: 'note', value } as const;
+      const windows = [{ ...input.results.faults.windows[0]!, from: 9e9, measured: { injectMs: 2000 } }];
+      const message = { sent: 1e9, arrived: 1.25e9, from: 'n1', to: 'n2', text: '{}' };
+      const worker = writeLog(folder, 'worker', [
+        [61e9, 'a\nb\nc\nd\nmatch\n'],
+        [62e9, '<b>last\n'],
+        [71e9, 'shutting down\n'],
+      ]);
+      await open({
+        ...input,
+        history: [...input.history, stall],
+        results: {
+          ...input.results,
+          verdict: 'invalid',
+          firstViolationSeconds: 60,
+          faults: { ...input.results.faults, windows },
+          checks: [{ name: 'liveness', verdict: 'invalid', violations: [{ sentence: 'stalled' }] }],
+        },
+        logFiles: [
+          { node: 'worker', file: worker },
+          { node: 'api', file: writeLog(folder, 'api', [[61e9, 'other\n']]) },
+        ],
+        messages: [{ node: 'n1', subject: 'the stall', from: 0, to: 0, messages: [message] }],
+      });
+      const textOf = async (selector: string): Promise<string> =>
+        (await page.locator(selector).allTextContents()).join('|');
+      expect.soft(await textOf('.event-fault')).toMatch(/^7\.000 s.*in force from 9\.000 s/);
+      expect.soft(await textOf('#faults tbody')).toMatch(/7\.000 s.*in force from 9\.000 s/);
+      expect.soft(await textOf('.facts')).toContain('concerns an event at 60.000 s');
+      expect.soft(await textOf('.event-log')).toMatch(/^62\.000 s.*worker: <b>last.*silent for 8/);
+      expect.soft(await textOf('.message')).toMatch(/arrived at.*1\.0000 s.*1\.2500 s/);
+      await page.getByLabel('Search the logs').fill('match');
+      await page.locator('.log-line mark').waitFor();
+      expect.soft(await textOf('.log-context .text')).toBe('b|c|d|<b>last|shutting down');
       expect(trouble).toEqual([]);
     });
 

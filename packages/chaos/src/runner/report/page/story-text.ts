@@ -21,11 +21,14 @@ const LABELS: Readonly<Record<StoryEvent['kind'], string>> = {
   crash: 'crash',
   exit: 'exit',
   finding: 'finding',
+  log: 'last log line',
 };
 
-export function describeEvent(model: Model, { kind, text, index = -1 }: StoryEvent): EventText {
+export function describeEvent(model: Model, event: StoryEvent): EventText {
+  const { kind, text, index = -1 } = event;
   const [number] = operationsByIndex(model, [index]);
-  if (number === undefined) return { label: LABELS[kind], text: format.visible(text), detail: '' };
+  if (number === undefined)
+    return { label: LABELS[kind], text: format.visible(text), detail: detailOf(model, event) };
   const operation = operationAt(model, number);
   const { outcome, node, process, start, error } = operation;
   const details = [
@@ -40,6 +43,12 @@ export function describeEvent(model: Model, { kind, text, index = -1 }: StoryEve
     detail: format.visible(details.filter((part) => part !== '').join('; ')),
     operation,
   };
+}
+
+function detailOf({ data: { story } }: Model, { kind, time, inForceFrom }: StoryEvent): string {
+  if (kind === 'log' && story !== undefined)
+    return `silent for ${format.duration(story.to - time)} from here until the runner gave up`;
+  return inForceFrom === undefined ? '' : `in force from ${format.moment(inForceFrom)}`;
 }
 
 /** A list with more elements than this is shortened. */

@@ -32,7 +32,7 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
       h(
         'span',
         { class: 'what' },
-        h(operation === undefined ? 'span' : 'code', {}, text),
+        h(operation === undefined && kind !== 'log' ? 'span' : 'code', {}, text),
         detail !== '' && h('span', { class: 'hint' }, ` ${detail}`),
         event === last && h('strong', {}, ' The violation shows here.'),
       ),
@@ -52,10 +52,11 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
   return section(
     'story',
     'What happened',
-    'The first violation, with the faults and leaders of its time. An operation stands at its answer, or at its invocation if it is indeterminate.',
+    'The first violation, with the faults and leaders of its time. An operation stands at its answer, or at its invocation if it is indeterminate. A fault stands at the start of its injection.',
     model.data.results.reasons[0]?.includes(story.sentence) !== true &&
       h('p', { class: 'sentence' }, format.visible(story.sentence)),
     h('ol', { class: 'story' }, ...rows),
+    story.remark !== undefined && h('p', { class: 'story-remark' }, story.remark),
     h(
       'p',
       { class: 'story-actions' },
@@ -68,11 +69,11 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
   );
 }
 
-/** Each operation and each piece of evidence alone, and the events between them together. */
+/** Each operation, log line and piece of evidence alone, and the events between them together. */
 function splitAtOperations(events: readonly StoryEvent[]): StoryEvent[][] {
   const runs: StoryEvent[][] = [[]];
   for (const event of events) {
-    if (event.isEvidence || event.kind === 'operation') runs.push([event], []);
+    if (event.isEvidence || event.kind === 'operation' || event.kind === 'log') runs.push([event], []);
     else runs.at(-1)?.push(event);
   }
   return runs;

@@ -1,5 +1,6 @@
 import type { LeaderTerm } from '../../verdict/results.ts';
 import { outcomes, type FaultWindow } from '../data.ts';
+import { lateEffectOf } from '../fault-display.ts';
 import type { Context } from './context.ts';
 import { measured } from './describe.ts';
 import { button, h, section } from '@seaworthy/porcupine/page';
@@ -74,7 +75,16 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
     {
       name: 'From',
       number: true,
-      cell: (row: FaultWindow) => link(timeline, row.from, row.to ?? model.duration),
+      cell: (row: FaultWindow) => {
+        const { inForceFrom } = lateEffectOf(row);
+        return h(
+          'div',
+          {},
+          link(timeline, row.from, row.to ?? model.duration),
+          inForceFrom !== undefined &&
+            h('div', { class: 'hint' }, `in force from ${format.moment(inForceFrom)}`),
+        );
+      },
     },
     {
       name: 'Lasted',
@@ -99,7 +109,7 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
   return section(
     'faults',
     'Faults and recoveries',
-    'Recovery is the time from the end of a fault to the first write that was invoked after it and taken.',
+    'A fault counts from the start of its injection. Recovery is the time from the end of a fault to the first write that was invoked after it and taken.',
     windows.length === 0 ? h('p', {}, 'No faults were scheduled.') : table('Faults', columns, windows),
   );
 }

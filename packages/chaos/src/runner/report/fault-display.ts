@@ -1,0 +1,35 @@
+// The time and the words of a fault, which all parts of a report share.
+import { hasEffect } from '../compat/stored/fault-names.ts';
+import type { Effect } from '../history/effects.ts';
+import type { FaultWindow } from './data.ts';
+
+/** A shorter injection is not worth a second time. */
+const NOTABLE_INJECTION_NS = 100e6;
+
+/** A fault is recorded once it is in force, but nodes may feel it earlier. So a report shows it from the start of its injection. */
+export function fromInjection(fault: FaultWindow): FaultWindow {
+  const injection = Number(fault.measured?.['injectMs'] ?? 0) * 1e6;
+  return { ...fault, from: Math.max(0, fault.from - injection), inForceFrom: fault.from };
+}
+
+/** When a fault was in force, if that is notably later than the start of its injection. */
+export function lateEffectOf({ from, inForceFrom = from }: FaultWindow): { inForceFrom?: number } {
+  return inForceFrom - from < NOTABLE_INJECTION_NS ? {} : { inForceFrom };
+}
+
+/** What the end of a fault does. Its description alone would read like a second injection. */
+export function describeEnd(fault: FaultWindow): string {
+  const has = (...effects: Effect[]): boolean => effects.some((effect) => hasEffect(fault, effect));
+  const nodes = fault.nodes.join(', ');
+  const ends = [
+    has('stops', 'shuts-down') && `${nodes} restarted`,
+    has('pauses') && `${nodes} resumed`,
+    has('cuts-links') && (has('isolates') ? `${nodes} reconnected` : 'the cut links are restored'),
+  ].filter((end) => end !== false);
+  // A fault of several steps may have undone its effects before its end.
+  const hasSteps =
+    has('interrupts-recovery', 'restarts', 'changes-members') || (fault.steps ?? []).length > 0;
+  return ends.length === 0 || hasSteps || nodes === '' || fault.status !== 'installed'
+    ? `no longer in force: ${fault.description}`
+    : ends.join('; ');
+}
