@@ -1,15 +1,15 @@
 // The time and the words of a fault, which all parts of a report share.
 import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { Effect } from '../history/effects.ts';
+import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from './data.ts';
 
 /** A shorter injection is not worth a second time. */
 const NOTABLE_INJECTION_NS = 100e6;
 
-/** A fault is recorded once it is in force, but nodes may feel it earlier. So a report shows it from the start of its injection. */
+/** A report shows a fault from the start of its injection. */
 export function fromInjection(fault: FaultWindow): FaultWindow {
-  const injection = Number(fault.measured?.['injectMs'] ?? 0) * 1e6;
-  return { ...fault, from: Math.max(0, fault.from - injection), inForceFrom: fault.from };
+  return { ...fault, from: startOfInjection(fault), inForceFrom: fault.from };
 }
 
 /** When a fault was in force, if that is notably later than the start of its injection. */

@@ -2,6 +2,7 @@ import { formatDuration } from '../../util/temporal.ts';
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent, OperationEvent } from '../history/event.ts';
+import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
 
@@ -66,9 +67,8 @@ export function locateMoment(time: number, windows: Windows): Location {
   return { time, since: 0, seenAt: time, node: undefined, faults };
 }
 
-/** A fault is recorded once it is in force, but other nodes may feel it while it is being injected. */
-function hasBegun({ from, measured }: Windows[number], time: number): boolean {
-  return from - Number(measured?.['injectMs'] ?? 0) * 1e6 <= time;
+function hasBegun(fault: FaultWindow, time: number): boolean {
+  return startOfInjection(fault) <= time;
 }
 
 /** By the index of its invocation: the answer to each of these operations, or else the invocation. */
@@ -90,7 +90,7 @@ function findEvents(history: Iterable<HistoryEvent>, named: ReadonlySet<number>)
 export function describeLocation(location: Location | undefined): string {
   if (location === undefined || location.faults.length === 0) return '';
   const faults = location.faults.map(
-    ({ description, from }) => `${displayText(description)} at ${formatDuration(from / 1e6)}`,
+    (fault) => `${displayText(fault.description)} at ${formatDuration(startOfInjection(fault) / 1e6)}`,
   );
   if (faults.length > NEAREST_FAULTS + 1)
     faults.splice(1, faults.length - 2, `${faults.length - 2} more faults`);
