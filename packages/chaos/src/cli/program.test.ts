@@ -51,6 +51,11 @@ describe('shrink', () => {
       { experiment: { command: 'seaworthy-chaos run --fast' } },
       /unknown option '--fast'/,
     ],
+    [
+      'is of another test',
+      { experiment: { name: 'mine', command: 'seaworthy-chaos run --system redis' } },
+      /the run is of the test mine, but here its command runs redis/,
+    ],
     ['was made elsewhere', {}, /cannot read the test .*it's mine\.mjs.*relative to the directory/],
   ])('refuses a run that %s', async (_, changes, message) => {
     const experiment = { command: `seaworthy-chaos run 'it'\\''s mine.mjs' --seed 1` };

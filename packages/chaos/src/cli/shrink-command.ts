@@ -9,6 +9,7 @@ import { listenForInterrupts } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/progress.ts';
 import { RunFolder } from '../runner/run/run-folder.ts';
 import { readFailedRun } from '../runner/run/shrink/failure.ts';
+import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { splitWords } from '../util/shell-words.ts';
 import { findPath, readJsonFile } from './files.ts';
@@ -30,6 +31,12 @@ interface StoredCommand {
   readonly flags: Readonly<Record<string, unknown>>;
 }
 
+const HINT = 'the paths of that command are relative to the directory in which it was run';
+
+const recordSchema = z
+  .object({ command: z.string(), name: z.string(), ratePerSecond: z.number(), concurrency: z.number() })
+  .partial();
+
 /** Shrinks a stored run with the test of the command that made it; returns the exit code. */
 export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Output): Promise<number> {
   const { test, variant } = flags;
@@ -39,8 +46,8 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
   // The link `latest` moves with each further run.
   const folder = new RunFolder(await realpath(findPath(path)).catch(() => path));
   await readFailedRun(folder);
-  const record = await readJsonFile(folder.file('experiment'), { unreadable: 'cannot read' });
-  const line = z.object({ command: z.string() }).safeParse(record).data?.command;
+  const json = await readJsonFile(folder.file('experiment'), { unreadable: 'cannot read' });
+  const { command: line, name, ratePerSecond: rate, concurrency } = recordSchema.safeParse(json).data ?? {};
   const stored = line === undefined ? undefined : parseCommand(line);
   if (stored === undefined && test === undefined)
     throw new ChaosError(
@@ -48,7 +55,17 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
       `--test: required, since ${path} was not made by seaworthy-chaos run or test`,
     );
   if (test === undefined) output.write(`Shrinking the run of: ${line}\n`);
-  const series = await seriesOf(stored ?? { name: 'run', args: [], flags: {} }, flags, output);
+  const series = await seriesOf(
+    stored ?? { name: 'run', args: [], flags: definedOf({ rate, concurrency }) },
+    flags,
+    output,
+  );
+  const found = series.test && toExperiment(series.test, 0).name;
+  if (test === undefined && found !== undefined && name !== undefined && found !== name)
+    throw new ChaosError(
+      'bad_arguments',
+      `the run is of the test ${name}, but here its command runs ${found} (${HINT}); name the file with --test`,
+    );
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   try {
     const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
@@ -73,8 +90,7 @@ async function seriesOf(
     return name === 'run' ? await seriesOfRun(args[0], flags) : await seriesOfMaelstrom(args, flags, output);
   } catch (cause) {
     if (!(cause instanceof ChaosError)) throw cause;
-    const hint = 'the paths of that command are relative to the directory in which it was run';
-    throw new ChaosError(cause.code, `${messageOf(cause)} (${hint})`, { cause });
+    throw new ChaosError(cause.code, `${messageOf(cause)} (${HINT})`, { cause });
   }
 }
 

@@ -98,7 +98,9 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     evidence: async (state, { signal }) => {
       state.isDue = true;
       await state.playing?.catch((cause: unknown) => {
-        if (!signal.aborted) throw cause;
+        // A node that has crashed ends the sequence, and the steps before may be the cause.
+        const isRefused = cause instanceof ChaosError && cause.code === 'fault_refused';
+        if (!signal.aborted && !(isRefused && state.steps.hasBegun)) throw cause;
       });
       return await state.steps.evidence(effects);
     },

@@ -66,6 +66,10 @@ export class SequenceSteps {
     return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
   }
 
+  get hasBegun(): boolean {
+    return this.#log.length > 0;
+  }
+
   get electionTimeoutMs(): number {
     return this.#context.environment.system.electionTimeoutMs;
   }

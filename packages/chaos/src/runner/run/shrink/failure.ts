@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
+import { findError } from '../../environment/process/exits/find-error.ts';
 import type { FaultPlan, ScheduledFault } from '../../nemesis/fault-plan.ts';
 import type { Target } from '../../nemesis/fault.ts';
 import { readFaultPlan } from '../read-fault-plan.ts';
@@ -17,6 +18,7 @@ const named = report.extend({ name: z.string() });
 const resultsSchema = report.extend({
   checks: z.array(named).default([]),
   rules: z.array(named).default([]),
+  crashes: z.array(z.object({ isAtStart: z.boolean(), log: z.array(z.string()) })).default([]),
   keys: report.optional(),
   invariants: report.optional(),
   firstViolationSeconds: z.number().optional(),
@@ -48,6 +50,8 @@ export interface PlayedFault extends ScheduledFault {
 export interface Failure {
   /** The names of the checks that found a violation. */
   readonly kinds: readonly string[];
+  /** The errors of its crashes, and their places in the program, without the numbers that differ from run to run. */
+  readonly errors: readonly string[];
   /** In seconds since the start of the run. */
   readonly seconds: number | undefined;
   /** The faults that were injected, the likeliest cause first. A repeated fault is there once, under the id of its first time. */
@@ -97,10 +101,26 @@ export function toFailure(given: object, faults: FaultPlan['faults']): Failure {
   }
   return {
     kinds: reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name),
+    errors: results.crashes.flatMap(({ isAtStart, log }) => (isAtStart ? [] : errorsOf(log))),
     seconds,
     suspects: [...suspects.values()],
     times: Math.max(1, ...windows.map(({ id }) => Number(/#(\d+)/.exec(id)?.[1] ?? 1))),
   };
+}
+
+function errorsOf(log: readonly string[]): string[] {
+  const lines = findError(log)?.core.map((at) => log[at] as string) ?? [];
+  return lines.map((line) => line.replaceAll(/(\.[a-z]+:\d+|line \d+)|0x[\da-f]+|\d+/gi, '$1'));
+}
+
+/** A crash with another error is another bug. If nothing is known of a failure, any counts. */
+export function isSameKind(found: Failure, wanted: Failure): boolean {
+  const isSameError =
+    wanted.errors.length === 0 || found.errors.some((error) => wanted.errors.includes(error));
+  return (
+    [found, wanted].some(({ kinds }) => kinds.length === 0) ||
+    found.kinds.some((kind) => wanted.kinds.includes(kind) && (kind !== 'crashes' || isSameError))
+  );
 }
 
 /** The second attempt of the fault `f3` is `f3.2`, and its repetition in a plan is `f3#2`. */

@@ -140,6 +140,32 @@ describe('shrinking a failed run', () => {
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again)).plan)).toEqual(['f9']);
   });
 
+  it('does not take a crash with another error for the one of the run', async () => {
+    const crash = (error: string, line: number) => ({
+      ...invalid('crashes'),
+      crashes: [{ isAtStart: false, log: [`Error: ${error}`, `    at apply (/app/node.js:${line}:9)`] }],
+    });
+    const again: RunAgain = async (plan) => ({
+      folder: new RunFolder('again'),
+      results: needing('f9')(plan)
+        ? crash(`corrupt record ${plan.timeLimitSeconds}`, 6)
+        : crash('buffer full', 7),
+    });
+    const { plan } = await shrinkFaults(await storedRun(crash('corrupt record 812', 6)), again);
+    expect(kindsOfIds(plan)).toEqual(['f9']);
+  });
+
+  it('keeps the result of an earlier search until it has a new one', async () => {
+    const folder = await storedRun();
+    const { plan, file } = await shrinkFaults(folder, system(needing('f10')));
+    await expect(shrinkFaults(folder, () => Promise.reject(new Error('no program')))).rejects.toThrow(
+      'no program',
+    );
+    const interrupted = await shrinkFaults(folder, system(needing()), { signal: AbortSignal.abort() });
+    expect(await readFaultPlan(file)).toEqual(plan);
+    expect(await readFaultPlan(interrupted.file)).toEqual(interrupted.plan);
+  });
+
   it('leaves out the steps of a sequence that the bug does not need', async () => {
     const faults = [{ id: 'f1', startMs: 1500, stopMs: 4500, action: { kind: 'sequence-power-losses' } }];
     const again = system(

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+
 import { z } from 'zod';
 
 import { DEFAULTS } from '../../../util/defaults.ts';
@@ -74,11 +76,22 @@ export async function shrinkFaults(
     await failed.writeJson('shrunkPlan', hit.plan);
   };
 
-  await failed.writeJson('shrunkPlan', original);
+  // The result of an earlier search stays until there is a new one.
+  const hasResult = existsSync(file);
+  if (!hasResult) await failed.writeJson('shrunkPlan', original);
   const first = await reproduce(trials, failure);
   if (first === undefined) {
-    print(`The violation did not happen again in ${countRuns(trials.total.runs)}.`);
-    return { plan: original, folder: failed, file, runs: trials.total.runs, complete: false };
+    const { runs } = trials.total;
+    print(
+      runs === 0 ? 'Shrinking was interrupted.' : `The violation did not happen again in ${countRuns(runs)}.`,
+    );
+    return {
+      plan: original,
+      folder: failed,
+      file: hasResult ? failed.file('plan') : file,
+      runs,
+      complete: false,
+    };
   }
   await keep(first);
   const complete = await reduce(trials, first, limits, keep);

@@ -3,7 +3,7 @@ import type { FaultPlan } from '../../nemesis/fault-plan.ts';
 import type { Results } from '../../verdict/results.ts';
 import type { RunFolder } from '../run-folder.ts';
 import { describePlan, planOf, type Candidate } from './candidates.ts';
-import { toFailure, type Failure } from './failure.ts';
+import { isSameKind, toFailure, type Failure } from './failure.ts';
 
 /** Runs the same test with `nemesis({ plan })`, and with the seed and the time limit of the plan. */
 export type RunAgain = (plan: FaultPlan) => Promise<{
@@ -70,10 +70,7 @@ export class Trials {
     const { folder, results } = await runAgain(plan);
     const milliseconds = performance.now() - begin;
     const failure = toFailure(results, candidate.faults);
-    const isSameKind =
-      [failure, wanted].some(({ kinds }) => kinds.length === 0) ||
-      failure.kinds.some((kind) => wanted.kinds.includes(kind));
-    const isHit = results.verdict === 'invalid' && isSameKind;
+    const isHit = results.verdict === 'invalid' && isSameKind(failure, wanted);
     // An interrupted run proves nothing.
     if (!isHit && signal?.aborted === true) return undefined;
     for (const tally of [this.total, this.tallyOf(candidate), measured]) {
@@ -81,7 +78,10 @@ export class Trials {
       tally.failures += Number(isHit);
       tally.milliseconds += milliseconds;
     }
-    const other = results.verdict === 'invalid' && !isHit ? `, but only by ${failure.kinds.join(', ')}` : '';
+    const other =
+      results.verdict === 'invalid' && !isHit
+        ? `, but for another reason (${failure.kinds.join(', ')}; see ${folder.path})`
+        : '';
     print(
       `Shrinking, run ${this.total.runs}: ${describePlan(plan)}: ${results.verdict}${other} (${formatDuration(milliseconds)})`,
     );

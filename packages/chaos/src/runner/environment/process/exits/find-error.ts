@@ -56,6 +56,8 @@ const KINDS: readonly Kind[] = [
 const MAX_LINK_LINES = 2;
 const MAX_CHAIN_LINES = 400;
 const MAX_DETAILS = 8;
+const MAX_VALUE_LINES = 200;
+const NODE_LOCATION = /^(?:file:|\/|[A-Z]:\\).*\.[cm]?[jt]s:\d+$/;
 
 /** All numbers are indexes of lines. */
 export interface FoundError {
@@ -69,6 +71,8 @@ export interface FoundError {
 
 /** Undefined if no error stands close enough to the end to explain an exit. */
 export function findError(lines: readonly string[]): FoundError | undefined {
+  const thrown = findThrownValue(lines);
+  if (thrown !== undefined) return thrown;
   for (const kind of KINDS) {
     const error = findLast(lines, kind);
     // A later exception shows that the crash was that of a child process.
@@ -87,6 +91,22 @@ export function findError(lines: readonly string[]): FoundError | undefined {
     };
   }
   return undefined;
+}
+
+/** Node.js prints a thrown value that is no `Error` after its file and line, without a trace. A field with text tells most. */
+function findThrownValue(lines: readonly string[]): FoundError | undefined {
+  const from = Math.max(0, lines.length - MAX_VALUE_LINES);
+  const file = lines.findLastIndex((line, at) => at >= from && NODE_LOCATION.test(line));
+  if (file < 0) return undefined;
+  const after = lines.slice(file + 1).map((line, at) => ({ line, at: file + 1 + at }));
+  if (after.some(({ line, at }) => isSevere(line, at, lines) || CRASH.test(line) || RECORD.test(line)))
+    return undefined;
+  const value = after
+    .slice(after.findIndex(({ line }) => /^\s*\^+$/.test(line)) + 1)
+    .filter(({ line }) => /\w/.test(line) && !/^(?:Node\.js v|\(Use `node)/.test(line));
+  const texts = value.filter(({ line }) => /: ['"`]/.test(line)).slice(0, 1);
+  const [first, ...rest] = [...new Set([...texts, ...value])].map(({ at }) => at);
+  return first === undefined ? undefined : { core: [first, file], details: rest, end: first };
 }
 
 /** An exception of any name is known by the trace next to it. */

@@ -24,6 +24,18 @@ Backtrace:
 >redis-server *:6379(debugCommand+0x26f)[0x55c21b4ab75f]
 ~total_error_replies:0
   Suspect RAM error? Use redis-server --test-memory to verify it.`,
+  'an object that Node.js has thrown': `
+>/app/node.js:7
+throw refusal;
+^
+
+{
+>  code: 11,
+>  text: 'not the leader',
+${DETAILS.join('\n')}
+}
+
+Node.js v20.20.2`,
   'an assertion in Redis': `
 4362:M 01 Jan 2027 19:45:01.338 # === ASSERTION FAILED OBJECT CONTEXT ===
 >4362:M 01 Jan 2027 19:45:01.338 # === ASSERTION FAILED ===
