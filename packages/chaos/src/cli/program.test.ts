@@ -66,7 +66,9 @@ describe('shrink', () => {
       ...changes,
     }))
       if (json !== undefined) await file(`${name}.json`, JSON.stringify(json));
-    expect(await cli('shrink', folder)).toMatchObject({ code: 254, err: expect.stringMatching(message) });
+    const { code, err } = await cli('shrink', folder);
+    expect(err).toMatch(message);
+    expect(code).toBe(254);
   });
 });
 

@@ -52,7 +52,7 @@ describe('nemesis()', () => {
   };
 
   const guessing = (): Environment =>
-    Object.assign(threeNodes('none'), { relay: { leadsSince: () => undefined } }) as unknown as Environment;
+    Object.assign(threeNodes('none'), { relay: { leadsSince: () => undefined } });
 
   it.each([
     ['known', () => threeNodes('elected')],
