@@ -30,7 +30,9 @@ export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Can
 /** Ever more of the faults around the violation. */
 export function windowsAround({ suspects, seconds = Infinity }: Failure): Candidate[] {
   if (suspects.length === 0)
-    return [{ faults: [], times: Math.min(Math.floor((1000 * seconds) / FILL_MS) + 1, MOST_TIMES_WITHOUT_FAULTS) }];
+    return [
+      { faults: [], times: Math.min(Math.floor((1000 * seconds) / FILL_MS) + 1, MOST_TIMES_WITHOUT_FAULTS) },
+    ];
   const sizes = new Set(WINDOWS.map((size) => Math.min(size, suspects.length)));
   return [...sizes].map((size) => candidateOf(suspects.slice(0, size)));
 }
@@ -60,7 +62,8 @@ export function simplerThan({ faults, times }: Candidate): Candidate[] {
 export function planOf({ faults: played, times }: Candidate, original: FaultPlan): FaultPlan {
   const faults = played.map(({ lastedMs: _, goal: __, ...fault }) => fault);
   const [first] = faults;
-  if (first === undefined) return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
+  if (first === undefined)
+    return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
   if (faults.length > 1 || optionalStepsOf(first) === undefined) return keepFaults(original, faults, times);
   const longer = { ...first, stopMs: first.startMs + times * (first.stopMs - first.startMs) };
   return keepFaults(
