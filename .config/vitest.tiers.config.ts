@@ -27,14 +27,21 @@ const ORDER = [
 
 /** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
 const SLOW = [
+  'packages/chaos/src/runner/clients/network/client-network.cluster.test.ts',
   'packages/chaos/src/runner/clients/network/client-network.docker.test.ts',
+  'packages/chaos/src/runner/environment/containers/compose/application.docker.test.ts',
   'packages/chaos/src/runner/environment/containers/compose/example.docker.test.ts',
   'packages/chaos/src/runner/environment/containers/compose/one-shot-services.docker.test.ts',
   'packages/chaos/src/runner/environment/process/exits/container-exits.docker.test.ts',
   'packages/chaos/src/runner/nemesis/disk/power-loss.docker.test.ts',
   'packages/chaos/src/seaworthy/live/live.browser.test.ts',
+  'packages/kv-server/src/e2e/client/slow-link.cluster.test.ts',
+  'packages/kv-server/src/e2e/copied.cluster.test.ts',
   'packages/kv-server/src/e2e/growing.cluster.test.ts',
+  'packages/kv-server/src/e2e/moved.cluster.test.ts',
+  'packages/kv-server/src/e2e/rolled-back.cluster.test.ts',
   'packages/kv-server/src/e2e/stateful-set.cluster.test.ts',
+  'packages/replica/src/digest/diverged.cluster.test.ts',
   'tools/docs/manual-replicas.cluster.test.ts',
   'tools/docs/site/site.browser.test.ts',
   'tools/platforms/platforms.browser.test.ts',
