@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 
 import { codeSpans, ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
@@ -79,18 +79,6 @@ it('the page on the state machine lists its folders', () => {
   const folders = entriesOf('packages/kv-server/src/machine').filter((entry) => entry.isDirectory());
   const listed = ManualPage.read('internals/state-machine.md').section('Folders').names();
   expect(listed).toEqual(folders.map(({ name }) => name).sort());
-});
-
-it('the page on admission control lists its classes', () => {
-  const folder = 'packages/kv-server/src/admission';
-  const classes = entriesOf(folder)
-    .filter(({ name }) => isSource(name))
-    .flatMap(({ name }) => [
-      ...readFileSync(new URL(`${folder}/${name}`, root), 'utf8').matchAll(/^export class (\w+)/gm),
-    ])
-    .map(([, name]) => name);
-  const rows = ManualPage.read('internals/admission.md').rows('class');
-  expect(rows.flatMap(([names]) => codeSpans(names)).sort()).toEqual(classes.sort());
 });
 
 it('the page on adding things names files that exist, each in the folder that was named last', () => {

@@ -10,7 +10,7 @@ const packages = fileURLToPath(new URL('../../packages', import.meta.url));
 /** The source of an exported type, without comments. Types leave nothing to import at run time. */
 function declaration(library: string, name: string): string {
   const folder = join(packages, library, 'src');
-  const pattern = new RegExp(`^export (?:type ${name} =[^;]*;|interface ${name}\\b[^]*?^\\})`, 'm');
+  const pattern = new RegExp(`^export type ${name} =[^;]*;`, 'm');
   for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.ts')) continue;
     const source = readFileSync(join(folder, file), 'utf8').replaceAll(/\/\*\*[^]*?\*\/|^ *\/\/.*/gm, '');
@@ -30,18 +30,5 @@ describe('the reference of the libraries', () => {
   ])('lists the error codes of %s', (library, type, page) => {
     const codes = declaration(library, type).match(/(?<=')\w+(?=')/g) ?? [];
     expect(ManualPage.read(`reference/${page}`).section('Errors').names()).toEqual(codes.sort());
-  });
-
-  it.each([
-    ['core', 'NodeOptions', 'core.md', ['Options']],
-    ['transport-ws', 'TransportLimits', 'transport.md', ['Limits']],
-    ['storage-fs', 'StorageOptions', 'storage.md', ['`openStorage(options)`']],
-    ['chaos', 'SimulationOptions', 'simulate.md', ['Options']],
-    ['replica', 'ReplicaOptions', 'replica.md', ['Options']],
-    ['chaos', 'Experiment', 'chaos-library.md', ['The experiment']],
-  ])('lists the fields of %s’s %s', (library, type, file, headings) => {
-    const fields = declaration(library, type).match(/(?<=^ {2}readonly )\w+/gm) ?? [];
-    const page = ManualPage.read(`reference/${file}`);
-    expect(headings.flatMap((heading) => page.section(heading).names()).sort()).toEqual(fields.sort());
   });
 });

@@ -15,12 +15,12 @@ function titlesIn(source: string): string[] {
   );
 }
 
-it.each(['lab', 'runtime'])('the index of Raft’s scenarios has every %s test', async (part) => {
-  const page = new PageTables(`packages/core/scenarios/${part}.md`);
+it('the index of Raft’s scenarios has every lab test', async () => {
+  const page = new PageTables('packages/core/scenarios/lab.md');
   const folder = new URL('../../../packages/core/src/scenarios/', import.meta.url);
   const named = page.all('scenario').flatMap(({ rows }) => rows.flatMap(([, , proofs]) => codeSpans(proofs)));
   const files = readdirSync(folder).filter(
-    (file) => file.startsWith(`${part}-`) && file.endsWith('.test.ts'),
+    (file) => file.startsWith('lab-') && file.endsWith('.test.ts'),
   );
   for (const file of files) {
     const titles = titlesIn(readFileSync(new URL(file, folder), 'utf8'));

@@ -1,15 +1,13 @@
 import type { StoreCompletion } from '../../../runner/clients/client.ts';
 import type { StoreWorld } from '../store-world.ts';
 
-export const RETRY_PROPERTIES = {
-  'retried-in-time':
-    'a call of the library fails only if it is cancelled, its session has expired, or a fault was in force in its last two seconds',
-} as const;
-
 const CALM_MS = 2_000;
 const POLL_MS = 50;
 
-/** Checks that the client library retries a call until it succeeds. A call that fails without need breaks no other property. */
+/**
+ * Checks `retried-in-time`: a call of the client library fails only if it is cancelled, its session has expired, or a fault
+ * was in force in its last two seconds. A call that fails without need breaks no other property.
+ */
 export class RetryCheck {
   readonly #world: StoreWorld;
   readonly #timeoutMs: number;
