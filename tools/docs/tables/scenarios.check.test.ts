@@ -19,9 +19,7 @@ it('the index of Raft’s scenarios has every lab test', async () => {
   const page = new PageTables('packages/core/scenarios/lab.md');
   const folder = new URL('../../../packages/core/src/scenarios/', import.meta.url);
   const named = page.all('scenario').flatMap(({ rows }) => rows.flatMap(([, , proofs]) => codeSpans(proofs)));
-  const files = readdirSync(folder).filter(
-    (file) => file.startsWith('lab-') && file.endsWith('.test.ts'),
-  );
+  const files = readdirSync(folder).filter((file) => file.startsWith('lab-') && file.endsWith('.test.ts'));
   for (const file of files) {
     const titles = titlesIn(readFileSync(new URL(file, folder), 'utf8'));
     expect(titles, file).not.toEqual([]);
