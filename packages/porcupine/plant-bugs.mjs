@@ -9,7 +9,7 @@ import { huntSound, plantBugs } from './selftest/bugs/plant.ts';
 
 /** Of each model. */
 const SEEDS = 5_000;
-/** What takes so many times as long as the checker as it is does not end. */
+/** A search counts as endless once it takes this many times as long as with the unmodified checker. */
 const PATIENCE = 3;
 
 const src = join(dirname(fileURLToPath(import.meta.url)), 'src');

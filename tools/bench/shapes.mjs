@@ -5,7 +5,7 @@ const KEYS = 10_000;
 const IN_FLIGHT = [1, 8, 64, 256, 1000];
 const MANY_CONNECTIONS = 100;
 const KIB = 1024;
-/** So many operations may wait for each other where they begin at a rate. */
+/** The maximum number of open operations in a load with a fixed rate. */
 const MOST_OPEN = 8192;
 
 const flights = (name, ...steps) => steps.map((inFlight) => `${name} 256 B, ${inFlight} in flight`);
@@ -42,7 +42,7 @@ function shape(name, plan, { quick = false, without = [], ...more } = {}) {
   return { name, sets, quick, without, plan: { keys: KEYS, connections: 1, ...plan }, ...more };
 }
 
-/** How `name` does with so many in flight, all on one connection. */
+/** How `name` does with each number of operations in flight, all on one connection. */
 function ladder(name, plan, { steps = IN_FLIGHT, quick = [], ...more } = {}) {
   return steps.map((inFlight) =>
     shape(
@@ -64,7 +64,7 @@ const get = { mix: { get: 1 }, valueBytes: 256 };
 const localGet = { mix: { 'get-serializable': 1 }, valueBytes: 256 };
 const writesOnly = { without: ['floor'] };
 
-/** As `etcdctl check perf` does it: so many clients, each with a connection, put 1 KiB under 256-byte keys at a rate. */
+/** As `etcdctl check perf` does it: the clients, each with a connection, put 1 KiB under 256-byte keys at a rate. */
 function checkPerf(load, rate, clients) {
   const plan = { ...bigPut, keyBytes: 256, keys: 1_000_000, rate, inFlight: clients, connections: clients };
   return shape(`check perf ${load}: ${rate} puts/s by ${clients} clients`, plan, writesOnly);

@@ -2,7 +2,7 @@ import { MemoryExhausted } from './memory-exhausted.ts';
 
 /** Larger ones are made anew: they are few, and zeroed by the system as they are touched. */
 const MOST_WORDS = 4_096;
-/** So many of each size: half a megabyte in all. */
+/** How many buffers of each size are kept: half a megabyte in all. */
 const MOST_SPARE = 16;
 
 /** By the binary logarithm of their words. Shared by all checks. */
@@ -37,7 +37,7 @@ export function recycle(words: Int32Array<ArrayBuffer>): void {
   if (sameSize.length < MOST_SPARE) sameSize.push(words.buffer);
 }
 
-/** Rounds up: the size of a buffer in which so many words have room. */
+/** Rounds up: the size of a buffer that has room for the given number of words. */
 function sizeOf(words: number): number {
   return words <= 1 ? 0 : 32 - Math.clz32(words - 1);
 }

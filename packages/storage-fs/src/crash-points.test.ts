@@ -5,7 +5,7 @@ import { exploreCrashes } from './testing/crash-points.test.support.ts';
 
 /** How many states to try at least; the target `crash-points` asks for more. */
 const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? share(5_000));
-/** Up to so many subsets at one point, all of them are tried. */
+/** If a point has at most this many subsets, all of them are tried. */
 const SUBSETS = STATES > 5_000 ? 64 : 8;
 /** A state takes about 5 ms. */
 const TIMEOUT_MS = 120_000 + STATES * 30;

@@ -47,7 +47,7 @@ export interface StorageOptions {
   /** The size of a new segment of the log, in bytes, from 4 KiB to 1 GiB. Default 16 MiB. */
   readonly segmentBytes?: number;
   /**
-   * So many bytes of segments are kept ready, full of zeros, before they are needed; 0 for none. Their making is what
+   * How many bytes of segments are kept ready, full of zeros, before they are needed; 0 for none. Their making is what
    * shows early that the disk is full. Default: one segment.
    */
   readonly preallocateBytes?: number;
@@ -100,7 +100,7 @@ export interface Storage extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** For so long a call waits for descriptors where its caller waits for an answer, in milliseconds. */
+/** How long a call waits for descriptors where its caller waits for an answer, in milliseconds. */
 const PATIENCE_MS = 5000;
 
 const KIB = 1024;

@@ -27,7 +27,7 @@ describe('WarningGate', () => {
     const gate = new WarningGate(clock, ({ message }) => messages.push(message));
     for (let second = 0; second < 150; second++) {
       gate.warn(new TransportError('unknown_node', 'd is not a peer of a'));
-      // So many others that their texts cannot all be remembered.
+      // Too many others for all their texts to be remembered.
       for (let n = 0; n < 10; n++) gate.warn(new TransportError('bad_frame', `garbage ${second} ${n}`));
       clock.advance(1_000);
     }

@@ -12,7 +12,7 @@ export function generator(seed) {
 }
 
 /**
- * So many clients write values that were not written before, or read, half and half, one operation after another. Each
+ * The clients write values that were not written before, or read, half and half, one operation after another. Each
  * takes effect at a random point while it is open. The given part of the writes is never answered: it takes effect
  * late, or not at all, and its client goes on under another name. Values are unique within a key.
  *

@@ -9,7 +9,7 @@ const OURS = fileURLToPath(new URL('answer.mjs', import.meta.url));
 /** Of one check, in seconds, for both. */
 const TIME_LIMIT = 20;
 const WARM_UP = 6;
-/** Warm, each log is decided so many times in a row: the first one finds the caches full of the other's work. */
+/** Warm, each log is decided this many times in a row: the first one finds the caches full of the other's work. */
 const IN_A_ROW = 3;
 const KV_LOGS = ['c01-ok', 'c01-bad', 'c10-ok', 'c10-bad', 'c50-ok', 'c50-bad'];
 

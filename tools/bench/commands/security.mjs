@@ -21,7 +21,7 @@ const KEYS = 10_000;
 const VALUE = Buffer.alloc(256, 'v');
 const CERTS = fileURLToPath(new URL('../../../packages/kv-server/dist/cli.js', import.meta.url));
 
-/** Puts for so long; returns how many were done. */
+/** Puts for `seconds`; returns how many were done. */
 async function load(kv, seconds) {
   const end = performance.now() + seconds * 1_000;
   let done = 0;

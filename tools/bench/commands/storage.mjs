@@ -41,7 +41,7 @@ async function timed(count, run) {
   return median(times);
 }
 
-/** A bare file, full of zeros and synced; `append` writes so many bytes behind the ones before, and syncs. */
+/** A bare file, full of zeros and synced; `append` writes a fixed number of bytes behind the ones before, and syncs. */
 class Floor {
   constructor(bytes) {
     this.fd = fs.openSync(join(root, `floor-${directories++}`), 'wx+');
@@ -63,7 +63,7 @@ class Floor {
   }
 }
 
-/** Appends one write of so many entries after another. */
+/** Appends one write after another, each of `count` entries. */
 class Appender {
   constructor(logStore, count, bytes = ENTRY_BYTES) {
     this.logStore = logStore;

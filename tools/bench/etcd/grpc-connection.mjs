@@ -16,7 +16,7 @@ const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 const MAX_FRAME_BYTES = 16_384;
 const MAX_WINDOW = 2 ** 31 - 1;
 const DEFAULT_WINDOW = 65_535;
-/** After so many bytes the server is told that they were taken. */
+/** After this many bytes the server is told that they were taken. */
 const CREDIT_BYTES = 1 << 24;
 
 export class GrpcConnection {
@@ -286,7 +286,7 @@ export function frame(type, flags, stream, payload) {
   return Buffer.concat([frameHeader(payload.length, type, flags, stream), payload]);
 }
 
-/** A message behind gRPC's prefix (not compressed, so many bytes), in as few frames as may hold it. */
+/** A message behind gRPC's prefix (not compressed, and its length), in as few frames as may hold it. */
 function dataFrames(message, stream) {
   const first = Math.min(message.length, MAX_FRAME_BYTES - MESSAGE_PREFIX_BYTES);
   const flags = (end) => (end === message.length ? FLAG.endStream : 0);

@@ -37,7 +37,7 @@ export function rangeRequest(key, serializable) {
   return serializable ? Buffer.concat([bytesField(1, key), numberField(7, 1)]) : bytesField(1, key);
 }
 
-/** So many keys from `key` on. */
+/** Up to `limit` keys from `key` on. */
 export function pageRequest(key, limit) {
   return Buffer.concat([bytesField(1, key), bytesField(2, Buffer.of(0)), numberField(3, limit)]);
 }

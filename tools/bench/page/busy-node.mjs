@@ -1,4 +1,4 @@
-// A node as it looks from outside while a cluster takes so many puts per second. Only its log and its peers are made up: what it tells of
+// A node as it looks from outside while a cluster takes puts at a given rate. Only its log and its peers are made up: what it tells of
 // itself is made by the code of the server.
 import { systemClock } from '@seaworthy/core';
 import { KvStateMachine } from '@seaworthy/kv-server';
@@ -6,7 +6,7 @@ import { KvStateMachine } from '@seaworthy/kv-server';
 import { reportNode } from '../../../packages/kv-server/dist/api/live/node-probes.js';
 import { NodeMonitor } from '../../../packages/kv-server/dist/health/node-monitor.js';
 
-/** So many puts share an entry of the log, and so many entries a message, about. */
+/** Roughly how many puts share an entry of the log, and how many entries share a message. */
 const PUTS_PER_ENTRY = 50;
 const ENTRIES_PER_MESSAGE = 4;
 const HEARTBEAT_MS = 100;

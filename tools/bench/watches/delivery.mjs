@@ -7,7 +7,7 @@ export const VALUE = Buffer.alloc(256, 'v');
 /** Changes that a thousand watchers receive before any is measured. */
 export const WARM_UP = 300;
 
-/** Counts events. `until` resolves when so many came. */
+/** Counts events. `until` resolves when the wanted number has come. */
 export function counter() {
   let waits = [];
   const self = { count: 0 };

@@ -18,7 +18,7 @@ import { EventCounter } from './event-counter.mjs';
 const WATCH = '/etcdserverpb.Watch/Watch';
 const HEADER_BYTES = 9;
 const READ_BYTES = 1 << 18;
-/** After so many bytes the server is told that they were taken. */
+/** After this many bytes the server is told that they were taken. */
 const CREDIT_BYTES = 1 << 24;
 
 /** Watches of etcd's API on one connection, which only counts what it hears. */

@@ -103,7 +103,7 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
   try {
     kubernetes = await startKubernetes(directory, cluster.endpoints, join(certs, 'kubernetes'));
     const { kubectl } = kubernetes;
-    /** Waits until so many pods of an application have a computer, or none needs one. */
+    /** Waits until `count` pods of an application have a computer, or none needs one. */
     const pods = (selector, count, isPlaced) =>
       until(
         `${count} pods`,

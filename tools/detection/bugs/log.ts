@@ -59,7 +59,7 @@ const UNHEARD_ANSWERS: Partial<Plan> = {
 };
 
 /**
- * A follower is partitioned under so many writes that the leader's whole window of in-flight appends is lost.
+ * A follower is partitioned under enough writes that the leader's whole window of in-flight appends is lost.
  */
 const FULL_WINDOWS: Partial<Plan> = {
   ...LONG_TAILS,

@@ -11,7 +11,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const HUNT = '../tools/detection/bugs/hunt.ts';
 const MAX_SEEDS = 60;
-/** About `MAX_SEEDS` of so many seeds have plans with features. */
+/** Among this many seeds, about `MAX_SEEDS` have plans with features. */
 const MAX_FEATURE_SEEDS = 480;
 const MAX_EPISODE_SEEDS = 300;
 /** The default seeds of a simulation. */

@@ -6,7 +6,7 @@ import { runProgram } from './run-program.ts';
 
 /** A test that takes this long counts as hanging. */
 const TEST_MS = 120_000;
-/** If no test ends for so long, one is in a synchronous loop that its timeout cannot interrupt. */
+/** If no test ends for this long, one is in a synchronous loop that its timeout cannot interrupt. */
 const QUIET_MS = 300_000;
 
 /** The first test that failed. */
@@ -26,7 +26,7 @@ export interface TestRun {
   readonly command: readonly ['related' | 'run', ...string[]];
   /** Test files, below the package, that are not run. */
   readonly leaveOut: readonly string[];
-  /** The tests count as endless when none of them ends for so long. Default: five minutes. */
+  /** The tests count as endless when none of them ends for this long. Default: five minutes. */
   readonly quietMs?: number | undefined;
   readonly signal: AbortSignal;
 }

@@ -15,7 +15,7 @@ const WORKER = 'chaos/src/seaworthy/simulation/pool/worker.ts';
  * pool, but never end.
  */
 const RUN_MS = 300_000;
-/** A mutant in an endless loop is given up after so long without progress; a bundled worker loads in seconds. */
+/** A mutant in an endless loop is given up after this long without progress; a bundled worker loads in seconds. */
 const STANDSTILL_MS = 30_000;
 
 /** The first run that failed. */

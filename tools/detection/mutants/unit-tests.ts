@@ -8,7 +8,7 @@ import { PACKAGES } from './sources.ts';
 const SERVER = 'kv-server/bundle.mjs';
 
 /**
- * Nearby tests are short. If none ends for so long, timing them without the mutant is quicker than waiting.
+ * Nearby tests are short. If none ends for this long, timing them without the mutant is quicker than waiting.
  */
 const SUSPICIOUS_MS = 30_000;
 

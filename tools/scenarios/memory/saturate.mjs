@@ -11,7 +11,7 @@ import { startOverwriting } from './overwrite.mjs';
 
 const QUOTA_SHARE = 0.95;
 const LEAST_MS = 10_000;
-/** The writes end after so long, even if the join or the backup has not. */
+/** The writes end after this long, even if the join or the backup has not. */
 const LEAST_LOAD_MS = 35_000;
 const LOAD_MS_PER_MIB = 150;
 const MOST_MS = 900_000;

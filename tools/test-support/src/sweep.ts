@@ -1,4 +1,4 @@
-/** The first tier runs one case in so many. */
+/** The first tier runs one case out of this many. */
 const QUICK_EVERY = 5;
 
 let isSecondTier = false;

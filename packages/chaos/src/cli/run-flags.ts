@@ -105,7 +105,7 @@ export function addRun(program: Command): Command {
 
     .optionsGroup('Only for --env sim:')
     .option('--seeds <range>', `seeds, such as 7 or 1..1000 (default: 1..${DEFAULTS.sim.seeds})`)
-    .option('--steer <number>', 'of every so many seeds, run the most promising one (default: 1)')
+    .option('--steer <number>', 'run only the most promising seed of each group of this size (default: 1)')
     .option('--duration <duration>', `virtual time of each run (default: ${DEFAULTS.sim.durationMs / 1000}s)`)
     .option('--workers <number>', 'number of parallel runs (default: one per core)')
     .option('--json', 'print the results as JSON')

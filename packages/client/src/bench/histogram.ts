@@ -4,7 +4,7 @@ import { invalidArgument } from '../errors.ts';
 const LOWEST_MS = 0.001;
 /** Latencies above this count as this, but for the maximum, which is exact: one hour. */
 const HIGHEST_MS = 3_600_000;
-/** Buckets to each power of two; the largest relative error is one in so many. */
+/** Buckets for each power of two; the largest relative error is the reciprocal of this. */
 const SUB_BUCKETS = 128;
 /** The bits of a float64's upper half that lie below those which choose the bucket. */
 const SHIFT = 20 - Math.log2(SUB_BUCKETS);

@@ -26,7 +26,7 @@ export interface PutManyResult extends WriteResult {
 
 /** The most keys of one `putMany` or `deleteMany`. It leaves room for a lease in the same transaction. */
 const MAX_WRITTEN = 1_000;
-/** The keys of one request of `getMany`: at the default limits, so many of the longest keys fit into a frame. */
+/** The number of keys in one request of `getMany`: at the default limits, this many of the longest keys fit into a frame. */
 const READ_AT_ONCE = 512;
 
 export async function getMany(

@@ -5,7 +5,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** A function takes only so many arguments. */
+/** The number of arguments that a function can take is limited. */
 const CHUNK_BYTES = 8_192;
 
 /** One character for each byte: a key for a `Map` that tells all keys apart, and sorts as they do. */

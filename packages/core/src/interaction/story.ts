@@ -21,7 +21,7 @@ import { nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
  * | `disk NODE TERM [TERM …]` | before the cluster: the term a node was in, and those of the entries it holds |
  * | `cluster SIZE [learners=N] [spares=N] [name=value …]` | begins, with limits of the protocol changed |
  * | `tick NODE [TIMES] [now=MS]` | lets time pass on one node |
- * | `silence NODE …` | lets so much time pass that these nodes count on no leader any more, and loses what they then send |
+ * | `silence NODE …` | lets enough time pass that these nodes count on no leader any more, and loses what they then send |
  * | `campaign NODE` | campaigns without a pre-vote |
  * | `propose NODE COMMAND …` | proposes commands |
  * | `read NODE ID [now=MS]` | asks for a linearizable read |

@@ -8,7 +8,7 @@ import { ApplyQueue } from './apply-queue.ts';
 import type { NodeOptions } from './types.ts';
 import { isPromise } from './values.ts';
 
-/** While more than so many bytes wait, a tick has up to so many turns. */
+/** While more than `BACKLOG_BYTES` wait, a tick has up to `MAX_TURNS` turns. */
 const BACKLOG_BYTES = 2 * 1_048_576;
 const MAX_TURNS = 8;
 /** Bytes that are read from the log at a time. */
@@ -18,7 +18,7 @@ type Machine<Result> = Pick<StateMachine<Result>, 'apply' | 'restore'>;
 
 /** When an {@link Applier} applies. */
 export interface ApplierPace extends Pick<NodeOptions<unknown>, 'clock' | 'applyGate'> {
-  /** After applying for so long, it lets timers and messages through. */
+  /** After applying for this long, it lets timers and messages through. */
   readonly sliceMs: number;
 }
 

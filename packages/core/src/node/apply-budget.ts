@@ -1,7 +1,7 @@
 /** The entries of a batch whose cost is unknown, and of any batch: commands may be slower than those before them. */
 const FIRST_ENTRIES = 8;
 const MOST_ENTRIES = 128;
-/** A batch has at most so many times the entries that were just measured. */
+/** The largest factor by which a batch may exceed the one that was just measured. */
 const GROWTH = 4;
 
 /**
@@ -42,7 +42,7 @@ export class ApplyBudget {
     this.#at = now;
   }
 
-  /** A batch of so many entries has ended `now`. */
+  /** Records that a batch with this number of `entries` has ended `now`. */
   record(entries: number, now: number): void {
     const tookMs = now - this.#at;
     this.#at = now;

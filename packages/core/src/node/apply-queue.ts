@@ -5,7 +5,7 @@ import { logIndex, type Entry, type LogIndex } from '../raft/types.ts';
 /** Entries, and bytes of them, that are applied before anything else gets its turn. */
 const MAX_ENTRIES = 1_024;
 const MAX_BYTES = 512 * 1024;
-/** Beyond so many bytes, the queue drops the entries that it can read from the log again. */
+/** Beyond this many bytes, the queue drops the entries that it can read from the log again. */
 const MAX_MEMORY_BYTES = 16 * 1_048_576;
 
 /** Committed entries that are only in the log store. */

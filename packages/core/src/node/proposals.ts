@@ -10,7 +10,7 @@ import { refusal, stopped } from './refusals.ts';
 export interface ProposalHost {
   step(input: Input): readonly Effect[];
   isHalted(): boolean;
-  /** Whether so much waits to be applied here that nothing more should be taken. */
+  /** Whether the backlog of entries to apply is too large to accept more. */
   isOverloaded(): boolean;
   applied(): LogIndex;
 }

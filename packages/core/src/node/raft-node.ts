@@ -464,7 +464,7 @@ export class RaftNode<Result> {
   #snapshotIfDue(): void {
     if (this.#halted || this.#snapshots.isBusy) return;
     if (!this.#schedule.isDue(this.#applier.applied - this.#raft.snapshotIndex)) return;
-    // So much may have been applied meanwhile that the next one is due, and nothing may come after it to notice.
+    // Enough may have been applied meanwhile for the next one to be due, and nothing may come after it to notice.
     void this.#snapshots.take().then(() => this.#snapshotIfDue());
   }
 

@@ -4,7 +4,7 @@ import type { NodeOptions } from './types.ts';
 
 const DEFAULT_EVERY_ENTRIES = 1_000_000;
 const LEAST_BYTES = 64 * 1024 * 1024;
-/** The log grows by so many times the snapshot (thesis §5.1.3), as long as that keeps restarts quick. */
+/** The log may grow to this multiple of the size of the snapshot (thesis §5.1.3), as long as that keeps restarts quick. */
 const EXPANSION = 8;
 const MOST_EXPANDED_BYTES = 128 * 1024 * 1024;
 

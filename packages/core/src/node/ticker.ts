@@ -3,7 +3,7 @@ import type { Input } from '../raft/input.ts';
 import type { Role } from '../raft/types.ts';
 import { ticksDue } from './settings.ts';
 
-/** A node is idle after so many ticks with nothing but heartbeats. A busy one would set its timer anew at each input. */
+/** A node is idle after this many ticks with nothing but heartbeats. A busy one would set its timer anew at each input. */
 const IDLE_AFTER_TICKS = 2;
 
 /** What the ticker needs of a node. */

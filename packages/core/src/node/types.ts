@@ -176,17 +176,17 @@ export interface NodeOptions<Result> {
   /** A snapshot is taken when this many entries were applied since the last one. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;
   /**
-   * A snapshot is also taken when so many bytes of commands were applied since the last one. Default: eight times the bytes of
+   * A snapshot is also taken when this many bytes of commands were applied since the last one. Default: eight times the bytes of
    * the last one, from 64 to 128 MiB; or as many as it has where that is more, so that snapshots about double what is written at
    * most. A quarter more or less by chance each time, so that members do not write theirs together.
    */
   readonly snapshotEveryBytes?: number;
   /** How fast a snapshot is sent to one follower, in bytes per second. Default: as fast as it takes it. */
   readonly snapshotBytesPerSecond?: number;
-  /** So many entries stay in the log behind a snapshot for followers that are a little late. Default 1,000. */
+  /** How many entries stay in the log behind a snapshot, for followers that are a little late. Default 1,000. */
   readonly keepEntries?: number;
   /**
-   * A leader keeps up to so many for a follower that answers and is later than that. Unless this is 0, it also keeps all
+   * A leader keeps up to this many for a follower that answers and is later than that. Unless this is 0, it also keeps all
    * that follow a snapshot which it has sent, while the receiver catches up. Default 10,000.
    */
   readonly keepEntriesForSlow?: number;
@@ -197,7 +197,7 @@ export interface NodeOptions<Result> {
   readonly maxLogMemoryBytes?: number;
   /** Bytes of commands in one message to a follower; a single longer command still travels, alone. Default 256 KiB. */
   readonly maxAppendBytes?: number;
-  /** Proposals beyond so many bytes waiting for commit are refused with `busy`. Default 64 MiB. */
+  /** Proposals beyond this many bytes waiting for commit are refused with `busy`. Default 64 MiB. */
   readonly maxUncommittedBytes?: number;
   /** So are proposals, passed on by followers or not, while more bytes are committed and not applied here. Default 64 MiB. */
   readonly maxUnappliedBytes?: number;

@@ -4,7 +4,7 @@ import { isActive } from './replication.ts';
 import type { RaftState } from './state.ts';
 import { logIndex, type SnapshotMeta } from './types.ts';
 
-/** A follower that restores a large snapshot may be silent for a while. After so many election timeouts it counts as gone. */
+/** A follower that restores a large snapshot may be silent for a while. After this many election timeouts it counts as gone. */
 const MAX_SILENT_TIMEOUTS = 20;
 
 /** Takes note of a snapshot that this node made, and forgets what no peer will ask for any more. */

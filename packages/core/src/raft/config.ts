@@ -7,10 +7,10 @@ export interface RaftConfig {
   readonly bootstrap: Configuration;
   /** Decides the chance in election timeouts, and names this start of the node in what it asks of others. */
   readonly seed: number;
-  /** A leader sends heartbeats every so many ticks. */
+  /** The number of ticks between a leader's heartbeats. */
   readonly heartbeatTicks: number;
   /**
-   * A follower campaigns after hearing nothing for so many ticks, up to one less than twice as many by chance. Where the way
+   * A follower campaigns after hearing nothing for this many ticks, up to one less than twice as many by chance. Where the way
    * to the leader broke as well, and leases are off, it waits for two heartbeats instead, in the same way.
    */
   readonly electionTicks: number;
@@ -20,11 +20,11 @@ export interface RaftConfig {
   readonly maxInflightAppends: number;
   /** Bytes of entry data on their way to one follower. */
   readonly maxInflightBytes: number;
-  /** A leader refuses proposals beyond so many bytes that wait for their commit. */
+  /** A leader refuses proposals once more than this many bytes wait for their commit. */
   readonly maxUncommittedBytes: number;
   /** Entries that stay in the log behind a snapshot. */
   readonly keepEntries: number;
-  /** So many entries may stay behind a snapshot for a follower that answers but is not that far yet. */
+  /** The maximum number of entries that stay behind a snapshot for a follower that answers but is not that far yet. */
   readonly keepEntriesForSlow: number;
   /**
    * Bytes of the log that are kept in memory, about; what is committed and durable beyond that is read from the store when a

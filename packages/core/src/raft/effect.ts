@@ -115,7 +115,7 @@ export type Effect =
  * - `not_leader`: only a leader can change them.
  * - `in_progress`: another change is not over, or this leader's term has not committed anything yet.
  * - `invalid`: the change makes no sense as the members are.
- * - `quorum_at_risk`: so many of the new voters are silent that nothing could be decided afterwards.
+ * - `quorum_at_risk`: too many of the new voters are silent for anything to be decided afterwards.
  */
 export type MembershipRefusal = 'not_leader' | 'in_progress' | 'invalid' | 'quorum_at_risk';
 

@@ -18,7 +18,7 @@ export class ElectionTimer {
     this.elapsed = 0;
   }
 
-  /** Whether as much has passed as was drawn for a patience of so many ticks. */
+  /** Whether the random timeout for a base of `patience` ticks has passed. */
   isOver(patience: number): boolean {
     return this.elapsed >= this.#drawn(patience);
   }

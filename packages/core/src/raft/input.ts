@@ -9,7 +9,7 @@ export type Input =
    * does not count towards the silence of the peers that are `excused`.
    */
   | { readonly type: 'tick'; readonly now?: number; readonly excused?: readonly NodeId[] }
-  /** `overloaded` says that so much waits to be applied here that a leader should take no commands of followers. */
+  /** `overloaded` says that the backlog of entries to apply is too large for a leader to take commands of followers. */
   | {
       readonly type: 'receive';
       readonly from: NodeId;

@@ -5,7 +5,7 @@ import { isSnapshotId, type Entry, type LogPosition, type SnapshotMeta } from '.
 /** Any node is heard in any term up to here: elections that follow each other every millisecond take 34 years to it. */
 export const OPEN_TERMS = 2 ** 40;
 /**
- * Beyond, a node hears only terms that are no more than so many elections ahead of its own. Without a bound, one forged
+ * Beyond, a node hears only terms that are no more than this many elections ahead of its own. Without a bound, one forged
  * term could leave no room for another election; with a fixed one, the next election would be refused by every node where
  * a forged term just met it. So a node that a forger led to {@link OPEN_TERMS} still hears candidates from there; one that
  * was away at that time does not, and has to be replaced.

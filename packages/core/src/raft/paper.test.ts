@@ -97,7 +97,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     return cluster;
   }
 
-  /** Lets so much time pass that no node counts on the old leader any more. */
+  /** Lets enough time pass that no node counts on the old leader any more. */
   function forgetLeader(cluster: ScriptedCluster): void {
     for (const { id, alive } of cluster.nodes) if (alive) cluster.tick(id, 60);
     cluster.drop();

@@ -13,7 +13,7 @@ import {
   type SnapshotMeta,
 } from './types.ts';
 
-/** So many appends are read from the store at once, at most. With one, a follower hardly gains on a busy leader. */
+/** The maximum number of appends that are read from the store at once. With one, a follower hardly gains on a busy leader. */
 const APPENDS_PER_LOAD = 16;
 
 /** Puts entries of the current term at the end of the log and on their way to all peers. Returns the first one's index. */

@@ -26,7 +26,7 @@ import {
 } from './types.ts';
 
 /**
- * Of the entries that no follower waits for, so many bytes stay in memory, for the next leader. More would outlive the young generation,
+ * Of the entries that no follower waits for, this many bytes stay in memory, for the next leader. More would outlive the young generation,
  * and to free them the garbage collector would mark the whole heap.
  */
 const UNNEEDED_BYTES = 4 * 1024 * 1024;

@@ -2,7 +2,7 @@ import { LabCluster, type LabOptions, type Member } from './lab-cluster.test.sup
 import { whyNotLinearizable, type Operation } from './lab-history.test.support.ts';
 import { encodeCommand, Store, type Answer, type Command } from './lab-store.test.support.ts';
 
-/** So long a client waits for an answer. */
+/** How long a client waits for an answer. */
 const PATIENCE_MS = 120;
 const BETWEEN_MS = 7;
 

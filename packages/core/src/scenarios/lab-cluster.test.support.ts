@@ -61,7 +61,7 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     this.hub = new UnreliableHub(this.clock, this.random);
   }
 
-  /** Starts so many members that know each other from the beginning. */
+  /** Starts `size` members that know each other from the beginning. */
   async start(size: number): Promise<this> {
     const ids = Array.from({ length: size }, (_, position) => nodeId(`n${position + 1}`));
     for (const id of ids) await this.add(id, ids);

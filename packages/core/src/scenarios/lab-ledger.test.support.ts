@@ -84,7 +84,7 @@ export async function ledgers(
   return Object.assign(cluster, { agreement });
 }
 
-/** Commits a command and waits until so many servers have applied it; returns its index. */
+/** Commits a command and waits until the given number of servers have applied it; returns its index. */
 export async function one(
   cluster: LedgerCluster,
   text: string,

@@ -112,7 +112,7 @@ describe('too much that waits for its commit', () => {
   });
 });
 
-/** Lets what was deferred wait: the state machine then takes so long for each batch of entries. */
+/** Lets what was deferred wait: the state machine then takes `delayMs` for each batch of entries. */
 class SlowTurns extends SkewedClock {
   readonly #clock: Clock;
   delayMs = 0;

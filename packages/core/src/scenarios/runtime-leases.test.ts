@@ -51,7 +51,7 @@ class WholeClock extends SkewedClock {
   readonly #offsetMs: number;
   readonly #lateMs: number;
 
-  /** Timers are so much too late as the process is busy. */
+  /** Timers fire `lateMs` late, as in a busy process. */
   constructor(real: Clock, { offsetMs, lateMs }: { readonly offsetMs: number; readonly lateMs: number }) {
     super(real, 1);
     this.#offsetMs = offsetMs;

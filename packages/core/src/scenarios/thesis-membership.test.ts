@@ -37,7 +37,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
     change(cluster, 'n1', '+n2');
     cluster.stabilize(({ message }) => message.type !== 'append-accepted');
     for (let round = 0; round < 3; round++) {
-      // So much comes in during a round of 15 ticks that the next one has something to bring.
+      // Enough comes in during a round of 15 ticks that the next one has something to bring.
       for (let count = 0; count < 15; count++) {
         cluster.tick('n1');
         cluster.propose('n1', `${round}/${count}`);

@@ -13,7 +13,7 @@ import { HubTransport } from './hub-transport.ts';
 
 /** How long anything takes. */
 const DELAY_MS = 1;
-/** So much later a node reports what it could not send, once for all of it. */
+/** The delay after which a node reports what it could not send, once for all of it. */
 const REPORT_AFTER_MS = 10;
 /** A snapshot whose way is cut breaks within this time. */
 const SILENCE_MS = 100;

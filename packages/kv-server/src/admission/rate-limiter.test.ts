@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { RateLimiter, type RateLimits } from './rate-limiter.ts';
 
 /**
- * How many requests per second each caller gets through in ten seconds, with so many attempts every 10 ms.
+ * How many requests per second each caller gets through in ten seconds, with its number of `attempts` every 10 ms.
  */
 function through(
   limits: RateLimits,

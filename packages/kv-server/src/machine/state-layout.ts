@@ -1,7 +1,7 @@
 /** Tuning of the layout in memory and in snapshots. It does not affect the replicated state. */
 export interface StateLayout {
-  /** So many bytes may be taken by values that were replaced or deleted, whatever there is besides. Default 16 MiB. */
+  /** The bytes that replaced or deleted values may always take, however little else is stored. Default 16 MiB. */
   readonly spareBytes?: number;
-  /** Snapshots are written in chunks of about so many bytes. Default 256 KiB. */
+  /** Snapshots are written in chunks of about this many bytes. Default 256 KiB. */
   readonly chunkBytes?: number;
 }

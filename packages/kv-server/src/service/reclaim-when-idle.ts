@@ -5,7 +5,7 @@ import type { Scheduler } from '../admission/bulk-throttle.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 
 const CHECK_MS = 1_000;
-/** One step does as much as a revision with so many changes would, which takes a millisecond or two. */
+/** One step does as much as a revision with this many changes would, which takes a millisecond or two. */
 const STEP_CHANGES = 256;
 
 /** Frees the memory of compacted history in the background. Each write frees some, but a quiet store has few. */

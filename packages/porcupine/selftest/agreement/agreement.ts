@@ -40,7 +40,7 @@ export class Disagreement extends Error {
   }
 }
 
-/** How often more than verdicts is compared, which costs more: every so many histories. */
+/** How often explanations are compared too, which costs more than verdicts: once per `explainEvery` histories. */
 export interface Effort {
   readonly explainEvery: number;
 }

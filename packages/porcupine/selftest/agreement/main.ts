@@ -12,9 +12,9 @@ const USAGE = `Holds every way through the checker against every order there is,
   --explain-every N   compare explanations and inferences, too, of every Nth history (default 10)
 `;
 
-/** For every so many small histories, one long one is decided in all ways. */
+/** One long history is decided in all ways per this many small ones. */
 const LONG = 50;
-/** So many histories are put together as one of many keys. */
+/** How many histories are combined into one with many keys. */
 const MANY = 500;
 const PROGRESS_MS = 10_000;
 

@@ -3,7 +3,7 @@ import { compare, compareWithDatabase, Disagreement, excessOf, Tally } from '../
 import { mediumHistory, smallHistory } from '../isolation/histories.ts';
 import type { Catch } from './hunt.ts';
 
-/** For every so many small histories there is one of {@link MEDIUM_SIZE} transactions. */
+/** There is one history of {@link MEDIUM_SIZE} transactions per this many small ones. */
 const MEDIUM = 25;
 const MEDIUM_SIZE = 100;
 

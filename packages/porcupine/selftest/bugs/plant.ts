@@ -9,7 +9,7 @@ import { plant } from './bug.ts';
 import type { Bug } from './bug.ts';
 import type { Catch } from './hunt.ts';
 
-/** A checker that goes round in circles has been caught, too: one that takes so long over a hunt, unless told. */
+/** The default time limit of a seed search. A checker that exceeds it is in an endless loop, and counts as caught. */
 const LIMIT_MS = 180_000;
 
 /** The programs that hunt: one for linearizability, and one for isolation. */

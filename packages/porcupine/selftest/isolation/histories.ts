@@ -58,7 +58,7 @@ function drawSmall(model: TransactionModel, seed: number, rng: Rng): SeededHisto
   return { seed, model, transactions, detail, hasCommitOrder: rng.chance(0.25), satisfies };
 }
 
-/** A history of about so many transactions from a database, which has a fault now and then. Levels take turns. */
+/** A history of about `size` transactions from a database, which has a fault now and then. Levels take turns. */
 export function mediumHistory(model: TransactionModel, seed: number, size: number): SeededHistory {
   const rng = new Rng(Math.imul(seed, 0x85ebca6b) + TRANSACTION_MODELS.indexOf(model));
   const level = ISOLATION_LEVELS[seed % ISOLATION_LEVELS.length]!;

@@ -8,9 +8,9 @@ const USAGE = `Holds the isolation checker against exhaustive search, over rando
   --from SEED     the first seed of each model (default 1)
 `;
 
-/** For every so many small histories, a simulated database gives one of 100 to 2,000 transactions. */
+/** A simulated database gives one history of 100 to 2,000 transactions per this many small ones. */
 const MEDIUM = 500;
-/** So many disagreements of a model are printed with their history. */
+/** The maximum number of disagreements of a model that are printed with their history. */
 const SHOWN = 5;
 
 const { values: flags } = parseArgs({

@@ -6,7 +6,7 @@ export interface WorkloadOptions {
   readonly keys: number;
   /** The most steps of a transaction. */
   readonly steps: number;
-  /** A key is retired after so many writes. */
+  /** A key is retired after this many writes. */
   readonly writesPerKey: number;
 }
 

@@ -7,7 +7,7 @@ import { tryOrder } from './trial.ts';
 import type { TrialLimits } from './trial.ts';
 import { truncate } from './truncate.ts';
 
-/** So many operations of one violation are asked about. */
+/** The maximum number of operations of one violation for which alternatives are computed. */
 const MOST = 12;
 /** What one search may cost. */
 const STEPS = 2_000_000;

@@ -11,13 +11,13 @@ import type { TrialLimits } from './trial.ts';
 
 /** What a trial may cost at least; more when the search itself was dearer. */
 const TRIAL_STEPS = 200_000;
-/** Above so many steps it is worth guessing where the violation is. */
+/** Above this many steps it is worth guessing where the violation is. */
 const DEAR_STEPS = 300_000;
-/** Guesses look at so many suspects. */
+/** The number of suspects that guesses look at. */
 const GUESS_SUSPECTS = 64;
-/** So many operations are looked at again after a fast path. */
+/** A history is looked at again after a fast path only if it has at most this many operations. */
 const FEW = 5_000;
-/** So many writes of what the core saw may join it to make it self-contained. */
+/** The maximum number of writes of what the core saw that may join it to make it self-contained. */
 const SOURCES = 6;
 
 export interface CoreLimits extends TrialLimits {

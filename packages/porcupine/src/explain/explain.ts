@@ -8,7 +8,7 @@ import type { Explanation } from './explanation.ts';
 import { findPrefix } from './prefix.ts';
 import { nameOperation } from './reasons/words.ts';
 
-/** So many operations are named at most where no better words are known. */
+/** The maximum number of operations that are named where no better words are known. */
 const NAMED = 6;
 /** What the search of a linearizable prefix may cost at least. */
 const PREFIX_STEPS = 200_000;

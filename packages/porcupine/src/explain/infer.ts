@@ -30,10 +30,10 @@ export interface InferOptions {
   readonly now?: () => number;
 }
 
-/** What one search may cost, and so much more for each operation. */
+/** The budget of one search: a fixed number of steps, and further ones for each operation. */
 const STEPS = 20_000;
 const STEPS_PER_OPERATION = 20;
-/** So many operations that may have seen another one are asked about it. */
+/** The maximum number of operations that are checked for having seen another one. */
 const WITNESSES = 16;
 
 /**

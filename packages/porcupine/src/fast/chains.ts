@@ -50,7 +50,7 @@ export function buildChains(
   return left < 0 ? { chains } : { witness: cycle(clusters, left) };
 }
 
-/** Of a slab, for at most so many clusters. */
+/** The words that a slab needs for up to `clusters` clusters. */
 export function chainsWordsFor(clusters: number): number {
   return Math.ceil(clusters * 7.25) + 2;
 }

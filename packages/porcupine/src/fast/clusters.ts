@@ -30,7 +30,7 @@ export class Clusters {
   readonly firstReturning: Int32Array;
   readonly lastCalled: Int32Array;
 
-  /** Of a slab, for at most so many. */
+  /** The words that a slab needs for up to `clusters` clusters. */
   static wordsFor(clusters: number): number {
     return Math.ceil(clusters * 9.25) + 2;
   }

@@ -37,7 +37,7 @@ export interface FastPath<I, O> {
   decide(operations: readonly Operation<I, O>[]): Generator<void, FastOutcome<I, O> | undefined>;
 }
 
-/** So many operations are looked at between two yields: a few milliseconds. */
+/** The number of operations that are looked at between two yields, which takes a few milliseconds. */
 export const STRIDE = 1 << 16;
 
 /**

@@ -1,8 +1,8 @@
 import type { Operation } from '../operation.ts';
 
-/** Up to so many, comparing is quicker. */
+/** Up to this many elements, a comparison sort is quicker. */
 const FEW = 2_048;
-/** What is almost in order is put in order by moves, up to so many for each. */
+/** Almost sorted input is put in order by moves, up to this many for each element. */
 const MOVES = 16;
 /** The 16-bit digits of a double, the least significant first, as all machines that run JavaScript have them. */
 const DIGITS = 4;

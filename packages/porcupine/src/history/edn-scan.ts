@@ -44,7 +44,7 @@ export class EdnSplitter implements TextParser {
   /** What closes the one vector or list that holds all maps. */
   #container = '';
   #token = '';
-  /** So many values to come are dropped: each `#_` drops one, and `#_ #_` two. */
+  /** How many of the next values are dropped: each `#_` drops one, and `#_ #_` two. */
   #discards = 0;
   /** Whether the next character stands for itself. */
   #escaped = false;

@@ -7,7 +7,7 @@ const TEXT = '{"process":1,"type":"invoke","f":"write","value":"für"}\n';
 const le = (text: string) => Buffer.from(text, 'utf16le');
 const be = (text: string) => le(text).swap16();
 
-/** What was written, read from pieces of so many bytes. */
+/** What was written, read from pieces of `size` bytes. */
 async function read(bytes: Uint8Array, size: number, encoding?: string) {
   const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) =>
     bytes.subarray(i * size, (i + 1) * size),

@@ -7,7 +7,7 @@ import { Utf8Decoder } from './utf8.ts';
 type AnyDecoder = InstanceType<typeof TextDecoder>;
 
 const START: Place = { line: 1, column: 1 };
-/** So many bytes tell how a text is packed and encoded, if anything does. */
+/** The number of leading bytes that tell how a text is packed and encoded, if anything does. */
 const HEAD = 6;
 
 /** Turns bytes into text, a piece at a time. */

@@ -27,7 +27,7 @@ export type HistoryFormat = keyof typeof PARSERS;
 
 export const HISTORY_FORMATS = Object.keys(PARSERS) as readonly HistoryFormat[];
 
-/** So much of a text is looked at, at most, to tell its format. */
+/** The maximum length of text that is looked at to tell its format. */
 const HEAD = 65_536;
 
 /** Reads a text of the format given, or else of the one that it looks like. */

@@ -25,7 +25,7 @@ export class HistoryTextError extends HistoryError {
   }
 }
 
-/** The place so many characters after another one, in the text that begins there. */
+/** The place `offset` characters after another one, in the text that begins there. */
 export function placeAfter({ line, column }: Place, text: string, offset: number): Place {
   let lines = 0;
   let lineStart = 0;

@@ -8,7 +8,7 @@ export function disclosure(summary: string, make: () => HTMLElement): HTMLElemen
   return details;
 }
 
-/** Further things of a kind, closed: the first so many, and how many more there are. */
+/** Further things of a kind, closed: the first `most` of them, and how many more there are. */
 export function listOthers<T>(
   summary: string,
   others: readonly T[],

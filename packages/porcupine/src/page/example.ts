@@ -64,9 +64,9 @@ export interface ExampleStep {
   readonly edges: readonly number[];
 }
 
-/** So many transactions of an anomaly are drawn. */
+/** The maximum number of transactions of an anomaly that are drawn. */
 const MOST_EXAMPLE_TRANSACTIONS = 100;
-/** A transaction with more steps shows only those that matter, and at most so many. */
+/** A transaction with more steps shows only those that matter, and at most this many. */
 const MOST_BOX_STEPS = 10;
 const MOST_KEPT_ELEMENTS = 4;
 const LONGEST_SENTENCE = 2_000;

@@ -121,7 +121,7 @@ export abstract class Pane<T> {
     return performance.now() - began;
   }
 
-  /** Scrolls what does not fit, if anything, by so many pixels. */
+  /** Scrolls what does not fit, if anything, by `pixels`. */
   abstract scrollRows(pixels: number): void;
   protected abstract targetAt(point: Point): T | undefined;
   /** The cursor points at a place on the axis, or nowhere. */

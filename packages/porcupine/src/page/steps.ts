@@ -3,11 +3,11 @@ import { clip, count, key, plural, visible } from './format.ts';
 /** One step of a transaction. Only a read has a list or `null`. */
 export type TransactionStep = readonly [f: 'r' | 'w' | 'append', key: unknown, value: unknown];
 
-/** A list of up to so many elements is shown whole. Of a longer one the end matters most: it names the version. */
+/** A list of up to this many elements is shown whole. Of a longer one the end matters most: it names the version. */
 const WHOLE_LIST = 8;
 const LIST_END = 4;
 const LONGEST_SCALAR = 40;
-/** So many steps describe a transaction on a time line. */
+/** The maximum number of steps that describe a transaction on a time line. */
 export const MOST_STEPS = 12;
 
 export interface StepOptions {

@@ -1,6 +1,6 @@
 import type { Partition } from '../model.ts';
 
-/** Deals partitions out to so many threads, that each has about as many operations. Answers their numbers. */
+/** Deals partitions out to `threads` threads, so that each has about as many operations. Returns their numbers. */
 export function deal(partitions: readonly Partition<unknown, unknown>[], threads: number): number[][] {
   const shares = Array.from({ length: Math.min(threads, partitions.length) }, () => ({
     numbers: [] as number[],

@@ -29,7 +29,7 @@ export interface TransactionsData extends Pick<
   'isolation' | 'levels' | 'violated' | 'holds' | 'proved' | 'stats'
 > {
   readonly examples: readonly Example[];
-  /** The level forbids the first so many examples, and allows the others. */
+  /** How many of the examples, from the first on, the level forbids. It allows the others. */
   readonly forbidden: number;
   readonly mistakes: readonly string[];
   /** In the whole history. */

@@ -1,7 +1,7 @@
 import type { TransactionTable } from '../isolation/transaction-table.ts';
 import { lowerBound } from '../page/search.ts';
 
-/** A history of up to so many transactions is shown whole; of a longer one, at most so many. */
+/** The maximum number of transactions that are shown. A history with no more is shown whole. */
 const MOST_TRANSACTIONS = 20_000;
 
 /** Transactions that are left out: how many, and the id of the last one before them. */

@@ -106,7 +106,7 @@ export class Search<S, I, O> {
     this.#state = this.#transitions.initial;
   }
 
-  /** Goes on for at most so many steps. */
+  /** Goes on for at most the given number of steps. */
   run(steps: number): SearchStatus {
     try {
       return this.#explore(this.steps + steps);

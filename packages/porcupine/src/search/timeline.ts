@@ -17,7 +17,7 @@ export class Timeline {
   readonly callsBefore: Int32Array;
   readonly #previous: Int32Array;
 
-  /** Of a slab, for so many operations. */
+  /** The words that a slab needs for the given number of operations. */
   static wordsFor(operations: number): number {
     return operations * 13 + 5;
   }

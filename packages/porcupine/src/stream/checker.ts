@@ -13,7 +13,7 @@ import type { Hold, StreamPartition } from './key-checker.ts';
 
 export interface StreamOptions {
   /**
-   * So many configurations are followed for each key while events come. A key with more, or with so many operations of
+   * How many configurations are followed for each key while events come. A key with more, or with enough operations of
    * unknown outcome that following it takes too long, is left to a search at the end, and its operations are held
    * until then. Default: 4,096.
    */
@@ -25,7 +25,7 @@ export interface StreamOptions {
   readonly maxHeld?: number;
   /** Operations of each key, about, that are held for the sake of explanations. Default: 64. */
   readonly context?: number;
-  /** Only so many keys, those used last, hold operations for the sake of explanations. Default: all. */
+  /** Only this many keys, those used last, hold operations for the sake of explanations. Default: all. */
   readonly contextKeys?: number;
   /** Told of each key that is found invalid, as soon as it is. */
   readonly onInvalid?: (partition: StreamPartition) => void;

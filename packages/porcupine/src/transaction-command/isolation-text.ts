@@ -7,7 +7,7 @@ import { count } from '../report.ts';
 /** Of a longer transaction, the steps on the keys of the anomaly are shown. */
 const SHOWN_STEPS = 6;
 const MAX_STEPS = 20;
-/** A cycle can be as long as the history. So many of its transactions and edges are shown. */
+/** A cycle can be as long as the history. At most this many of its transactions and edges are shown. */
 const MAX_ROWS = 20;
 
 const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {

@@ -15,7 +15,7 @@ export function describeValue(value: Value | boolean): string {
   return shorten(JSON.stringify(value));
 }
 
-/** So many values at either end are more than is left of a long list. */
+/** How many values are taken from each end of a long list. That is more than `shorten` leaves. */
 const SHOWN = 12;
 
 /** `[1, 2, 3]` */

@@ -1,6 +1,6 @@
 import type { ConvergedEvent, Digest, DivergedEvent } from './types.ts';
 
-/** So many digests of each member are kept, so that one that lags is still compared. */
+/** How many digests of each member are kept, so that one that lags is still compared. */
 export const KEPT_DIGESTS = 8;
 
 /** Where a member's difference was first seen, and where it agreed last. */

@@ -1,6 +1,6 @@
 import { MAX_DEPTH } from './strict-json.ts';
 
-/** About so many characters of JSON are handled in one piece, which takes a millisecond or so. */
+/** About this many characters of JSON are handled in one piece, which takes a millisecond or so. */
 export const PIECE_SIZE = 65_536;
 /** What a value counts for, beside its characters. */
 const VALUE_SIZE = 8;

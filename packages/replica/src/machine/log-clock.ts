@@ -1,7 +1,7 @@
 /** One member can put the time no further ahead of another member's clock than this. */
 export const MAX_LEAD_MS = 60_000;
 
-/** Stamps are kept of so many members, so that those of removed ones go. */
+/** The maximum number of members whose stamps are kept, so that those of removed ones go. */
 const MAX_MEMBERS = 32;
 
 /** A reading of a member's clock. */

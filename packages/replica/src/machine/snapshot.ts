@@ -24,7 +24,7 @@ export interface ReplicaState {
   format: number;
   level: number;
   results: ResultsChecksum;
-  /** So many more commands run before the memory of answers is checked again. */
+  /** How many more commands run before the memory of answers is checked again. */
   allowance: number;
   /** What is added to the index of an entry for the id of its session; null before the first session of format 2. */
   sessionBase: number | null;

@@ -33,7 +33,7 @@ export interface ProgramTraits {
   readonly servesLocalReads?: boolean;
   /** This node's memory for the replicated state, in bytes. Default: unknown. */
   readonly stateMemory?: number | undefined;
-  /** Why a node with so much memory cannot hold the data and is not admitted; null if it can. Default: any can. */
+  /** Why a node with this `stateMemory` cannot hold the data and is not admitted; null if it can. Default: any can. */
   readonly whyTooSmall?: (stateMemory: number) => string | null;
 }
 

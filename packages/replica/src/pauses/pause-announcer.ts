@@ -5,7 +5,7 @@ import { membersOf } from '../membership/member-reconciler.ts';
 import { isConnected, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 
-/** An announcement is good for so long. That is also how much later a member is missed that fails during its work. */
+/** How long an announcement is valid. That is also how much later a member is missed that fails during its work. */
 const PAUSE_MS = 5_000;
 const RENEW_MS = 1_000;
 /** The most time for a connection to come back that a peer gave up during the pause. */

@@ -12,7 +12,7 @@ const REFRESH_MS = MAX_LEAD_MS / 2;
 const VALID_MS = MAX_LEAD_MS * 0.75;
 /** A wall clock that is further from the others' is not used. The log's time waits this long for a clock that was ahead. */
 const TOLERANCE_MS = 1_000;
-/** A request that is in the log and unanswered is repeated after this long, so many times; then commands go on without. */
+/** A request that is in the log and unanswered is repeated after this long, up to `MAX_REQUESTS` times; then commands go on without. */
 const REPEAT_MS = 250;
 const MAX_REQUESTS = 8;
 

@@ -5,7 +5,7 @@ import { MAX_TIMER_MS } from '../util/deadline.ts';
 import type { CallOptions } from './types.ts';
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-/** So many calls, with so many bytes of commands, may wait on one member. */
+/** The maximum number of calls, and of bytes of commands, that may wait on one member. */
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 

@@ -11,7 +11,7 @@ import { LevelGate } from './level-gate.ts';
 import type { Call } from './pending-calls.ts';
 import { MAX_BACKOFF_MS, RETRY_MS, type CallNode, type Proposed } from './types.ts';
 
-/** So many proposals, with about so many bytes, are on their way at a time; the others wait. */
+/** The limits on the proposals in flight: their number, and roughly their bytes. The others wait. */
 const MAX_ACTIVE = 4_096;
 const MAX_ACTIVE_BYTES = 8 * 1024 * 1024;
 

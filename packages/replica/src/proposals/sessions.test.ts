@@ -4,7 +4,7 @@ import { IDLE_MS, MAX_SESSIONS } from '../machine/limits.ts';
 import { Journal, TestCluster, type TestMember } from './cluster.test.support.ts';
 
 const PADDING = 'x'.repeat(100_000);
-/** So many large answers are beyond the limit, at the check that follows them. */
+/** Enough large answers to exceed the limit, at the check that follows them. */
 const MANY = 600;
 
 /** Answers the command `large` with 100 kB. */

@@ -11,7 +11,7 @@ import type { PeerHooks } from '../membership/peers.ts';
 const REQUEST = 'initial-state';
 /** In Base64, a part fits the transport's limit for an answer. */
 const PART_BYTES = 128 * 1024;
-/** Each peer is asked so many times before a member goes on without an answer. */
+/** How many times each peer is asked before a member goes on without an answer. */
 const ROUNDS = 3;
 
 const requestSchema = z.object({ ask: z.literal(REQUEST), identity: z.string(), offset: z.int().min(0) });

@@ -39,7 +39,7 @@ const DRAIN_MS = 2_500;
 const CLOSE_MS = 30_000;
 /** A wait for the other members is worth a warning after this long. */
 const LONG_WAIT_MS = 10_000;
-/** A postponed replay waits so many election timeouts for a leader. */
+/** How long a postponed replay waits for a leader, in election timeouts. */
 const POSTPONED_ELECTIONS = 10;
 
 /** A {@link Replica} within this process. */

@@ -9,7 +9,7 @@ const UNINITIALIZED = /^ReferenceError: (Cannot access '.+' before initializatio
 const UNCAUGHT = new Set<unknown>(['uncaughtException', 'uncaughtExceptionMonitor', 'unhandledRejection']);
 /**
  * The inspector takes as long for an exception as a hundred commands take. So of a machine that throws and catches many,
- * it sees the first ones, and then one for so many entries.
+ * it sees the first ones, and then one per `ENTRIES_PER_EXCEPTION` entries.
  */
 const FIRST_EXCEPTIONS = 100;
 const ENTRIES_PER_EXCEPTION = 2_000;

@@ -49,11 +49,11 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly heartbeatMs?: number;
   /** A member that hears no leader for this long, up to twice as long by chance, campaigns. Default 500. */
   readonly electionTimeoutMs?: number;
-  /** A snapshot is taken after so many entries. Default 1,000,000. */
+  /** A snapshot is taken after this many entries. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;
-  /** It is also taken after so many bytes of commands. Default: 64 MiB or more, by the size of the last snapshot. */
+  /** It is also taken after this many bytes of commands. Default: 64 MiB or more, by the size of the last snapshot. */
   readonly snapshotEveryBytes?: number;
-  /** So many entries stay in the log behind a snapshot, for members that are a little late. Default 1,000. */
+  /** How many entries stay in the log behind a snapshot, for members that are a little late. Default 1,000. */
   readonly keepEntries?: number;
   /** The size of a file of the log. Default 16 MiB. */
   readonly segmentBytes?: number;

@@ -3,7 +3,7 @@ import { systemClock, type Clock, type RaftNode } from '@seaworthy/core';
 import { pause } from '../util/pause.ts';
 
 const CHECK_MS = 5;
-/** A clock that has run no deferred task after so much real time is taken to stand still. */
+/** A clock that has run no deferred task after this much real time is taken to stand still. */
 const STANDSTILL_MS = 1_000;
 
 /** Whether `clock` advances by itself. A test may advance its clock only once it has the replica, and no replay runs without it. */

@@ -8,7 +8,7 @@ type Remembered = number | string;
 const bytesIn = (answer: Remembered): number => (typeof answer === 'number' ? 0 : answer.length);
 
 const far = fc.maxSafeNat().map((number) => number % 4e9);
-/** What a client may do: answer a number that lies so far above the floor, or raise the floor by so much. */
+/** What a client may do: answer a number at some distance above the floor, or raise the floor by some amount. */
 const steps = fc.array(
   fc.oneof(
     fc.record({ do: fc.constant('answer' as const), ahead: fc.oneof(fc.nat(12), far) }),

@@ -9,7 +9,7 @@ import {
   encodeSnapshotHeader,
 } from './snapshot-format.ts';
 
-/** So much is synced at a time: all at once at the end would hold up the syncs of the log for as long as that takes. */
+/** How many bytes are synced at a time: all at once at the end would hold up the syncs of the log for as long as that takes. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 /** Runs a sync, and notes how long it took. */
@@ -34,7 +34,7 @@ export class SnapshotWriter {
     this.#measureSync = measureSync;
   }
 
-  /** So many bytes of the file were written; the last chunk, which is not full yet, is not among them. */
+  /** How many bytes of the file were written; the last chunk, which is not full yet, is not among them. */
   get at(): number {
     return this.#at;
   }

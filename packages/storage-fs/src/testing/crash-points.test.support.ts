@@ -16,7 +16,7 @@ import type { SimulatedFileSystem } from './simulated-file-system.ts';
 /** A disk between two calls of a node at work, and what must be found there after a crash. */
 export interface CrashPoint extends Expectations {
   readonly seed: number;
-  /** So many calls were made before. */
+  /** The number of calls that were made before. */
   readonly call: number;
   readonly disk: SimulatedFileSystem;
 }

@@ -23,9 +23,9 @@ export interface Fault {
   readonly code: string;
   /** Only calls on a path that contains this count. Default: all. */
   readonly path?: string;
-  /** So many calls succeed first. Default 0. */
+  /** How many calls succeed first. Default 0. */
   readonly skip?: number;
-  /** So many calls fail then. Default 1. */
+  /** How many calls fail then. Default 1. */
   readonly times?: number;
 }
 

@@ -111,7 +111,7 @@ describe('SimulatedFileSystem', () => {
     expect(await fileSystem.kind('/none')).toBe(null);
   });
 
-  it('has no room after so many bytes more, until there is room again', async () => {
+  it('has no room after a given number of further bytes, until there is room again', async () => {
     const fileSystem = await withFile(new Uint8Array(100));
     fileSystem.fullAfter(10);
     const file = await fileSystem.open('/a', 'write');
@@ -132,7 +132,7 @@ describe('SimulatedFileSystem', () => {
     expect(fileSystem.usedBytes).toBe(107);
   });
 
-  it('fails so many syncs, or whatever call comes next', async () => {
+  it('fails a given number of syncs, or whatever call comes next', async () => {
     const fileSystem = await withFile(new Uint8Array(4));
     const file = await fileSystem.open('/a', 'write');
     fileSystem.fail({ operation: 'datasync', code: 'EIO', times: 3 });

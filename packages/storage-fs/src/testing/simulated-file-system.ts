@@ -59,7 +59,7 @@ export class SimulatedFileSystem implements FileSystem {
     this.#plan.cutPowerAfter(count);
   }
 
-  /** Leaves room for so many bytes more; then the disk is full (`ENOSPC`). `Infinity` makes room again. */
+  /** Leaves room for the given number of further bytes; then the disk is full (`ENOSPC`). `Infinity` makes room again. */
   fullAfter(bytes: number): void {
     this.capacityBytes = this.usedBytes + bytes;
   }
@@ -82,7 +82,7 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   /**
-   * The next write to a file whose path contains `path` lands elsewhere, so many sectors off, in any file or in one whose
+   * The next write to a file whose path contains `path` lands elsewhere, off by whole sectors, in any file or in one whose
    * path contains `onto`, though its sync succeeds. Readers see it where it should be until the next {@link crash}.
    */
   misdirectNext(options: DamageOptions & { readonly onto?: string }): void {

@@ -35,7 +35,7 @@ export async function findEnd(
   }
 }
 
-/** No record begins in so many bytes of zeros; a header that begins behind them may reach back by its first fields. */
+/** No record begins in this many bytes of zeros; a header that begins behind them may reach back by its first fields. */
 const STEP_BYTES = 4096;
 
 /** Where the next record may begin, where none does at `at`; and whether there are only zeros before that. */

@@ -15,12 +15,12 @@ export interface Stretch {
   readonly last: number;
 }
 
-/** Places are known at this distance; so much is read in vain, at most, to find an entry. */
+/** The distance between known places, and thus the most that is read in vain to find an entry. */
 const DISTANCE_BYTES = 64 * 1024;
 /** A small file would otherwise be read from its beginning for each entry. */
 const LEAST_PLACES_PER_FILE = 32;
 
-/** How far apart the places in a file of so many bytes are. */
+/** How far apart the places in a file of the given size are. */
 export function distanceIn(fileBytes: number): number {
   return Math.min(DISTANCE_BYTES, fileBytes / LEAST_PLACES_PER_FILE);
 }

@@ -14,11 +14,11 @@ interface Wanted {
   readonly from: number;
   /** The index of the last entry. */
   readonly through: number;
-  /** So many bytes of data, at most, but one entry at least. */
+  /** The maximum bytes of data to read. One entry is read in any case. */
   readonly maxBytes: number;
 }
 
-/** So much is read at once, at least: what is wanted is found within half of it. */
+/** The minimum size of a read: what is wanted is found within half of it. */
 const MIN_WINDOW_BYTES = 128 * 1024;
 const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
 /** Entries without data weigh nothing by their bytes; no more of them are taken all the same. */

@@ -14,7 +14,7 @@ interface Ahead {
 
 /** How a segment is read; by default, from front to back. */
 export interface ReaderOptions {
-  /** So much is read at once, at least. */
+  /** The minimum size of a read. */
   readonly windowBytes?: number;
   /** Whether the next window is read ahead. */
   readonly readsAhead?: boolean;

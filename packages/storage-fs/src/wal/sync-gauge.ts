@@ -1,6 +1,6 @@
 import type { Clock } from '@seaworthy/core';
 
-/** So much of the figure does each sync make up. */
+/** The weight of each sync in the moving average. */
 const SHARE = 1 / 8;
 
 /** How long the disk takes to make something durable. */

@@ -18,7 +18,7 @@ export const WATERMARK_NAME = 'watermark';
 export interface Watermark {
   /** The last segment. */
   readonly sequence: number;
-  /** So many bytes of that segment are durable. */
+  /** How many bytes of that segment are durable. */
   readonly durable: number;
   /** A second copy of the newest term and vote. */
   readonly hardState: HardState;

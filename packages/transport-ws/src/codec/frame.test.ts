@@ -77,7 +77,7 @@ describe('frames', () => {
     );
   });
 
-  it('hold only so many messages, entries and commands in all', () => {
+  it('hold a limited number of messages, entries and commands in all', () => {
     const commands = Array.from({ length: MAX_ITEMS_PER_FRAME / 2 }, () => new Uint8Array(0));
     const half: Message = { type: 'propose-request', term: term(1), incarnation: 1, id: 1, commands };
     expect(decodeMessages(openFrame(encodeMessages([half])).body)).toHaveLength(1);

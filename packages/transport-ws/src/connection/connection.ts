@@ -11,7 +11,7 @@ import type { Pipe } from './pipe.ts';
 
 const OPEN = 1;
 const BYTES_PER_TICK = 262_144;
-/** A side that only answers pings waits so many intervals for the next one, and then sends its own. */
+/** A side that only answers pings waits this many intervals for the next one, and then sends its own. */
 const PATIENCE_INTERVALS = 1.5;
 
 /** The answer to a frame that was not to come. */

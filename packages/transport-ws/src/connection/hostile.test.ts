@@ -269,7 +269,7 @@ describe('before the introduction', () => {
     await until('the warning', () => warned('timeout'));
   });
 
-  it('lets only so many wait, and serves peers again when they have gone', async () => {
+  it('lets only a limited number wait, and serves peers again when they have gone', async () => {
     const waiting = await Promise.all([dial(), dial(), dial(), dial()]);
     await expect(dial()).rejects.toThrow('503');
     expect(warned('busy')).toBe(true);

@@ -284,7 +284,7 @@ describe('whoever is asked', () => {
     expect(await closed).toBe(4408);
   });
 
-  it('takes only so many questions at a time, which keep no peer out', async () => {
+  it('takes a limited number of questions at a time, which keep no peer out', async () => {
     let waiting = 0;
     answer = (...question) => (waiting++, never(...question));
     const a = await open(world, A);

@@ -23,7 +23,7 @@ export class MemoryLink {
     return this.#cutAtMs !== null;
   }
 
-  /** Whether it has been cut for so long that a sender must have noticed. */
+  /** Whether it has been cut for `ms`, after which a sender must have noticed. */
   cutFor(ms: number): boolean {
     return this.#cutAtMs !== null && this.#clock.monotonicNow() - this.#cutAtMs >= ms;
   }

@@ -214,7 +214,7 @@ describe('MemoryNetwork', () => {
     expect(atReceiver).toMatchObject({ code: 'unreachable' });
   });
 
-  it('keeps only so much on its way', async () => {
+  it('limits the bytes in flight', async () => {
     const limits = { maxFrameBytes: 1_000, maxQueueBytes: 1_000 };
     const { clock, arrivals, unreachable, send } = await world({ limits });
     for (let round = 0; round < 100; round++) send(A, B, round);

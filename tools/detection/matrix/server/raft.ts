@@ -99,7 +99,7 @@ export class Raft {
       this.#campaign('pre-vote');
   }
 
-  /** Whether the leader has not heard from any follower for so long. */
+  /** Whether the leader has not heard from any follower for `forMs`. */
   #isAlone(forMs = TIMEOUTS_MS.fast): boolean {
     return [...this.#followers.values()].every(({ heardAt }) => this.#ports.now() - heardAt > forMs);
   }

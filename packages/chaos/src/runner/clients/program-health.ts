@@ -2,7 +2,7 @@ import { ChaosError } from '../../errors.ts';
 
 /** A cluster that is slow to start has this long, as it has to elect a leader. */
 const FIRST_ANSWER_MS = 30_000;
-/** So many crashes on one function, without one answer to it, are no accident. */
+/** This many crashes on one function, without one answer to it, are no accident. */
 const CRASHES = 3;
 
 /** An operation that a program did not answer. */

@@ -38,7 +38,7 @@ export interface WatchedKeys {
 
 /** A request on ordered keys. */
 export type KeysRequest =
-  /** `pageKeys`: a range that is read page by page, with so many keys each. */
+  /** `pageKeys`: the number of keys per page, for a range that is read page by page. */
   | { readonly do: 'txn'; readonly plan: KeysPlan }
   | { readonly do: 'read'; readonly plan: KeysPlan; readonly isLocal?: boolean; readonly pageKeys?: number }
   /** Transfers `by` from one number to another, by reading both and writing the results. */

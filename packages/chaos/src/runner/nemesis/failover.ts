@@ -7,7 +7,7 @@ import type { Measured } from './injection.ts';
 import type { NemesisContext } from './nemesis.ts';
 import { peersOf } from './nodes.ts';
 
-/** A fault is held for at most so many election timeouts of the system; fewer if it is not known to have elections. */
+/** The longest that a fault is held, in election timeouts of the system; shorter if it is not known to have elections. */
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 /** The new leader needs time to take writes that conflict with those of the old one. */
 const AFTER_FAILOVER_MS = 2000;
@@ -18,7 +18,7 @@ const TWO_LEADERS = { lengths: 4, mostMs: 12_000 };
  * old one has, as MongoDB's does, and a heal would let it.
  */
 const FIRST_WRITE_MS = 8000;
-/** A failover within so many election timeouts, of at least a second each, is quick. */
+/** A failover within this many election timeouts, of at least a second each, is quick. */
 const QUICK_TIMEOUTS = 2.5;
 /** After a quick failover, the clients of both leaders get this long. */
 const AFTER_QUICK_FAILOVER_MS = 300;

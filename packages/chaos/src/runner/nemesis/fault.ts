@@ -69,7 +69,7 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   readonly reach?: Reach;
   /** @internal How much longer than a usual fault it is planned for. */
   readonly extraMs?: number;
-  /** @internal Set if it finds so much that a default run has it a second time, for this long. */
+  /** @internal Set if it finds enough bugs for a default run to inject it twice: the length of the second time. */
   readonly repeatMs?: number;
   /** @internal Set for a sequence: the kinds of steps that shrinking may leave out. */
   readonly optionalSteps?: readonly OptionalStep[];

@@ -38,7 +38,7 @@ export interface GoalOptions {
 
 export type PlannerOptions = TimetableOptions & GoalOptions;
 
-/** A run of a cluster without a time limit makes room for so many kinds that no goal needs. The seed chooses them. */
+/** How many kinds of fault an open-ended run of a cluster adds beyond its goals. The seed chooses them. */
 const FURTHER_KINDS = 2;
 
 /** A usual fault lasts at least this long. */

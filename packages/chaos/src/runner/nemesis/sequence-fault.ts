@@ -32,7 +32,7 @@ interface Sequence extends Pick<
 > {
   readonly description: string;
   readonly effects: readonly Effect[];
-  /** The fault is held until so many are done. Default 1. */
+  /** The fault is held until this many rounds are done. Default 1. */
   readonly leastRounds?: number;
   /** `rounds` ends when the fault is due to. */
   play(steps: SequenceSteps, rounds: Iterable<Round>, isRepeat: boolean): Promise<void>;

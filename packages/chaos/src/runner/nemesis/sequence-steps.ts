@@ -21,7 +21,7 @@ import { ProcessWatch } from './process-fault.ts';
 const POLL_MS = 30;
 /** How long a crash point is awaited. */
 const CRASH_POINT_MS = { write: 500, stall: 500, append: 1500, replacement: 2500 };
-/** A new leader is awaited for so many election timeouts. */
+/** How long a new leader is awaited, in election timeouts. */
 const PATIENCE = { elections: 15, mostMs: 30_000 };
 
 /** The steps of which sequences are made, on the nodes of one role. Each is noted with its time. */
@@ -105,7 +105,7 @@ export class SequenceSteps {
 
   /**
    * Waits until the system has acknowledged a write, and so has something to lose. Clients may need a while to find a new leader.
-   * False if none came in so many election timeouts.
+   * False if none came within `elections` election timeouts.
    */
   async awaitWrite(elections = 2): Promise<boolean> {
     const { run, signal } = this.#context;

@@ -7,12 +7,12 @@ import { OverviewBuilder } from './overview.ts';
 const WHOLE_BYTES = 32 * 1_048_576;
 /** What is shown of a larger one, at most. */
 const EXCERPT = { events: 80_000, bytes: 16 * 1_048_576 };
-/** So many violations are shown with their surroundings; further ones only with their own operations. */
+/** How many violations are shown with their surroundings; further ones have only their own operations. */
 const SURROUNDED = 10;
 const LISTED = 50;
 /** A violation that is not minimal may name thousands of operations. */
 const OPERATIONS_EACH = 40;
-/** So many transactions of a cycle are drawn, in its order. */
+/** The maximum number of transactions of a cycle that are drawn, in its order. */
 const TRANSACTIONS_EACH = 100;
 
 export interface HistorySize {

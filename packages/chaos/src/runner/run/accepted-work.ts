@@ -12,7 +12,7 @@ import type { RunView } from '../view/run-view.ts';
 import { untilView } from './until-view.ts';
 import { UnfitChecker, type Job, type Read, type Undone, type WorkProbe } from './work-probes.ts';
 
-/** A batch has so many jobs, unless they take longer than this to come. */
+/** A batch has `jobs` jobs, unless they take longer than `mostMs` to come. */
 const BATCH = { jobs: 5, mostMs: 1500 };
 const FIRST_HOLD_MS = 1000;
 const POLL_MS = { least: 100, most: 1000 };

@@ -79,7 +79,7 @@ export function clientOf(answer: (node: string, operation: Operation) => Outcome
   return ({ id }) => ({ invoke: (operation) => answer(id, operation) });
 }
 
-/** One fault, which begins and ends once so many further operations have succeeded. `strike` is its effect. */
+/** One fault, which begins and ends once `operations` further operations have succeeded. `strike` is its effect. */
 export function faultAfter(operations: number, strike: () => void = () => undefined): Nemesis {
   return {
     names: ['kill'],

@@ -38,7 +38,7 @@ interface Reader {
 }
 
 const PAUSE_MS = 250;
-/** A node that need not answer is tried so often for a read, and is given up if it has answered none for so long. */
+/** A node that need not answer gets `attempts` tries for a read, and is given up if it has answered none for `milliseconds`. */
 const PATIENCE = { attempts: 3, milliseconds: 400 };
 
 /**

@@ -30,7 +30,7 @@ const MARGIN_MS = 2000;
 const RESTART_MS = 500;
 const MOST_DOWN_MS = 5000;
 const LEAST_PATIENCE_MS = 5000;
-/** So many failures in a row, up to the end of a run, are not the work of one fault. */
+/** This many failures in a row, up to the end of a run, are not the work of one fault. */
 const LASTING_FAILURES = 3;
 const RESTARTING: readonly Effect[] = ['restarts', 'restarts-in-turn'];
 const GRACEFUL: readonly Effect[] = ['shuts-down', 'restarts-in-turn'];

@@ -27,7 +27,7 @@ export interface ProgressOptions {
   /** Missing for a system without a leader. */
   readonly leader?: (() => Leader | undefined) | undefined;
   readonly timeLimitSeconds: number;
-  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or so much that there are 300 lines. During a plan, see {@link SILENCE_MS}. */
+  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or more if that would give over 300 lines. During a plan, see {@link SILENCE_MS}. */
   readonly intervalMs?: number;
 }
 

@@ -37,7 +37,7 @@ export class Standby {
     else this.release(node);
   }
 
-  /** Resolves when the next process may send an operation to a node that has so many processes. */
+  /** Resolves when the next process may send an operation to `node`, which has `processes` processes. */
   async hold(node: string, processes: number, signal: AbortSignal): Promise<void> {
     const clients = this.#clientsOf(node);
     const { pending, overtaken } = clients;

@@ -84,7 +84,7 @@ const DRAIN_MS = 25_000;
 const FINAL_MS = 120_000;
 /** The number of processes that compare the final reads on each node. */
 const READERS_PER_NODE = 4;
-/** A failover takes up to so many election timeouts. */
+/** The longest that a failover takes, in election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
 
 /** Runs the workload through the phases of a run, with one client per process. */

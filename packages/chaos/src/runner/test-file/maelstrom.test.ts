@@ -27,7 +27,7 @@ function workloadOf(name: string, options: Record<string, Json> = {}): Workload 
   return builtInWorkload(name, { ...(waits && { convergenceMs: 1 }), ...options }) as Workload;
 }
 
-/** The run lasts until so many operations are done, however busy the machine is. */
+/** The run lasts until `count` operations are done, however busy the machine is. */
 function untilOperations(count: number): NonNullable<TestDefinition['nemesis']> {
   return {
     names: [],

@@ -106,7 +106,7 @@ function findVainPartitions(
   return reasons;
 }
 
-/** Whether a fault took the leader away for so long that another one must have been elected. */
+/** Whether a fault took the leader away for long enough that another one must have been elected. */
 function needsElection(fault: FaultWindow, windows: readonly FaultWindow[]): boolean {
   const { status, from, to } = fault;
   const { keepsRole, successor } = findingsOf(fault);

@@ -6,7 +6,7 @@ import { connectivityOf, type Connectivity } from './connectivity.ts';
 
 /** This many writes through the connected nodes must fail before the system is said not to serve. */
 export const ENOUGH_FAILURES = 3;
-/** A write that has waited for so long counts as failing. A shorter outage that the system ends by itself is not kept. */
+/** A write that has waited this long counts as failing. A shorter outage that the system ends by itself is not kept. */
 const HANGING_NS = 1e9;
 /** After this time without a failed write, the clients have stopped trying. */
 const IDLE_NS = 10e9;

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 
 import { BaselineClient, type Store } from './baseline-client.ts';
 
-/** A store that answers after so many milliseconds. */
+/** A store that answers after a given delay. */
 class SlowStore implements Store {
   readonly values = new Map<string, string>();
   readonly #clock: VirtualClock;

@@ -6,7 +6,7 @@ import type { Server } from './servers.ts';
 const EVERY_MS = 500;
 /** The default probe timeout of Kubernetes. */
 const TIMEOUT_MS = 1_000;
-/** After so many consecutive failures, an orchestrator restarts a server. */
+/** After this many consecutive failures, an orchestrator restarts a server. */
 export const FATAL_FAILURES = 3;
 
 /** The results of liveness probes. */

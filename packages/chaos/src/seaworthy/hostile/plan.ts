@@ -7,7 +7,7 @@ import { KIND_NAMES, type KindName } from './kinds/index.ts';
 const STARTING_MS = 4_000;
 const ENDING_MS = 4_000;
 const LEAST_STEP_MS = 3_200;
-/** So many times, several kinds come together at the end. */
+/** The number of steps at the end in which several kinds come together. */
 const MIXED_STEPS = 3;
 const MIXED_KINDS = 4;
 

@@ -27,7 +27,7 @@ import { ServerGroup, type Server } from './servers.ts';
 import { spawnClients } from './spawn-clients.ts';
 
 const BASELINE_RATE = 100;
-/** Servers first get ordinary load for so long, so that JIT warm-up does not distort the measurements. */
+/** How long servers get ordinary load first, so that JIT warm-up does not distort the measurements. */
 const WARM_UP_MS = 2_000;
 const SETTLING_MS = 500;
 const LEADER_MS = 30_000;

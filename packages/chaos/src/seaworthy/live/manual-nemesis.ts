@@ -51,7 +51,7 @@ export interface ManualNemesisOptions {
 const FAULT_MS = 5_000;
 const QUIET_MS = 4_000;
 const SKEW_MS = 60_000;
-/** So much longer each write to a slow disk takes. */
+/** The delay of each write to a slow disk. */
 const SLOW_MS = 150;
 
 /**

@@ -29,7 +29,7 @@ const TIMEOUT_MS = 60_000;
 const POLL_MS = 200;
 const PAUSE_MS = 1000;
 const BETWEEN_BACKUPS_MS = 3000;
-/** At most so many failed requests are reported. */
+/** The maximum number of failed requests that are reported. */
 const MAX_REPORTED = 5;
 
 /** A node's stage in the TLS rollout: as started, accepting both plain and TLS connections, or TLS only. */

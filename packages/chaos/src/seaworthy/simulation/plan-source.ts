@@ -10,7 +10,7 @@ export interface DrawnPlan {
 }
 
 /**
- * Steering ignores the latest so many runs, even finished ones, so that it chooses the same plans with any
+ * Steering ignores this many of the latest runs, even finished ones, so that it chooses the same plans with any
  * number of workers.
  */
 const RUNS_AHEAD = 32;

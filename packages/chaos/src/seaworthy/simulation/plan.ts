@@ -46,13 +46,13 @@ export interface TransactionLoad {
 export interface Load {
   /** Calls that each client of the library has open at a time, in bursts. */
   readonly pipeline: number;
-  /** With `lulls`, these calls come in every so many of the bursts around faults. Default 6. */
+  /** With `lulls`, these calls come in every nth burst around faults. Default 6. */
   readonly peakEvery?: number;
   /** Chance that a client cancels a call before its response arrives. */
   readonly impatience: number;
   /** The size of every eighth value, in bytes. */
   readonly valueBytes: number;
-  /** A key is replaced by a fresh one after so many operations. */
+  /** A key is replaced by a fresh one after this many operations. */
   readonly operationsPerKey: number;
   /** Whether calls must succeed between faults, which needs links without loss. Default false. */
   readonly checksRetries?: boolean;

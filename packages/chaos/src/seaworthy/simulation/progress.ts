@@ -2,7 +2,7 @@ import type { Output } from '../../runner/run/progress.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import type { SeedsProgress } from './run-seeds.ts';
 
-/** Only so many failures are printed as they are found. */
+/** The maximum number of failures that are printed as they are found. */
 const FOUND = 10;
 /** The interval between progress lines, on a terminal and elsewhere. */
 const REDRAW_MS = 200;

@@ -17,7 +17,7 @@ export interface RunSeedsOptions {
   readonly what: SeedRange | Plan;
   /** Plan fields that are fixed instead of generated. Ignored for a given plan. */
   readonly overrides?: Partial<Plan>;
-  /** Of every so many seeds, runs only the one most likely to reach a rare state. Default 1. */
+  /** Of each group of this many seeds, only the one most likely to reach a rare state is run. Default 1. */
   readonly steer?: number;
   /** Where schedules and traces of failures are kept; null keeps none. */
   readonly folder: string | null;

@@ -9,7 +9,7 @@ export interface LinkQuality {
   readonly maxDelayMs: number;
   readonly loss: number;
   readonly duplication: number;
-  /** Chance that a message is held back so long that later ones overtake it. */
+  /** Chance that a message is held back until later ones overtake it. */
   readonly reordering: number;
 }
 

@@ -33,7 +33,7 @@ const COMPARE_EVERY_MS = 2_000;
 const UPGRADE_DOWN_MS = 100;
 /** What the clocks of simulated nodes show at first. A restore takes its indexes from the clock only in later years. */
 const NODES_EPOCH_MS = 1_700_000_000_000;
-/** Before a quiet time, the clients begin no round for so long, so that most of their calls end. */
+/** Before a quiet time, the clients begin no round for this long, so that most of their calls end. */
 const REST_MS = 300;
 
 /** The world in which every node runs a replica of the user's state machine. */

@@ -16,9 +16,9 @@ export interface MachinePlan extends ClusterPlan {
   readonly events: readonly ClusterEvent[];
 }
 
-/** Faults come so many times as often as in the store's runs, which last a minute. */
+/** How many times more frequent faults are than in the store's runs, which last a minute. */
 const DENSITY = 2;
-/** The general plans leave so much time without faults before and after them. */
+/** The time without faults at the start and at the end of the general plans. */
 const QUIET_START_MS = 2_000;
 const QUIET_END_MS = 5_000;
 const FIRST_FAULT_MS = 1_000;

@@ -4,7 +4,7 @@ import { clearTimeout, setTimeout } from 'node:timers';
 import { settlePromises } from '../engine/world/scheduler.ts';
 import type { Guards } from './guards/guards.ts';
 
-/** One `snapshot()` or `restore()` may take so much real time. */
+/** The limit on the real time that one `snapshot()` or `restore()` takes. */
 const LIMIT_MS = 10_000;
 
 export interface RealWorkOptions {

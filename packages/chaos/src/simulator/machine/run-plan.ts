@@ -25,10 +25,10 @@ export interface MachineRun extends ClusterRunResult<MachinePlan> {
   readonly hasRealIo: boolean;
 }
 
-/** A round must end so long after the faults, or after the sleep that it was in then. */
+/** A round must end within this time after the faults, or after the sleep that it was in then. */
 const LAST_ROUND_MS = 30_000;
 const MAX_SLEEP_MS = 600_000;
-/** So many commands should follow the last event of a run. It waits so long for them after its faults. */
+/** How many commands should follow the last event of a run, and how long it waits for them after its faults. */
 const COMMANDS_AFTER_EVENT = 10;
 const AFTER_EVENT_MS = 3_000;
 const PROBE_MS = 1_000;

@@ -15,7 +15,7 @@ import type { SimulationOptions, SimulationSummary } from './types.ts';
 
 /** Without `seeds` and `timeLimitMs`. Each kind of event comes twice. */
 const DEFAULT_SEEDS = 6;
-/** Shrinking gets so many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
+/** Shrinking gets this many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
 const SHRINK_STEPS = 10_000;
 /** What setting up a run costs, in steps. */
 const STEPS_PER_RUN = 300;

@@ -142,7 +142,7 @@ export function flush(cluster: ScriptedCluster, name: string): void {
   while (cluster.node(name).pendingWrites > 0) cluster.completeWrite(name);
 }
 
-/** Lets so much time pass on these nodes that none of them counts on a leader any more, whatever they then ask for. */
+/** Lets enough time pass on these nodes that none of them counts on a leader any more, whatever they then ask for. */
 export function forgetLeader(cluster: ScriptedCluster, ...ids: readonly string[]): void {
   for (const id of ids) cluster.tick(id, 60);
   cluster.drop(({ from }) => ids.includes(from));

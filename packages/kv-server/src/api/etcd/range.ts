@@ -20,7 +20,7 @@ type Got = Extract<Outcome, { did: 'get' }>;
 export const MAX_ANSWER_BYTES: number = 2 ** 31;
 /** The memory of a key that is sorted or filtered. Its bytes stay in the store. */
 const ITEM_BYTES = 400;
-/** A range of up to so many keys is not refused, so that a node short of memory still serves reads. */
+/** A range of up to this many keys is not refused, so that a node short of memory still serves reads. */
 const ASSURED_KEYS = 40_000;
 const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer (--memory-bytes)';
 const KEYS_PER_TICK = 4_096;

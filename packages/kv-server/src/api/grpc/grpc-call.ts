@@ -28,7 +28,7 @@ export interface GrpcCallOptions {
 const MAX_CALL_MS = 7_000;
 /** A stream with more unsent bytes than this is reset. */
 const MAX_UNREAD_BYTES = 64 * 1_048_576;
-/** The pieces of a long answer are written in one tick until so many bytes are unsent. */
+/** The pieces of a long answer are written in one tick until this many bytes are unsent. */
 const SHORT_PIECES_BYTES = 4_096;
 
 const TYPE = { name: 'content-type', value: 'application/grpc' } as const;

@@ -192,7 +192,7 @@ describe('a body', () => {
 });
 
 describe('a client over its rate limit', () => {
-  // Two in so many hours.
+  // Two requests would have to be hours apart.
   const rates = { requestsEach: 0.0001, burstMs: 1 };
 
   it('gets Retry-After over HTTP, and can still reach the health routes', async () => {

@@ -98,7 +98,7 @@ const RELEASE_SHARE = 1 / 20;
 /** Refusals cause a collection no more often than this. */
 const REFUSING_MS = 1_000;
 
-/** After so long without work or growth, the process checks at the pace of its other periodic tasks. */
+/** After this long without work or growth, the process checks at the pace of its other periodic tasks. */
 const IDLE_AFTER_MS = 2_000;
 const IDLE_CHECK_MS = 500;
 

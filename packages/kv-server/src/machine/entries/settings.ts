@@ -79,7 +79,7 @@ export const DEFAULT_SETTINGS: Settings & {
   valueBytes: DEFAULT_LIMITS.valueBytes,
   // Kubernetes compacts by itself, and expects revisions of up to ten minutes ago.
   historyMs: 900_000,
-  // Deleting so many stalls a member for about half of the default election timeout.
+  // Deleting this many keys stalls a member for about half of the default election timeout.
   maxTransactionKeys: 50_000,
 };
 

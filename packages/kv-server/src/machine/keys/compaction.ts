@@ -3,7 +3,7 @@ import type { KeyValueStore } from './key-value-store.ts';
 
 /**
  * From this level on, the changes of the compacted revision are kept only if the keys and values that they replaced have at
- * most so many bytes. After the deletion of all keys, they would keep the whole former store in memory.
+ * most `MAX_KEPT_BYTES`. After the deletion of all keys, they would keep the whole former store in memory.
  */
 const SMALL_REVISION_LEVEL = 6;
 const MAX_KEPT_BYTES = 16 * 1_048_576;

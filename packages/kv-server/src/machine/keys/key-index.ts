@@ -10,7 +10,7 @@ const MAX_LOAD = 2 / 3;
 const MIN_LOAD = 1 / 8;
 /** A slot is a hash, and the number of a key plus one; a slot is free where that is 0. */
 const SLOT_WORDS = 2;
-/** Locations are kept in pieces of so many, so that none takes long to grow. */
+/** Locations are kept in pieces of `PIECE` each, so that none takes long to grow. */
 const PIECE_SHIFT = 10;
 const PIECE = 2 ** PIECE_SHIFT;
 

@@ -504,7 +504,7 @@ export class KeyValueStore {
   }
 
   /**
-   * Frees some memory of compacted history, in proportion to a revision of so many `changes`. Returns whether another
+   * Frees some memory of compacted history, in proportion to the number of `changes` in a revision. Returns whether another
    * call may free more. Not for use within a transaction.
    */
   reclaim(changes: number): boolean {

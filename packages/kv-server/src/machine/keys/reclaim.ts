@@ -6,17 +6,17 @@ import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.
 
 /** Changes that are forgotten with each revision, so that a long history is never forgotten in one go. */
 const FORGOTTEN_EACH = 64;
-/** One more for so many bytes: a large value may take the place of a long history of small ones. */
+/** One more old change is forgotten per this many bytes written: a large value may take the place of a long history of small ones. */
 const BYTES_FORGOTTEN_EACH = 256;
-/** A page is compacted for so many bytes that are written. A tenth of such a page is free at least, so compaction keeps up. */
+/** One page is compacted per this many bytes written. A tenth of such a page is free at least, so compaction keeps up. */
 const BYTES_COMPACTED_EACH = 16_384;
 
-/** How many old changes to forget after a revision of so many `changes` and `bytes`: more than it added, so that no backlog grows. */
+/** How many old changes to forget after a revision with the given `changes` and `bytes`: more than it added, so that no backlog grows. */
 export function changesToForget(changes: number, bytes: number): number {
   return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
 }
 
-/** Compacts pages in proportion to a revision of so many `changes` and `bytes`. History is released up to `forgotten`. Returns whether more could be compacted. */
+/** Compacts pages in proportion to the `changes` and `bytes` of a revision. History is released up to `forgotten`. Returns whether more could be compacted. */
 export function compactSome(
   records: RecordPages,
   keys: KeyDirectory,

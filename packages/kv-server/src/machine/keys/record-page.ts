@@ -35,7 +35,7 @@ export function keyOf({ keyLength, keyAndValue }: KeyRecord): Uint8Array {
   return keyAndValue.subarray(0, keyLength);
 }
 
-/** Records begin at multiples of so many bytes, which lets their numbers be read as elements of an array. */
+/** Records begin at multiples of this many bytes, which lets their numbers be read as elements of an array. */
 export const ALIGNMENT = 8;
 
 /*

@@ -21,7 +21,7 @@ const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
 const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
 /** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
 const LARGE_RECORD_SHARE = 1 / 4;
-/** Records take at most so many times the bytes of those that are needed, and so many more. */
+/** Records take at most `MAX_FILLED_SHARE` times the bytes of those that are needed, plus `SPARE_BYTES`. */
 const MAX_FILLED_SHARE = 1.18;
 const SPARE_BYTES = 16 * 1024 * 1024;
 /** A page of which a larger share is needed is not worth compacting. */

@@ -6,7 +6,7 @@ import { KeySet } from './key-set.ts';
 
 /** The most leases that one log entry expires. All releases must agree on it, so it never changes. */
 export const MAX_OVER = 1_000;
-/** From feature level 5 on, no further lease ends with that entry once so many keys have. */
+/** From feature level 5 on, no further lease ends with that entry once this many keys have ended. */
 export const MAX_OVER_KEYS = 10_000;
 
 /** How many aliases of ended leases are kept, as old versions of keys still refer to those leases. */

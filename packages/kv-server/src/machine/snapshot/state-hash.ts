@@ -5,7 +5,7 @@ import { RecordWriter } from './snapshot-records.ts';
 import { sortInPieces } from '../keys/sort-in-pieces.ts';
 import { writeState, type Captured } from './write-snapshot.ts';
 
-/** So much is digested at a time. */
+/** How many bytes are hashed at a time. */
 const HASHED_BYTES = 65_536;
 const PIECE = 8_192;
 

@@ -30,7 +30,7 @@ const QUERY_BYTES = 1_048_576;
  */
 /** Keys that a transaction may read. Without the setting `maxTransactionKeys`, those that it compares or deletes count too. */
 export const MAX_KEYS = 10_000;
-/** Ranges end after about so many bytes of an answer. */
+/** Ranges end after about this many bytes of an answer. */
 export const ANSWER_BYTES = 1_048_576;
 /** An answer that exceeds `ANSWER_BYTES` by more than this is refused. */
 export const MAX_EXCESS_BYTES = 4_194_304;

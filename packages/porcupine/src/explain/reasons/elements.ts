@@ -18,7 +18,7 @@ export interface Collection<I, O> {
   took(operation: Operation<I, O>): Value | null | undefined;
 }
 
-/** So many elements are compared with all others. */
+/** The maximum number of elements that are compared with all others. */
 const MOST_ASKED = 100;
 
 /** What is wrong with elements that were taken out, whatever the order in which a collection gives them. */

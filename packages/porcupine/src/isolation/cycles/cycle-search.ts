@@ -16,7 +16,7 @@ const STEPS_PER_KIND = 2_000_000;
 const STEPS_PER_SEED = 10_000;
 /** What naming a cycle costs, in steps. */
 const STEPS_PER_CYCLE = 500;
-/** So many edges of a long cycle are tried for a shorter one. */
+/** How many edges of a long cycle are tried in search of a shorter one. */
 const RETRIED_EDGES = 3;
 
 /** What to look for: cycles that start with an edge of `seeds` and go on by `rest`. */

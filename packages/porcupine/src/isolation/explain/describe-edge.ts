@@ -3,7 +3,7 @@ import type { Evidence, VersionPair } from './evidence.ts';
 import { listWithout, wrote } from './verify.ts';
 import { describeWrite, nameOf, show, verbOf } from './words.ts';
 
-/** Of a long path, a sentence has so many edges at each end. */
+/** How many edges at each end of a long path a sentence names. */
 const PATH_ENDS = 3;
 
 /** Why the source of an edge comes before its target, without a full stop. */

@@ -2,7 +2,7 @@ import { NONE } from '../transaction-table.ts';
 import type { Analysis } from './analysis.ts';
 import { Reason } from './version-order.ts';
 
-/** So many writers of a key with one commit number are ordered before the next; more would take quadratic time. */
+/** At most this many writers of a key with one commit number are ordered before the next; more would take quadratic time. */
 const MAX_TIED = 16;
 
 /**

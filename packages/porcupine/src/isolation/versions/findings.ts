@@ -21,7 +21,7 @@ export interface Finding {
   readonly second: number;
 }
 
-/** So many of a kind are searched for signs of a mistake of the test. */
+/** The maximum number of findings of a kind that are searched for signs of a mistake of the test. */
 const KEPT = 1_000;
 
 export class Findings {

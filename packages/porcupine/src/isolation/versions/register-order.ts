@@ -3,7 +3,7 @@ import { NONE, Outcome } from '../transaction-table.ts';
 import type { Analysis } from './analysis.ts';
 import { Reason } from './version-order.ts';
 
-/** So many concurrent versions of a key are ordered before what follows them; more would take quadratic time. */
+/** At most this many concurrent versions of a key are ordered before what follows them; more would take quadratic time. */
 const MAX_FRONTIER = 64;
 
 /** Orders the versions of each register as far as reads before writes, sessions and real time tell. */

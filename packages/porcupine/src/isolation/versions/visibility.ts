@@ -6,7 +6,7 @@ import type { Fact } from './version-order.ts';
 /** That the transaction `second` read the version `earlier`, although it had to see `later`, which `first` wrote. */
 export type MissedWrite = Fact;
 
-/** So many are kept, to choose the shortest example from. */
+/** How many missed writes are kept, to choose the shortest example from. */
 export const MAX_MISSED = 16;
 
 /**

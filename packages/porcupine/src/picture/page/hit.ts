@@ -9,7 +9,7 @@ export type Target =
   | { readonly kind: 'operation'; readonly number: number }
   | { readonly kind: 'annotation'; readonly annotation: Placed };
 
-/** So many pixels beside a thing still mean it. */
+/** A pointer within this many pixels of a thing still hits it. */
 const slack = 5;
 
 export function targetAt(frame: Frame, x: number, y: number): Target | undefined {

@@ -5,9 +5,9 @@ import { keyOf, textOf } from './model.ts';
 import type { Model } from './model.ts';
 import type { Tour } from './tour.ts';
 
-/** So many violations are told; a broken system has thousands that say the same. The first one is open. */
+/** The maximum number of violations shown; a broken system has thousands that say the same. The first one is open. */
 const mostShown = 50;
-/** So many operations are drawn and listed of one that could not be made small. */
+/** The maximum number of operations that are drawn and listed for a violation that could not be made small. */
 const mostOperations = 40;
 
 /** What went wrong, before everything else; undefined when nothing did. */

@@ -5,7 +5,7 @@ import { judgeStop } from './judge-stop.ts';
 const STATES = ['ready', 'waiting', 'stopping', 'silent'] as const;
 type State = (typeof STATES)[number];
 
-/** Every assignment of states to so many voters. */
+/** Every assignment of states to `size` voters. */
 function clustersOf(size: number): State[][] {
   return size === 0 ? [[]] : clustersOf(size - 1).flatMap((rest) => STATES.map((state) => [...rest, state]));
 }

@@ -5,9 +5,9 @@ import { ADDRESS_REMEDY } from './unreachable-addresses.ts';
 const NO_SUCH_ADDRESS =
   /network is unreachable|ENETUNREACH|ENOTFOUND|EAI_AGAIN|name resolution|name or service not known|nodename nor servname|getaddrinfo failed|no such host|UnknownHost|not resolve host/i;
 const REFUSED = /refused/i;
-/** Programs get so long in one place before it counts as tried in vain. */
+/** How long programs are tried in one place before that place counts as failed. */
 const TRIAL_MS = 3000;
-/** The run ends after so many trials in vain. */
+/** The run ends after this many failed trials. */
 const TRIALS = 4;
 
 export type Place = 'namespace' | 'computer';

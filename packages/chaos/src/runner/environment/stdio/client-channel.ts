@@ -5,7 +5,7 @@ import type { StdioNode } from './stdio-node.ts';
 
 /** A reply that fits no request is a mistake, unless a right one follows within this time. */
 const CORRECTION_MS = 500;
-/** A node floods if it sends so many messages while it lets a request time out. */
+/** A node floods if it sends this many messages while it lets a request time out. */
 const FLOOD_MESSAGES = 100_000;
 
 /** A client with a name of its own, such as `c7`. */

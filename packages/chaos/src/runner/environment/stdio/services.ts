@@ -6,7 +6,7 @@ import { stringifyExact } from './exact-json.ts';
 
 export const SERVICE_NAMES: readonly string[] = ['lin-kv', 'seq-kv', 'lww-kv', 'lin-tso'];
 
-/** A reader of `seq-kv` is behind by fewer than so many changes. */
+/** A reader of `seq-kv` lags by fewer than this many changes. */
 const KEPT_STATES = 32;
 /** How likely a request to `lww-kv` makes its two copies agree on the key. */
 const MERGE_CHANCE = 0.25;

@@ -8,7 +8,7 @@ import { indeterminate, type Evidence } from '../injection.ts';
 import { NO_CLIENT_LINKS } from '../link-controls.ts';
 import { idsOf } from '../nodes.ts';
 
-/** The links are watched for so long, to find those that are in use. */
+/** How long the links are watched, to find those that are in use. */
 const SAMPLE_MS = 500;
 /** A link with less than this share of the busiest one's traffic carries only a driver's heartbeats. */
 const IDLE_SHARE = 0.1;

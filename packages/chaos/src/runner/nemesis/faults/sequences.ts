@@ -11,7 +11,7 @@ import { latency } from './latency.ts';
 
 /** Clients get this long to write, and to read what was lost. */
 const WORK_MS = 700;
-/** When the power losses are repeated, only one round in so many has more than a crash, so that there are many crashes. */
+/** When the power losses are repeated, only one round in this many has more than a crash, which leaves time for many crashes. */
 const CRASHES_PER_ROUND = 5;
 /** The crash at a `write` is a kill, which keeps the half-done change that the power loss at the others undoes. */
 const CRASH_POINTS: readonly CrashPoint[] = ['append', 'write', 'stall'];

@@ -29,7 +29,7 @@ import { coreOf, info, operationAt, operationsByIndex, type Anomaly } from './mo
 import { around } from './span.ts';
 import { stepsOf } from './steps.ts';
 
-/** A view so many times as long as a highlight does not show it. */
+/** A highlight counts as out of sight in a view that is this many times as long. */
 const FAR = 4;
 
 /** The transactions of an anomaly, which stand out from all others, and its edges by numbers of operations. */

@@ -6,7 +6,7 @@ import { Unreached } from '../../checkers/unreached.ts';
 
 type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
 
-/** The generator keeps the transfers whose answer is doubtful among the first so many accounts. */
+/** The number of accounts, from the first on, to which the generator confines transfers whose outcome may stay unknown. */
 export const PROBE_ACCOUNTS = 2;
 /** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
 const UNKNOWN_TRANSFERS = 'possible excuses';

@@ -15,7 +15,7 @@ export interface KafkaOptions extends Pick<TransactionShape, 'keys' | 'writesPer
 }
 
 const ASSIGN_CHANCE = 1 / 64;
-/** A consumer takes the keys of up to so many of the latest sends. */
+/** The maximum number of recent sends whose keys a consumer takes. */
 const RECENT_SENDS = 8;
 const KEYS_PER_FINAL_POLL = 8;
 const REPOLL_MS = 250;

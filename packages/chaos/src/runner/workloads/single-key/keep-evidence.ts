@@ -8,10 +8,10 @@ import type { SingleKeyWorkloadName } from '../workload.ts';
 const SHARE = 0.2;
 /** Of that share. Early reads find a loss before the final ones do. */
 const READ_SHARE = 0.4;
-/** Half of the reads go to so many of the latest keys. */
+/** The number of latest keys that get half of the reads. */
 const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
-/** Beyond so many registers, one that has just been read is written again, so that a long run has no more final reads. */
+/** Beyond this many registers, one that has just been read is written again, so that the number of final reads stops growing. */
 const MAX_REGISTERS = 300;
 /** Of all operations of `kv`. */
 const RING_SHARE = 0.1;

@@ -1,8 +1,8 @@
 import { isWait, type OperationSource } from '../../generators/generator.ts';
 
-/** A write has stalled after this time, if that is also so many times what writes usually take. */
+/** A write has stalled after `leastMs`, if that is also `factor` times what writes usually take. */
 const STALL = { leastMs: 300, factor: 5 };
-/** So many of the latest such keys get this share of all operations, as reads. */
+/** How many of the latest stalled keys are watched, and the share of all operations that reads them. */
 const WATCHED = { keys: 8, share: 0.12 };
 
 /**

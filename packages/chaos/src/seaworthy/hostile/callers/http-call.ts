@@ -3,7 +3,7 @@ import { Agent, request, type OutgoingHttpHeaders } from 'node:http';
 import type { KindContext, ServerPorts } from '../kind.ts';
 import { labelOfResponse } from './response-label.ts';
 
-/** A request without a response for so long counts as hanging. */
+/** A request without a response for this long counts as hanging. */
 export const HANGING_MS = 10_000;
 export const NO_ANSWER = 'no answer';
 export const CLOSED = 'connection closed';

@@ -11,7 +11,7 @@ import { runClients, type Kind, type KindContext } from '../kind.ts';
 const MIB = 1_048_576;
 const RETRY_MS = 100;
 
-/** Keeps so many requests in flight over a few connections, refused or not. */
+/** Keeps `inFlight` requests open over a few connections, refused or not. */
 export async function flood(
   context: KindContext,
   { connections, inFlight }: { connections: number; inFlight: number },

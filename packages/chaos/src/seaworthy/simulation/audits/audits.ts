@@ -18,7 +18,7 @@ import { StorageCopy } from './storage-copy.ts';
 const FIRST_CLIENT = 5_000;
 const MAX_CLIENTS = 3;
 const CLIENT_EVERY_MS = 150;
-/** No step of the final audit takes so long. */
+/** The time limit for each step of the final audit. */
 const PATIENCE_MS = 20_000;
 
 /** Checks the `AUDIT_PROPERTIES`: what no history of well-behaved clients shows, such as leaks and checks of input. */

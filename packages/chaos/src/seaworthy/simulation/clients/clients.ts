@@ -28,7 +28,7 @@ const CANCEL_AFTER_MS = 30;
 const BURST_MS = 1_000;
 const BURST_EVERY_MS = 15_000;
 const BURST_RATE = 20;
-/** With load throttling (`lulls`), they come in every so many of the throttle's bursts instead. */
+/** With load throttling (`lulls`), they come once per this many bursts of the throttle instead. */
 const PEAK_EVERY_BURSTS = 6;
 
 /** A process in Jepsen's sense: one call at a time. Several processes may share a client. */

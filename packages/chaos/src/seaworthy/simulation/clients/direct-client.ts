@@ -14,7 +14,7 @@ import { WireCalls } from '../../system/wire-calls.ts';
  */
 export type SendCommand = (command: Uint8Array, settle: (reply: Reply | null) => void) => void;
 
-/** Calls `run` after so many milliseconds of virtual time, unless the returned function is called first. */
+/** Calls `run` after `delayMs` of virtual time, unless the returned function is called first. */
 export type Schedule = (delayMs: number, run: () => void) => () => void;
 
 const encoder = new TextEncoder();

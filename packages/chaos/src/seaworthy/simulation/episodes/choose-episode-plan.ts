@@ -8,7 +8,7 @@ const EVERY_SEEDS = 3;
 const KINDS = Object.keys(EPISODES) as readonly EpisodeKind[];
 const EPISODES_PER_PLAN = 6;
 const FIRST_AT_MS = 2_000;
-/** The leadership is transferred so long before an episode, so that its faults can name the nodes by number. */
+/** How long before an episode the leadership is transferred, so that its faults can name the nodes by number. */
 const TRANSFER_MS = 300;
 
 /** Whether a seed without `features` and `slowClients` gets a plan of episodes. */

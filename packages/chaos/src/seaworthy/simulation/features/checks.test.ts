@@ -18,7 +18,7 @@ beforeEach(() => {
   nowMs = 0;
 });
 
-/** The cluster acknowledges writes for so many seconds. */
+/** The cluster acknowledges writes for the given number of seconds. */
 function work(seconds: number): void {
   for (let second = 0; second < seconds; second++) checks.deadlines.onProgress((nowMs += 1_000));
 }

@@ -196,7 +196,7 @@ class Timeline {
     const atMs = this.#reserve(forMs + 2_000);
     const node = 1 + random.below(this.#size);
     this.events.push({ type: 'sample-backups', atMs: atMs + 4_000 });
-    // A follower with a full disk applies entries from its memory. It stalls when it has missed so many that it needs a snapshot.
+    // A follower with a full disk applies entries from its memory. It stalls when it has missed enough to need a snapshot.
     const stall: readonly Fault[] = [
       { type: 'partition', atMs, forMs: 5_000, isolate: [node], direction: 'both' },
       { type: 'disk-full', atMs, forMs, node },

@@ -13,7 +13,7 @@ import type { RunContext } from './run-context.ts';
 import { sampleSessionId } from './sessions.ts';
 import { Workload } from './workload.ts';
 
-/** A healed cluster must have met all expectations after so many bounds. */
+/** A healed cluster must have met all expectations after this many bounds. */
 const FINISH_BOUNDS = 6;
 
 /**

@@ -6,7 +6,7 @@ import type { Change } from './store-client.ts';
 
 /** A watch that was idle for longer may have to resume from a compacted revision. */
 const RECENT_MS = 120_000;
-/** The client library gives up a watch that no server has served for so long. */
+/** The client library gives up a watch that no server has served for this long. */
 const MAX_SILENCE_MS = 30_000;
 
 export interface WatchStart {

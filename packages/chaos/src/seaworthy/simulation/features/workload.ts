@@ -12,9 +12,9 @@ const POLL_MS = 250;
 const RETRY_MS = 500;
 const SHORT_WATCH_MS = 2_000;
 const LONG_WATCH_MS = 10_000;
-/** After a quiet time, watchers read and watch for so long before the first write. */
+/** After a quiet time, how long watchers read and watch before the first write. */
 const HEAD_START_MS = 1_000;
-/** A lease lasts so many election timeouts. */
+/** The TTL of a lease, in election timeouts. */
 const TTL_TIMEOUTS = 12;
 
 /** The clients of a feature run, each in its own loop. They report every response to the checks. */

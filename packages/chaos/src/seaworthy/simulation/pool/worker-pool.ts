@@ -3,7 +3,7 @@ import type { Answer, Job } from './protocol.ts';
 import { WORKER, WorkerLostError, WorkerProcess } from './worker-process.ts';
 
 /**
- * A run is aborted if its virtual time stands still for so long. A busy computer takes a minute to load the
+ * A run is aborted if its virtual time stands still for this long. A busy computer takes a minute to load the
  * worker.
  */
 const LIMIT_MS = 300_000;

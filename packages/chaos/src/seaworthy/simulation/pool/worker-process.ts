@@ -7,7 +7,7 @@ import { PROGRESS } from './serve-jobs.ts';
 
 /** Several times what a run needs, and little enough that as many fit as there are cores. */
 const HEAP_MIB = 1_024;
-/** So much of the end of a worker's stderr is kept for the error message. */
+/** How many characters at the end of a worker's stderr are kept for the error message. */
 const STDERR_TAIL_LENGTH = 4_000;
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');

@@ -7,7 +7,7 @@ import type { SeedsResults, FailureReport } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type SeedNote } from '../tally.ts';
 import { describeWorld, scheduleOf } from './describe.ts';
 
-/** The page lists at most so many failures, to stay small. */
+/** The page lists at most this many failures, to stay small. */
 const SHOWN = 100;
 
 const STYLE = `:root{color-scheme:light dark}body{font:16px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:60rem;padding:0 1rem}

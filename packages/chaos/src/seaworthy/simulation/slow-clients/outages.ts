@@ -1,6 +1,6 @@
 import type { Plan } from '../plan.ts';
 
-/** After a fault, the cluster has so many election timeouts to serve again. */
+/** The time that the cluster has to serve again after a fault, in election timeouts. */
 const RECOVERY_TIMEOUTS = 8;
 
 /** The times in which a client may be unable to reach a working cluster, and no call has to succeed. */

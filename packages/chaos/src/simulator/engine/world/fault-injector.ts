@@ -11,7 +11,7 @@ import type { SimulatedNode } from './simulated-node.ts';
 import { findNodes } from './targets.ts';
 import type { World } from './world.ts';
 
-/** A node loses power so long after its disk is damaged, and restarts after the same time again. */
+/** A node loses power this long after its disk is damaged, and restarts after the same time again. */
 const RECRASH_MS = 500;
 
 const UPGRADE_MS = 100;

@@ -3,7 +3,7 @@ import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 
-/** A healed cluster must be at work again after so many election timeouts. */
+/** A healed cluster must be at work again after this many election timeouts. */
 const RECOVERY_TIMEOUTS = 20;
 const CATCH_UP_TIMEOUTS = 60;
 

@@ -2,7 +2,7 @@ import type { Cancel } from '@seaworthy/core';
 
 import type { Scheduler } from './scheduler.ts';
 
-/** A burst starts so long before a fault, so that the fault hits calls at every stage. */
+/** How long before a fault a burst starts, so that the fault hits calls at every stage. */
 export const LEAD_MS = 100;
 /** How long clients stay at their full rate. */
 const BURST_MS = 250;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/** So much of the trace goes into its hash at a time: a call for every line would cost more than the line. */
+/** How many characters of the trace are hashed at a time: a call for every line would cost more than the line. */
 const HASHED_CHARACTERS = 16 * 1024;
 
 /** The hash of a trace, line by line. */

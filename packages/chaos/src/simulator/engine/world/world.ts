@@ -64,7 +64,7 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
   readonly yieldToNode?: () => Promise<void>;
 }
 
-/** The simulation yields to Node's event loop every so many steps. */
+/** The number of steps after which the simulation yields to Node's event loop. */
 const YIELD_EVERY_STEPS = 5_000;
 
 /** Hears when a step has changed a node's observable state. */

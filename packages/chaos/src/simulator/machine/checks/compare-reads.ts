@@ -8,7 +8,7 @@ export interface Read {
   readonly ignoredFields: ReadonlySet<string>;
 }
 
-/** A difference counts once both state machines have repeated their values so often: a query may choose a key by chance. */
+/** A difference counts once both state machines have repeated their values this many times: a query may choose a key by chance. */
 const REPEATS = 16;
 
 /** The first of `others` on which the query gives another value than on `reference`. */

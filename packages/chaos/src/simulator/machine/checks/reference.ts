@@ -62,7 +62,7 @@ const BATCHED: Suspect = {
 /** The lengths of its batches, in turn. */
 const BATCH_LENGTHS = [2, 3, 5];
 
-/** Every so many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
+/** Once per this many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
 const OVERWRITE_EVERY = 4;
 const COPY_THREW =
   'It does so only after restore(), which must rebuild what a snapshot cannot hold, such as instances of classes and indexes.';

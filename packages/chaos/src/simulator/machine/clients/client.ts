@@ -33,9 +33,9 @@ const EXPECTED: ReadonlySet<string | undefined> = new Set([
   'level_not_reached',
   'snapshot_failed',
 ]);
-/** After so many calls in one round, answers come at the pace of rounds: a workload may have a loop of its own. */
+/** After this many calls in one round, answers come at the pace of rounds: a workload may have a loop of its own. */
 const QUICK_CALLS = 6;
-/** So many uses of the simulation without virtual time passing are taken for an endless loop. */
+/** This many uses of the simulation without virtual time passing count as an endless loop. */
 const MAX_TOUCHES = 100_000;
 /** The real time for which the first round may keep the thread before its first `await`. */
 const MAX_BLOCKED_MS = 10_000;

@@ -51,7 +51,7 @@ export class OutgoingBytes {
     return pieces;
   }
 
-  /** Returns where in `#slab` so many bytes can be written. */
+  /** Returns where in `#slab` the given number of bytes can be written. */
   #reserve(bytes: number): number {
     const isFull = used + bytes > SLAB_BYTES;
     if (isFull || slab !== this.#slab || used !== this.#end) {
