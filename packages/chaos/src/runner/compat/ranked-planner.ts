@@ -8,13 +8,13 @@ import { shuffle } from '../nemesis/shuffle.ts';
 import {
   assignTimes,
   hasNodesFor,
+  INTERVAL_MS,
   LEAD_MS,
-  PITCH_MS,
   slotsOf,
   sum,
   TAIL_MS,
-  type Draft,
   type TimetableOptions,
+  type UnscheduledFault,
 } from '../nemesis/timetable.ts';
 
 /** The faults of a full schedule, by priority: a short schedule has only the first of these. */
@@ -37,36 +37,36 @@ const CORE: readonly { readonly kind: string; readonly preset?: PlanContext['pre
 export function planByRank(among: readonly Fault[], options: TimetableOptions): ScheduledFault[] {
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const drafts = choose(faults, slots(options.durationMs - LEAD_MS - TAIL_MS), random);
-  return assignTimes(shuffle(drafts, random), faults, options, random);
+  const unscheduled = choose(faults, slots(options.durationMs - LEAD_MS - TAIL_MS), random);
+  return assignTimes(shuffle(unscheduled, random), faults, options, random);
 }
 
 function slots(usableMs: number): number {
-  if (usableMs < PITCH_MS.alone) return 0;
-  const usual = Math.max(1, Math.floor(usableMs / PITCH_MS.usual));
-  const squeezed = Math.floor(usableMs / PITCH_MS.tightest);
+  if (usableMs < INTERVAL_MS.alone) return 0;
+  const usual = Math.max(1, Math.floor(usableMs / INTERVAL_MS.usual));
+  const squeezed = Math.floor(usableMs / INTERVAL_MS.tightest);
   return Math.max(usual, Math.min(squeezed, CORE.length));
 }
 
-function choose(faults: readonly Fault[], count: number, random: Random): Draft[] {
+function choose(faults: readonly Fault[], count: number, random: Random): UnscheduledFault[] {
   if (faults.length === 0) return [];
   const core = CORE.flatMap(({ kind, preset }) =>
     faults.filter(({ name }) => name === kind).map((fault) => ({ fault, preset })),
   );
   const others = shuffle(
-    faults.filter((fault) => !core.some((draft) => draft.fault === fault)),
+    faults.filter((fault) => !core.some((entry) => entry.fault === fault)),
     random,
   );
-  const all: Draft[] = [...core, ...others.map((fault) => ({ fault }))];
+  const all: UnscheduledFault[] = [...core, ...others.map((fault) => ({ fault }))];
   // A kind is repeated only if that displaces no other kind that would have fitted.
-  const distinct = all.filter(({ fault }, at) => all.findIndex((draft) => draft.fault === fault) === at);
-  const drafts: Draft[] = count === distinct.length ? distinct : all.slice(0, count);
+  const distinct = all.filter(({ fault }, at) => all.findIndex((entry) => entry.fault === fault) === at);
+  const unscheduled: UnscheduledFault[] = count === distinct.length ? distinct : all.slice(0, count);
   let bag: Fault[] = [];
-  for (let used = sum(drafts.map(slotsOf)); used < count;) {
+  for (let used = sum(unscheduled.map(slotsOf)); used < count;) {
     if (bag.length === 0) bag = shuffle(faults, random);
-    const draft = { fault: bag.shift() as Fault };
-    drafts.push(draft);
-    used += slotsOf(draft);
+    const entry = { fault: bag.shift() as Fault };
+    unscheduled.push(entry);
+    used += slotsOf(entry);
   }
-  return drafts;
+  return unscheduled;
 }

@@ -11,9 +11,9 @@ import type { Fault } from './fault.ts';
 import { latency } from './faults/latency.ts';
 import { listLeftOut, type Schedule } from './fit-plan.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
-import { draftsOfOpenRun, fromMildToHarsh, isSequence, SHORTEST_MS, type PlannerOptions } from './planner.ts';
+import { chooseForOpenRun, fromMildToHarsh, isSequence, SHORTEST_MS, type PlannerOptions } from './planner.ts';
 import { shuffle } from './shuffle.ts';
-import { decide, hasNodesFor, LEAD_MS, type Draft } from './timetable.ts';
+import { decide, hasNodesFor, LEAD_MS, type UnscheduledFault } from './timetable.ts';
 import { takeTurns } from './turns.ts';
 
 /**
@@ -55,11 +55,11 @@ export function schedulePaced(
 function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: boolean): ScheduledFault[] {
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const drafts = draftsOfOpenRun(faults, options, everyKind, random);
-  const inStage = (stage: Draft['stage']): Draft[] => drafts.filter((draft) => draft.stage === stage);
+  const unscheduled = chooseForOpenRun(faults, options, everyKind, random);
+  const inStage = (stage: UnscheduledFault['stage']): UnscheduledFault[] => unscheduled.filter((entry) => entry.stage === stage);
   const canSlowDown = faults.some(({ name }) => name === SLOW_LINK.name);
-  const inMidWork = (draft: Draft): Draft[] =>
-    draft.isInMidWork === true && canSlowDown ? [{ fault: SLOW_LINK, target: draft.target }, draft] : [draft];
+  const inMidWork = (entry: UnscheduledFault): UnscheduledFault[] =>
+    entry.isInMidWork === true && canSlowDown ? [{ fault: SLOW_LINK, target: entry.target }, entry] : [entry];
   const windows = [
     ...inStage('dependencies').map(inMidWork),
     ...windowsOfCluster(inStage(undefined), options, random),
@@ -68,69 +68,69 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
   return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
 }
 
-function windowsOfCluster(drafts: readonly Draft[], options: PlannerOptions, random: Random): Draft[][] {
+function windowsOfCluster(unscheduled: readonly UnscheduledFault[], options: PlannerOptions, random: Random): UnscheduledFault[][] {
   const first = fromMildToHarsh(
-    drafts.filter(({ isFirst }) => isFirst),
+    unscheduled.filter(({ isFirst }) => isFirst),
     random,
   );
   const others = shuffle(
-    drafts.filter(({ isFirst }) => !isFirst),
+    unscheduled.filter(({ isFirst }) => !isFirst),
     random,
   ).sort((a, b) => stageOf(a) - stageOf(b));
   // A node that has fallen far behind shows what it made of its snapshot when it leads, which the sequences bring about.
   const long = others.filter(({ extraMs = 0 }) => extraMs > 0).slice(0, 1);
   const alone = [
-    ...first.map((draft) => (isSequence(draft.fault) ? { ...draft, extraMs: 0 } : draft)),
+    ...first.map((entry) => (isSequence(entry.fault) ? { ...entry, extraMs: 0 } : entry)),
     ...long,
     ...first.flatMap(repeatOf),
   ];
   const rest = others
-    .filter((draft) => !long.includes(draft))
-    .map((draft) => (has(draft, 'restarts-in-turn') ? { ...draft, preset: { isPaced: true } } : draft));
-  return [...alone.map((draft) => [draft]), ...overlapping(rest, options.overlap ?? 1)];
+    .filter((entry) => !long.includes(entry))
+    .map((entry) => (has(entry, 'restarts-in-turn') ? { ...entry, preset: { isPaced: true } } : entry));
+  return [...alone.map((entry) => [entry]), ...overlapping(rest, options.overlap ?? 1)];
 }
 
-function repeatOf({ fault }: Draft): Draft[] {
+function repeatOf({ fault }: UnscheduledFault): UnscheduledFault[] {
   const { repeatMs } = fault;
   if (repeatMs === undefined) return [];
   return [{ fault, preset: { isRepeat: true }, extraMs: repeatMs - LENGTH_MS.sequence }];
 }
 
-function has({ fault }: Draft, effect: Effect): boolean {
+function has({ fault }: UnscheduledFault, effect: Effect): boolean {
   return fault.effects?.includes(effect) === true;
 }
 
 /** A goal may name a node that a change of members removes. The last fault shows what all others have left on the disks. */
-function stageOf(draft: Draft): number {
-  const { fault } = draft;
-  return [fault.isSlow === true, has(draft, 'changes-members'), fault.reach === 'all'].lastIndexOf(true);
+function stageOf(entry: UnscheduledFault): number {
+  const { fault } = entry;
+  return [fault.isSlow === true, has(entry, 'changes-members'), fault.reach === 'all'].lastIndexOf(true);
 }
 
-/** Joins each draft to the first window that it may overlap. The first round of faults has each alone. */
-function overlapping(drafts: readonly Draft[], most: number): Draft[][] {
-  const windows: Draft[][] = [];
-  for (const draft of drafts) {
+/** Joins each fault to the first window that it may overlap. The first round of faults has each alone. */
+function overlapping(unscheduled: readonly UnscheduledFault[], most: number): UnscheduledFault[][] {
+  const windows: UnscheduledFault[][] = [];
+  for (const entry of unscheduled) {
     const window = windows.find(
-      (together) => together.length < most && together.every(({ fault }) => mayOverlap(fault, draft.fault)),
+      (together) => together.length < most && together.every(({ fault }) => mayOverlap(fault, entry.fault)),
     );
-    if (window === undefined) windows.push([draft]);
-    else window.push(draft);
+    if (window === undefined) windows.push([entry]);
+    else window.push(entry);
   }
   return windows.map((together) => together.sort((a, b) => nestingDepth(a.fault) - nestingDepth(b.fault)));
 }
 
-function lengthOf(draft: Draft, stretch: number): number {
-  const { fault, goal, extraMs = 0 } = draft;
+function lengthOf(entry: UnscheduledFault, stretch: number): number {
+  const { fault, goal, extraMs = 0 } = entry;
   if (isSequence(fault)) return stretch * LENGTH_MS.sequence + extraMs;
   if (extraMs > 0) return SHORTEST_MS + extraMs;
   // The other slow faults do all their work as they start.
   if (reachesMajority(fault) || fault.isSlow === true) return LENGTH_MS.outage;
-  const isBrief = goal !== undefined && !FIND_MORE_WITH_TIME.some((effect) => has(draft, effect));
+  const isBrief = goal !== undefined && !FIND_MORE_WITH_TIME.some((effect) => has(entry, effect));
   return stretch * LENGTH_MS[isBrief ? 'brief' : 'usual'];
 }
 
 function timed(
-  windows: readonly (readonly Draft[])[],
+  windows: readonly (readonly UnscheduledFault[])[],
   options: PlannerOptions,
   random: Random,
 ): ScheduledFault[] {
@@ -139,17 +139,17 @@ function timed(
   const plan: ScheduledFault[] = [];
   let atMs = LEAD_MS;
   for (const together of windows) {
-    const leastMs = Math.max(...together.map((draft, depth) => lengthOf(draft, stretch) + depth * nestingMs));
+    const leastMs = Math.max(...together.map((entry, depth) => lengthOf(entry, stretch) + depth * nestingMs));
     const endMs = Math.round(
       atMs + leastMs + SPREAD * Math.min(leastMs, LENGTH_MS.usual) * random.fraction(),
     );
-    for (const [depth, draft] of together.entries())
+    for (const [depth, entry] of together.entries())
       plan.push({
         id: `f${plan.length + 1}`,
         startMs: atMs + depth * NESTING_MS.before,
         stopMs: endMs - depth * NESTING_MS.after,
-        action: decide(draft, options, random),
-        ...definedOf({ goal: draft.goal }),
+        action: decide(entry, options, random),
+        ...definedOf({ goal: entry.goal }),
       });
     atMs = endMs + GAP_MS;
   }

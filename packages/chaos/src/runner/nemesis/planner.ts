@@ -1,5 +1,5 @@
 // Draws the plan of a run from its goals and its seed. Each goal gets a fault whose effects can meet it, and every other
-// kind of fault comes once. If time is short, the most telling of these are chosen. They run from mild to harsh, and time
+// kind of fault comes once. If time is short, those of the highest priority are chosen. They run from mild to harsh, and time
 // that is left goes to further rounds of all kinds.
 import { SeededRandom } from '@seaworthy/core';
 
@@ -15,13 +15,13 @@ import { shuffle } from './shuffle.ts';
 import {
   assignTimes,
   hasNodesFor,
+  INTERVAL_MS,
   LEAD_MS,
-  PITCH_MS,
   slotsOf,
   sum,
   TAIL_MS,
-  type Draft,
   type TimetableOptions,
+  type UnscheduledFault,
 } from './timetable.ts';
 import { takeTurns } from './turns.ts';
 
@@ -57,18 +57,18 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
   const { seed, durationMs, stretch = 1 } = options;
   const random = new SeededRandom(seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const usualCost = (draft: Draft): number =>
-    PITCH_MS.usual * stretch * slotsOf(draft) + (draft.extraMs ?? 0);
+  const usualCost = (entry: UnscheduledFault): number =>
+    INTERVAL_MS.usual * stretch * slotsOf(entry) + (entry.extraMs ?? 0);
   let leftMs = durationMs - LEAD_MS - TAIL_MS;
-  if (leftMs < PITCH_MS.alone * stretch) return [];
-  const drafts: Draft[] = [];
-  let round = firstRound(draftsByPriority(faults, options, random), leftMs, options);
+  if (leftMs < INTERVAL_MS.alone * stretch) return [];
+  const unscheduled: UnscheduledFault[] = [];
+  let round = firstRound(rankByPriority(faults, options, random), leftMs, options);
   while (round.length > 0) {
-    drafts.push(...fromMildToHarsh(round, random));
+    unscheduled.push(...fromMildToHarsh(round, random));
     leftMs -= sum(round.map(usualCost));
-    round = choose(shuffle(faults, random).map(draftOf), leftMs, usualCost);
+    round = choose(shuffle(faults, random).map(asUnscheduled), leftMs, usualCost);
   }
-  return takeTurns(assignTimes(drafts, faults, options, random), shuffle(options.nodes, random));
+  return takeTurns(assignTimes(unscheduled, faults, options, random), shuffle(options.nodes, random));
 }
 
 /**
@@ -92,43 +92,43 @@ export function durationOfOpenRun(
 }
 
 function timeForGoals(faults: readonly Fault[], options: PlannerOptions, everyKind: boolean): number {
-  const needed = draftsOfOpenRun(faults, options, everyKind, new SeededRandom(options.seed));
-  return 1000 * Math.ceil((LEAD_MS + sum(needed.map((draft) => costOf(draft, options))) + TAIL_MS) / 1000);
+  const needed = chooseForOpenRun(faults, options, everyKind, new SeededRandom(options.seed));
+  return 1000 * Math.ceil((LEAD_MS + sum(needed.map((entry) => costOf(entry, options))) + TAIL_MS) / 1000);
 }
 
 /** What serves the goals, and of the other kinds a few or all. */
-export function draftsOfOpenRun(
+export function chooseForOpenRun(
   faults: readonly Fault[],
   options: PlannerOptions,
   everyKind: boolean,
   random: Random,
-): Draft[] {
-  const drafts = draftsByPriority(faults, options, random);
-  const last = drafts.findLastIndex(({ goal }) => goal !== undefined);
+): UnscheduledFault[] {
+  const unscheduled = rankByPriority(faults, options, random);
+  const last = unscheduled.findLastIndex(({ goal }) => goal !== undefined);
   const further = options.application === undefined ? FURTHER_KINDS : 0;
-  const needed = everyKind ? drafts : drafts.slice(0, last + 1 + further);
-  return choose(needed, Infinity, (draft) => costOf(draft, options));
+  const needed = everyKind ? unscheduled : unscheduled.slice(0, last + 1 + further);
+  return choose(needed, Infinity, (entry) => costOf(entry, options));
 }
 
-/** The first drafts that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
-function firstRound(drafts: readonly Draft[], withinMs: number, options: PlannerOptions): Draft[] {
+/** The first faults that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
+function firstRound(unscheduled: readonly UnscheduledFault[], withinMs: number, options: PlannerOptions): UnscheduledFault[] {
   const {
     overlap = 1,
     named: [kinds = []],
   } = options;
-  const fitting = (some: readonly Draft[]): Draft[] =>
-    choose(some, Math.max(withinMs, pitchOf(options)), (draft) => costOf(draft, options));
-  const named = kinds.flatMap((kind) => drafts.find(({ fault }) => fault === kind) ?? []);
-  if (overlap === 1 || fitting(named).length === named.length) return fitting(drafts);
+  const fitting = (some: readonly UnscheduledFault[]): UnscheduledFault[] =>
+    choose(some, Math.max(withinMs, intervalOf(options)), (entry) => costOf(entry, options));
+  const named = kinds.flatMap((kind) => unscheduled.find(({ fault }) => fault === kind) ?? []);
+  if (overlap === 1 || fitting(named).length === named.length) return fitting(unscheduled);
   // A kind with few possible partners is placed first, while there is still a choice.
-  const partners = ({ fault }: Draft): number =>
+  const partners = ({ fault }: UnscheduledFault): number =>
     named.filter((other) => mayOverlap(fault, other.fault)).length;
   named.sort((a, b) => partners(a) - partners(b));
   const alone = fitting(named);
-  const round = alone.map((draft) => ({ ...draft, joined: [] as Fault[] }));
-  for (const { fault } of named.filter((draft) => !alone.includes(draft)))
+  const round = alone.map((entry) => ({ ...entry, joined: [] as Fault[] }));
+  for (const { fault } of named.filter((entry) => !alone.includes(entry)))
     round
-      .map((draft) => ({ together: [draft.fault, ...draft.joined], joined: draft.joined }))
+      .map((entry) => ({ together: [entry.fault, ...entry.joined], joined: entry.joined }))
       .find(
         ({ together }) => together.length < overlap && together.every((other) => mayOverlap(fault, other)),
       )
@@ -136,16 +136,16 @@ function firstRound(drafts: readonly Draft[], withinMs: number, options: Planner
   return round;
 }
 
-function pitchOf({ stretch = 1, overlap = 1, named, isOpenEnded = false }: PlannerOptions): number {
-  if (overlap > 1 && named.flat().length === 0) return stretch * PITCH_MS.usual;
-  return stretch * (isOpenEnded ? PITCH_MS.openEnded : PITCH_MS.tightest);
+function intervalOf({ stretch = 1, overlap = 1, named, isOpenEnded = false }: PlannerOptions): number {
+  if (overlap > 1 && named.flat().length === 0) return stretch * INTERVAL_MS.usual;
+  return stretch * (isOpenEnded ? INTERVAL_MS.openEnded : INTERVAL_MS.tightest);
 }
 
-function costOf({ extraMs = 0 }: Draft, options: PlannerOptions): number {
-  return pitchOf(options) + extraMs;
+function costOf({ extraMs = 0 }: UnscheduledFault, options: PlannerOptions): number {
+  return intervalOf(options) + extraMs;
 }
 
-function draftOf(fault: Fault): Draft {
+function asUnscheduled(fault: Fault): UnscheduledFault {
   return { fault, extraMs: fault.extraMs ?? 0 };
 }
 
@@ -153,26 +153,26 @@ export function isSequence({ effects = [] }: Fault): boolean {
   return effects.includes('interrupts-recovery');
 }
 
-function draftsByPriority(faults: readonly Fault[], options: PlannerOptions, random: Random): Draft[] {
+function rankByPriority(faults: readonly Fault[], options: PlannerOptions, random: Random): UnscheduledFault[] {
   const { nodes, leadership, application, seed, listsFaults = false } = options;
   const goals = goalsOf(nodes, leadership, application, {
     order: (some) => shuffle(some, new SeededRandom(seed)),
     isolatesFirst: !listsFaults,
   });
-  const ofGoals = goals.flatMap((goal) => draftsFor(goal, faults, random));
+  const ofGoals = goals.flatMap((goal) => chooseForGoal(goal, faults, random));
   const others = shuffle(
-    faults.filter((fault) => !ofGoals.some((draft) => draft.fault === fault)),
+    faults.filter((fault) => !ofGoals.some((entry) => entry.fault === fault)),
     random,
   );
   // A kind that finds no time may still join another one, unless it overlaps with none.
   const mayJoin = (fault: Fault): number => Number(faults.some((other) => mayOverlap(fault, other)));
-  const all = [...ofGoals, ...others.sort((a, b) => mayJoin(a) - mayJoin(b)).map(draftOf)];
-  const firsts = all.filter((draft) => all.find(({ fault }) => fault === draft.fault) === draft);
+  const all = [...ofGoals, ...others.sort((a, b) => mayJoin(a) - mayJoin(b)).map(asUnscheduled)];
+  const firsts = all.filter((entry) => all.find(({ fault }) => fault === entry.fault) === entry);
   const named = options.named.flatMap((kinds) => firsts.filter(({ fault }) => kinds.includes(fault)));
   return [...new Set([...named, ...all])];
 }
 
-function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[] {
+function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): UnscheduledFault[] {
   const { on, effect, isEarly = false, isFirst = false, leastMs = SHORTEST_MS, presets = [undefined] } = goal;
   const { stage, isInMidWork } = goal;
   const extraMs = leastMs - SHORTEST_MS;
@@ -181,7 +181,7 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   if (on === 'any node') {
     // Sequences have little in common, so none stands for another.
     const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
-    return kinds.map((fault) => ({ ...draftOf(fault), isFirst, stage, goal: nameOfGoal(goal) }));
+    return kinds.map((fault) => ({ ...asUnscheduled(fault), isFirst, stage, goal: nameOfGoal(goal) }));
   }
   const [fault] = REACHES[typeof on === 'string' ? on : 'one node'].flatMap((wanted) =>
     single.filter(({ reach = 'node' }) => reach === wanted),
@@ -202,24 +202,24 @@ function draftsFor(goal: Goal, faults: readonly Fault[], random: Random): Draft[
   }));
 }
 
-/** The first drafts that fit into the time. Of two that differ only in their length, the longer one stays. */
-function choose(drafts: readonly Draft[], withinMs: number, cost: (draft: Draft) => number): Draft[] {
-  let chosen = new Map<string, Draft>();
-  for (const draft of drafts) {
-    const key = JSON.stringify([draft.fault.name, draft.target, draft.preset]);
+/** The first faults that fit into the time. Of two that differ only in their length, the longer one stays. */
+function choose(unscheduled: readonly UnscheduledFault[], withinMs: number, cost: (entry: UnscheduledFault) => number): UnscheduledFault[] {
+  let chosen = new Map<string, UnscheduledFault>();
+  for (const entry of unscheduled) {
+    const key = JSON.stringify([entry.fault.name, entry.target, entry.preset]);
     const same = chosen.get(key);
-    if (same !== undefined && cost(same) >= cost(draft)) continue;
-    const more = new Map(chosen).set(key, draft);
+    if (same !== undefined && cost(same) >= cost(entry)) continue;
+    const more = new Map(chosen).set(key, entry);
     if (sum([...more.values()].map(cost)) <= withinMs) chosen = more;
   }
   return [...chosen.values()];
 }
 
 /**
- * The least telling fault comes first, since replicas may not have caught up by then, and no failover can be expected. The early
- * faults follow it.
+ * Starts with the lowest-priority fault, since replicas may not have caught up by then, and no failover can be expected. The
+ * early faults follow it.
  */
-export function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft[] {
+export function fromMildToHarsh(unscheduled: readonly UnscheduledFault[], random: Random): UnscheduledFault[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
     // A goal may name a node that a change of members removes.
@@ -232,15 +232,15 @@ export function fromMildToHarsh(drafts: readonly Draft[], random: Random): Draft
   // Kills come before power losses, so that they show whether the system recovers from an outage by itself.
   const losesPower = (fault: Fault): boolean =>
     reachesMajority(fault) && fault.effects?.includes('loses-unsynced-data') === true;
-  const stageOf = ({ fault }: Draft): number =>
+  const stageOf = ({ fault }: UnscheduledFault): number =>
     stages.findIndex((has) => has(fault)) + (losesPower(fault) ? stages.length : 0);
-  const mild = drafts.filter((draft) => stageOf(draft) === 0);
+  const mild = unscheduled.filter((entry) => stageOf(entry) === 0);
   const early = mild.filter(({ isEarly }) => isEarly);
-  const others = mild.filter((draft) => !early.includes(draft));
-  const sparesTheirNodes = ({ target }: Draft): boolean =>
-    early.every((draft) => draft.target?.node !== target?.node);
+  const others = mild.filter((entry) => !early.includes(entry));
+  const sparesTheirNodes = ({ target }: UnscheduledFault): boolean =>
+    early.every((entry) => entry.target?.node !== target?.node);
   const first = others.findLast(sparesTheirNodes) ?? others.at(-1);
-  return [...new Set([...(first ? [first] : []), ...early, ...shuffle(drafts, random)])].sort(
+  return [...new Set([...(first ? [first] : []), ...early, ...shuffle(unscheduled, random)])].sort(
     (a, b) => stageOf(a) - stageOf(b),
   );
 }

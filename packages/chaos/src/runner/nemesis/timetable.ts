@@ -27,7 +27,7 @@ export interface TimetableOptions {
 }
 
 /** A fault that has been chosen, and has no time yet. */
-export interface Draft {
+export interface UnscheduledFault {
   readonly fault: Fault;
   readonly preset?: PlanContext['preset'];
   /** Replaces the target that the fault draws. */
@@ -48,8 +48,8 @@ export interface Draft {
 /** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
 export const LEAD_MS = 1500;
 export const TAIL_MS = 2500;
-/** A fault and the gap after it. The only fault of a run needs no gap, and a run without a time limit waits for each recovery. */
-export const PITCH_MS = { usual: 5500, tightest: 4500, openEnded: 4000, alone: 3000 } as const;
+/** The time from one fault to the next. The only fault of a run needs no gap, and a run without a time limit waits for each recovery. */
+export const INTERVAL_MS = { usual: 5500, tightest: 4500, openEnded: 4000, alone: 3000 } as const;
 const LEAST_GAP_MS = 1000;
 /** A slow fault counts as more than one, and gets more of the gaps. */
 const SLOW_WEIGHT = { slots: 1.5, gap: 4 };
@@ -61,27 +61,27 @@ const UNEVEN = { times: 3, leastStretch: 1.5 };
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-export const slotsOf = ({ fault }: Draft): number => (fault.isSlow === true ? SLOW_WEIGHT.slots : 1);
+export const slotsOf = ({ fault }: UnscheduledFault): number => (fault.isSlow === true ? SLOW_WEIGHT.slots : 1);
 
-/** Spreads the drafts over the duration, in their order. Any of `faults` may join one. */
+/** Spreads the unscheduled faults over the duration, in their order. Any of `faults` may join one. */
 export function assignTimes(
-  drafts: readonly Draft[],
+  unscheduled: readonly UnscheduledFault[],
   faults: readonly Fault[],
   options: TimetableOptions,
   random: Random,
 ): ScheduledFault[] {
   const { durationMs, overlap = 1, stretch = 1 } = options;
-  const extraOf = (some: readonly Draft[]): number => sum(some.map(({ extraMs = 0 }) => extraMs));
-  const usableMs = (durationMs - LEAD_MS - TAIL_MS - extraOf(drafts)) / stretch;
+  const extraOf = (some: readonly UnscheduledFault[]): number => sum(some.map(({ extraMs = 0 }) => extraMs));
+  const usableMs = (durationMs - LEAD_MS - TAIL_MS - extraOf(unscheduled)) / stretch;
   const nestingMs = NESTING_MS.before + NESTING_MS.after;
   const longest =
     options.hasUnevenLengths === true && stretch >= UNEVEN.leastStretch
-      ? isolationToProlong(drafts)
+      ? isolationToProlong(unscheduled)
       : undefined;
-  const windows = addOverlaps(drafts, faults, overlap, random).map((together) => ({
+  const windows = addOverlaps(unscheduled, faults, overlap, random).map((together) => ({
     together,
     faultMs:
-      (3000 + 1200 * random.fraction()) * (together.some((draft) => draft === longest) ? UNEVEN.times : 1) +
+      (3000 + 1200 * random.fraction()) * (together.some((entry) => entry === longest) ? UNEVEN.times : 1) +
       nestingMs * (together.length - 1),
     gapMs: 2000 + 800 * random.fraction(),
     weight: together.some(({ fault }) => fault.isSlow === true) ? SLOW_WEIGHT.gap : 1,
@@ -96,15 +96,15 @@ export function assignTimes(
   let atMs = LEAD_MS;
   for (const { together, faultMs, gapMs, weight } of windows) {
     const extraMs = extraOf(together);
-    for (const [depth, draft] of together.entries()) {
+    for (const [depth, entry] of together.entries()) {
       const startMs = Math.round(atMs + depth * NESTING_MS.before * scale);
       const stopMs = Math.round(atMs + extraMs + (faultMs - depth * NESTING_MS.after) * scale);
       plan.push({
         id: `f${plan.length + 1}`,
         startMs,
         stopMs,
-        action: decide(draft, options, random),
-        ...definedOf({ goal: draft.goal }),
+        action: decide(entry, options, random),
+        ...definedOf({ goal: entry.goal }),
       });
     }
     atMs += extraMs + faultMs * scale + LEAST_GAP_MS + spareMs(gapMs) * share * weight;
@@ -113,11 +113,11 @@ export function assignTimes(
 }
 
 /** A node that gives up after a few retries survives a short isolation, and so does a leader whose followers are slow to replace it. */
-function isolationToProlong(drafts: readonly Draft[]): Draft | undefined {
-  const isolations = drafts.filter(
+function isolationToProlong(unscheduled: readonly UnscheduledFault[]): UnscheduledFault | undefined {
+  const isolations = unscheduled.filter(
     ({ fault, goal }) => goal !== undefined && fault.effects?.includes('isolates'),
   );
-  if (drafts.length < 2 || isolations.some(({ extraMs = 0 }) => extraMs > 0)) return undefined;
+  if (unscheduled.length < 2 || isolations.some(({ extraMs = 0 }) => extraMs > 0)) return undefined;
   return isolations.find(({ target, isEarly }) => target?.prefer === 'leader' || isEarly);
 }
 
@@ -130,24 +130,24 @@ export function hasNodesFor(
 }
 
 /**
- * Joins every second draft that can overlap with others, up to `overlap` faults, the outermost first. The rest stay
- * alone, since a system that is never available shows few bugs, unless a kind that has no draft can join them.
+ * Joins every second fault that can overlap with others, up to `overlap` faults, the outermost first. The rest stay
+ * alone, since a system that is never available shows few bugs, unless a kind that is not in the plan can join them.
  */
 function addOverlaps(
-  drafts: readonly Draft[],
+  unscheduled: readonly UnscheduledFault[],
   faults: readonly Fault[],
   overlap: number,
   random: Random,
-): Draft[][] {
+): UnscheduledFault[][] {
   const uses = new Map(faults.map((fault) => [fault, 0]));
-  const planned = new Set(drafts.flatMap(({ fault, joined = [] }) => [fault, ...joined]));
+  const planned = new Set(unscheduled.flatMap(({ fault, joined = [] }) => [fault, ...joined]));
   const unplanned = new Set(faults.filter((fault) => !planned.has(fault)));
   let eligible = 0;
-  const windows = drafts.map((draft) => {
-    const together: Draft[] = [draft, ...(draft.joined ?? []).map((fault) => ({ fault }))];
+  const windows = unscheduled.map((entry) => {
+    const together: UnscheduledFault[] = [entry, ...(entry.joined ?? []).map((fault) => ({ fault }))];
     const fits = (fault: Fault): boolean => together.every((other) => mayOverlap(fault, other.fault));
     if (overlap === 1 || !faults.some(fits)) return together;
-    const isDue = eligible++ % 2 === 0 || (drafts.length > 2 * unplanned.size && [...unplanned].some(fits));
+    const isDue = eligible++ % 2 === 0 || (unscheduled.length > 2 * unplanned.size && [...unplanned].some(fits));
     if (!isDue) return together;
     // The least used fault first, so that few windows have many pairs.
     const rank = (fault: Fault): number => (unplanned.has(fault) ? -1 : (uses.get(fault) ?? 0));
@@ -164,7 +164,7 @@ function addOverlaps(
 
 /** Lets a fault draw its parameters. */
 export function decide(
-  { fault, preset, target: aim }: Draft,
+  { fault, preset, target: aim }: UnscheduledFault,
   options: Pick<TimetableOptions, 'nodes' | 'electionTimeoutMs'>,
   random: Random,
 ): ScheduledFault['action'] {
