@@ -69,7 +69,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     return this.#convergenceNs > 0 && read.time < this.#deadline;
   }
 
-  protected doubt(): string | undefined {
+  protected unknownReason(): string | undefined {
     const unread = this.keys().filter((key) => !this.#settled.has(key));
     if (unread.length > 0)
       return `${unread.length} of the keys, such as ${unread[0]}, had no conclusive final read`;

@@ -37,13 +37,13 @@ export class Findings {
     if (this.count(kind) === 1) this.#allowed.push(anomaly);
   }
 
-  /** `doubt`: why the verdict is `unknown` if nothing was violated. */
-  result(doubt?: string): CheckerResult {
+  /** `unknownReason`: why the verdict is `unknown` if nothing was violated. */
+  result(unknownReason?: string): CheckerResult {
     const allowed = this.#allowed.length === 0 ? {} : { allowed: this.#allowed };
     const found = { violations: this.#violations, counts: this.#counts, ...allowed };
     if (this.isViolated) return { verdict: 'invalid', ...found };
-    return doubt === undefined
+    return unknownReason === undefined
       ? { verdict: 'valid', ...found }
-      : { verdict: 'unknown', reason: doubt, ...found };
+      : { verdict: 'unknown', reason: unknownReason, ...found };
   }
 }

@@ -26,11 +26,11 @@ export abstract class OperationCheck implements Check {
   }
 
   finish(): CheckerResult {
-    return this.findings.result(this.doubt());
+    return this.findings.result(this.unknownReason());
   }
 
   protected invoked?(operation: InvokedOperation): void;
   protected abstract completed(operation: CompletedOperation): void;
   /** Why the history proves nothing, if it does not. */
-  protected abstract doubt(): string | undefined;
+  protected abstract unknownReason(): string | undefined;
 }

@@ -44,7 +44,7 @@ export function wholeHistory(name: string, judge: (history: WholeHistory) => Che
   };
 }
 
-/** For a rule about every node: the doubt if a node was asked for a final operation, and never answered one. */
+/** For a rule about every node: the reason for UNKNOWN if a node was asked for a final operation, and never answered one. */
 export function findUnreadNode({ operations, finals, isComplete }: WholeHistory): string | undefined {
   const answered = new Set(finals.map(({ node }) => node));
   const failed = operations.find(({ final, node }) => isComplete && final && !answered.has(node));

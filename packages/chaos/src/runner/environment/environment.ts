@@ -238,7 +238,7 @@ export interface Environment {
   readonly fixedAddresses?: readonly string[];
   /** @internal Why a disk could not be mounted again after a power loss. Known once the nodes run. */
   readonly powerLossObstacle?: string | undefined;
-  /** Why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
+  /** Reasons for UNKNOWN in place of INVALID: why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
   readonly doubts?: readonly string[];
   /** @internal What the environment has guessed, or runs otherwise than the user described it. Known once `stop` has resolved. */
   readonly caveats?: readonly Caveat[];

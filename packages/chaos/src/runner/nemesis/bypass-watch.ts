@@ -12,7 +12,7 @@ export interface BypassFindings {
   /** One that was seen at any time in the run: nodes that have found a way round one cut can take it round any other. */
   readonly seen?: Bypass | undefined;
   /** Why a search during this partition could not rule one out. */
-  readonly doubt?: string | undefined;
+  readonly uncertainty?: string | undefined;
   /** False in an environment without `bypasses`. */
   readonly wasSearched: boolean;
 }
@@ -24,7 +24,7 @@ const warned = new WeakSet<Environment>();
 export class BypassWatch {
   readonly #environment: Environment;
   readonly #over = new AbortController();
-  #doubt: string | undefined;
+  #uncertainty: string | undefined;
   #polling: Promise<void> = Promise.resolve();
 
   constructor(environment: Environment) {
@@ -50,7 +50,7 @@ export class BypassWatch {
       return { wasSearched: false };
     }
     await Promise.all([this.#polling, this.#search()]);
-    return { wasSearched: true, seen: seenIn.get(environment), doubt: this.#doubt };
+    return { wasSearched: true, seen: seenIn.get(environment), uncertainty: this.#uncertainty };
   }
 
   cancel(): void {
@@ -63,7 +63,7 @@ export class BypassWatch {
       const begin = performance.now();
       await this.#search();
       // More searches would change nothing.
-      if (this.#doubt !== undefined || seenIn.has(this.#environment)) return;
+      if (this.#uncertainty !== undefined || seenIn.has(this.#environment)) return;
       await pauseFor(Math.max(MIN_PAUSE_MS, PAUSE_PER_SEARCH * (performance.now() - begin)), signal);
     }
   }
@@ -73,10 +73,10 @@ export class BypassWatch {
     if (seenIn.has(environment)) return;
     try {
       const found = await environment.bypasses?.();
-      if (found === undefined) this.#doubt ??= 'the environment cannot look for one here';
+      if (found === undefined) this.#uncertainty ??= 'the environment cannot look for one here';
       else if (found[0] !== undefined) seenIn.set(environment, found[0]);
     } catch (error) {
-      this.#doubt ??= messageOf(error);
+      this.#uncertainty ??= messageOf(error);
     }
   }
 }

@@ -128,29 +128,29 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
     Math.abs(foundMs - (expectedMs - driftMs / 4)) <= toleranceMs + Math.abs(driftMs) / 4;
   const format = ({ wallMs, monotonicMs }: typeof expected): string =>
     `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
-  const doubt = (reason: string): Evidence => indeterminate(reason, measured);
+  const unproven = (reason: string): Evidence => indeterminate(reason, measured);
   const isAsRequested =
     isNear(reached.wallMs, expected.wallMs) &&
     (clocks === 'wall' || isReached(reached.monotonicMs, expected.monotonicMs));
   const standsStill = isNear(reached.wallMs, 0);
   if (isNear(expected.wallMs, 0) || (standsStill && isAsRequested)) {
-    return doubt(
+    return unproven(
       `a skew of ${measured.expectedMs} ms is too small to be seen with a tolerance of ${toleranceMs} ms: use a larger skew or a longer fault`,
     );
   }
   if (standsStill && reached.source === 'libfaketime')
-    return doubt(`no process of ${node} asked the C library for the time of day during the fault`);
+    return unproven(`no process of ${node} asked the C library for the time of day during the fault`);
   const caveat = reached.caveat === undefined ? '' : `; ${reached.caveat}`;
   if (standsStill && caveat !== '')
-    return doubt(`the time that ${node} reports did not move by ${measured.expectedMs} ms${caveat}`);
+    return unproven(`the time that ${node} reports did not move by ${measured.expectedMs} ms${caveat}`);
   if (standsStill) {
-    return doubt(
+    return unproven(
       `the clock of ${node} did not move by ${measured.expectedMs} ms: \`status\` must return the time that the node itself reads, ` +
         'and the node must read it from Node.js or the C library (Go and static programs do not); ' +
         'otherwise leave out the clock faults',
     );
   }
-  if (!isAsRequested) return doubt(`expected a skew of ${format(expected)}, found ${format(reached)}`);
+  if (!isAsRequested) return unproven(`expected a skew of ${format(expected)}, found ${format(reached)}`);
   const evidence =
     reached.source !== undefined
       ? `a process of ${node} took up an offset of ${format(reached)} from ${reached.source}${caveat}`

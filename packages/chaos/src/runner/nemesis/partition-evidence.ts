@@ -52,9 +52,9 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
       : `${flowing.length} other link${flowing.length === 1 ? '' : 's'} carried ${size(measured.bytesElsewhere)}`;
   const loss = `carried ${size(measured.bytesBefore)} before and lost ${size(measured.bytesLost)} during the fault`;
   const evidence = cut.length === 0 ? {} : { evidence: `${nameLinks(shown)} ${loss}; ${elsewhere}` };
-  const doubt = findLeak(traffic) ?? (hit.length === 0 ? explainNoLoss(traffic) : findSilence(traffic));
-  if (doubt === undefined) return { status: 'installed', ...evidence, measured };
-  return { status: 'indeterminate', ...doubt, ...evidence, measured };
+  const objection = findLeak(traffic) ?? (hit.length === 0 ? explainNoLoss(traffic) : findSilence(traffic));
+  if (objection === undefined) return { status: 'installed', ...evidence, measured };
+  return { status: 'indeterminate', ...objection, ...evidence, measured };
 }
 
 /** Where the runner carries every message, a cut is its own evidence: a system may be right to send nothing. */
@@ -70,7 +70,7 @@ export function judgeBypasses(
   found: BypassFindings | undefined,
   environment: Environment['name'],
 ): Evidence {
-  const { seen, doubt } = found ?? {};
+  const { seen, uncertainty } = found ?? {};
   if (seen !== undefined) {
     const { from, to, protocol, port } = seen;
     const remedy = environment === 'ssh' ? USE_ONE_NETWORK : USE_PEERS;
@@ -81,10 +81,10 @@ export function judgeBypasses(
     const findings = { ...evidence.findings, goesPast: true, bypassed: true };
     return { ...evidence, status: 'indeterminate', reason, findings };
   }
-  if (doubt === undefined) return evidence;
+  if (uncertainty === undefined) return evidence;
   if (evidence.status !== 'installed')
     return { ...evidence, findings: { ...evidence.findings, mayBeBypassed: true } };
-  const reason = `a path round the cut cannot be ruled out: ${doubt}; ${USE_PACKET_FILTERS}`;
+  const reason = `a path round the cut cannot be ruled out: ${uncertainty}; ${USE_PACKET_FILTERS}`;
   return { ...evidence, status: 'indeterminate', reason };
 }
 

@@ -29,7 +29,7 @@ async function outcome(
   return stops.find(({ id }) => id === 'f1') as FaultRecord;
 }
 
-const doubted = (reason: RegExp): Partial<FaultRecord> => ({
+const indeterminate = (reason: RegExp): Partial<FaultRecord> => ({
   status: 'indeterminate',
   reason: expect.stringMatching(reason) as string,
 });
@@ -96,14 +96,14 @@ describe('a partition is installed', () => {
 describe('a partition is indeterminate, whatever the probes say,', () => {
   it('when the nodes send nothing over any link', async () => {
     expect(await outcome(cluster({ sends: () => false }), ISOLATE_N1)).toMatchObject({
-      ...doubted(/communicate another way/),
+      ...indeterminate(/communicate another way/),
       measured: { blockedLinks: 4, goesPast: true },
     });
   });
 
   it('when it separates nodes that never communicate', async () => {
     const ring = one({ kind: 'partition-majorities-ring', order: ['n1', 'n3', 'n2'] });
-    expect(await outcome(cluster({ sends: STAR }), ring)).toMatchObject(doubted(/never used n1→n2, n2→n1/));
+    expect(await outcome(cluster({ sends: STAR }), ring)).toMatchObject(indeterminate(/never used n1→n2, n2→n1/));
   });
 
   it.each([
@@ -113,25 +113,25 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     const environment = cluster();
     environment.sends = ({ from, to }) =>
       (from !== 'n1' && to !== 'n1') || sends(environment.links.length > 0);
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(reason));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(reason));
   });
 
   it('when the intact links fall silent too', async () => {
     const environment = cluster();
     environment.sends = ({ from }) => from === 'n1' || environment.links.length === 0;
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/intact links either/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/intact links either/));
   });
 
   it('when it cuts off a node that is down', async () => {
     const environment = cluster();
     environment.down.add('n1');
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/was down/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/was down/));
   });
 
   it.each(['n1', 'n2'])('when %s has a direct connection, on a cut link or another', async (from) => {
     const environment = cluster({ bypasses: async () => [{ ...DIRECT, from }] });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
-      ...doubted(/connected directly at port 7000/),
+      ...indeterminate(/connected directly at port 7000/),
       measured: { bypassed: true },
     });
   });
@@ -140,19 +140,19 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     const found = [[DIRECT]];
     const environment = cluster({ bypasses: async () => found.shift() ?? [] });
     await outcome(environment, ISOLATE_N1);
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/connected directly/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/connected directly/));
   });
 
   it('when the environment cannot look for a bypass', async () => {
     const environment = cluster({ bypasses: async () => undefined });
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/cannot be ruled out.*containers/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/cannot be ruled out.*containers/));
   });
 
   it('when one search for a bypass fails', async () => {
     let searches = 0;
     const bypasses = async (): Promise<[]> =>
       searches++ === 0 ? Promise.reject(new Error('no access')) : [];
-    expect(await outcome(cluster({ bypasses }), ISOLATE_N1)).toMatchObject(doubted(/ruled out: no access/));
+    expect(await outcome(cluster({ bypasses }), ISOLATE_N1)).toMatchObject(indeterminate(/ruled out: no access/));
   });
 
   it('when a bypass is open only in the middle of the fault', async () => {
@@ -161,24 +161,24 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     const state = { nodes: ['n1'], description: '', links: [{ from: 'n1', to: 'n3' }] };
     await PARTITION.start(state, contextOf(environment, 'n1'));
     await untilInVirtualTime('a second search', async () => found.length === 0);
-    expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(doubted(/directly/));
+    expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(indeterminate(/directly/));
   });
 
   it('when the environment counts no traffic, and its probes cannot tell', async () => {
     const environment = Object.assign(cluster({ probe: async () => undefined }), { witness: undefined });
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/`witness`/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/`witness`/));
   });
 
   it('when the environment counts no traffic, and the leader stays', async () => {
     const environment = Object.assign(cluster({ feels: false }), { witness: undefined });
-    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(doubted(/still the leader/));
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(indeterminate(/still the leader/));
   });
 
   it('when the leader stays, and one of its links in use lost nothing', async () => {
     const environment = cluster({ feels: false, bypasses: async () => [] });
     environment.sends = (link) =>
       STAR(link) && (environment.links.length === 0 || ![link.from, link.to].includes('n1'));
-    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(doubted(/still the leader/));
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(indeterminate(/still the leader/));
   });
 
   it('when the leader of a system with elections is still followed', async () => {
@@ -189,7 +189,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
       status: async (clientUrl, signal) => ({ ...(await system.status(clientUrl, signal)), leader: 'n3' }),
     };
     expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject({
-      ...doubted(/report term 0/),
+      ...indeterminate(/report term 0/),
       measured: { leadsAsBefore: true },
     });
   });

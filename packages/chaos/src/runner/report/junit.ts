@@ -15,11 +15,11 @@ interface TestCase {
  */
 export function renderJunit(runs: readonly FinishedRun[], error?: string): string {
   const suites = runs.map(({ folder, experiment, results }) => {
-    const doubts = { element: 'error', lines: results.reasons } as const;
+    const unknownReasons = { element: 'error', lines: results.reasons } as const;
     const checks = allChecks(experiment, results);
     const cases: TestCase[] = [
       ...checks.map((check) => caseOf(check, results.crashes)),
-      { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: doubts } : {}) },
+      { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: unknownReasons } : {}) },
     ];
     const again = experiment.command === undefined ? [] : [`Run again: ${experiment.command}`];
     const findings = checks

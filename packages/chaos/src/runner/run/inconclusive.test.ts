@@ -56,7 +56,7 @@ async function run(
 }
 
 /** The reasons of a run that must be inconclusive, also when its folder is checked again. */
-async function doubtsOf(running: Promise<RunOutcome>): Promise<readonly string[]> {
+async function unknownReasonsOf(running: Promise<RunOutcome>): Promise<readonly string[]> {
   const { results, folder } = await running;
   expect(results.verdict).toBe('unknown');
   expect((await analyzeRun(folder)).results.reasons).toEqual(results.reasons);
@@ -75,26 +75,26 @@ describe('a run is inconclusive if', () => {
   it('a requested fault did not fit into the time', async () => {
     collectWarnings();
     const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kinds: ['kill'] }));
-    expect(await doubtsOf(run({ nemesis }))).toContain(
+    expect(await unknownReasonsOf(run({ nemesis }))).toContain(
       'the requested fault kill never took effect: the time limit is too short; use 8 s',
     );
   });
 
   it('a fault is planned for after the time limit', async () => {
     const plan = planFaults({ seed: 1, nodes: ['n1'], durationMs: 8000, kinds: ['kill'] });
-    expect(await doubtsOf(run({ nemesis: plannedNemesis(plan) }))).toContain(
+    expect(await unknownReasonsOf(run({ nemesis: plannedNemesis(plan) }))).toContain(
       'the requested fault kill never took effect: it was planned for after the time limit',
     );
   });
 
   it('a follower never came up', async () => {
-    const reasons = await doubtsOf(run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
+    const reasons = await unknownReasonsOf(run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
     expect(reasons).toContain('n3 never came up: it does not answer status (down)');
   });
 
   it('a follower did not come back', async () => {
     const nemesis = nemesisOf(({ environment }) => environment.kill('n2'));
-    expect(await doubtsOf(run({ nemesis, startTimeoutMs: 500 }))).toContain(
+    expect(await unknownReasonsOf(run({ nemesis, startTimeoutMs: 500 }))).toContain(
       'n2 is down after all faults were repaired: it does not answer status (down)',
     );
   });
@@ -102,7 +102,7 @@ describe('a run is inconclusive if', () => {
   it('a nemesis ignores its signal, which then cannot start a node any more', async () => {
     let kept: Environment | undefined;
     const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
-    expect((await doubtsOf(run({ nemesis, ...SHORT }))).join()).toMatch(/nemesis\.run\(\) did not return/);
+    expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(/nemesis\.run\(\) did not return/);
     await expect(kept?.restart('n1')).rejects.toThrow('environment.restart(): the run has ended');
   });
 
@@ -111,37 +111,37 @@ describe('a run is inconclusive if', () => {
       ...nemesisOf(({ environment }) => environment.cut([]).catch(() => undefined)),
       overtimeMs: 60_000,
     };
-    const reasons = await doubtsOf(run({ nemesis, ...SHORT }, (cluster) => (cluster.cut = never)));
+    const reasons = await unknownReasonsOf(run({ nemesis, ...SHORT }, (cluster) => (cluster.cut = never)));
     expect(reasons.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
   it('no kind of fault was named and none fits', async () => {
     const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 }));
-    expect((await doubtsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
+    expect((await unknownReasonsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
   });
 
   it("a client's teardown fails", async () => {
     let cluster: FakeCluster;
     const makeClient = (): FakeClient =>
       Object.assign(new FakeClient(cluster), { teardown: () => Promise.reject(new Error('no table')) });
-    const reasons = await doubtsOf(run({ makeClient }, (made) => (cluster = made)));
+    const reasons = await unknownReasonsOf(run({ makeClient }, (made) => (cluster = made)));
     expect(reasons).toContain("the client's teardown() failed: no table");
   });
 
   it('finalCheck never returns, or throws at once', async () => {
-    expect((await doubtsOf(run({ finalCheck: never, ...SHORT }))).join()).toMatch(
+    expect((await unknownReasonsOf(run({ finalCheck: never, ...SHORT }))).join()).toMatch(
       /finalCheck\(\) did not return/,
     );
     const finalCheck = (): never => {
       throw new Error('no such file');
     };
-    expect(await doubtsOf(run({ finalCheck }))).toContain("the experiment's finalCheck failed: no such file");
+    expect(await unknownReasonsOf(run({ finalCheck }))).toContain("the experiment's finalCheck failed: no such file");
   });
 });
 
 it('the former names of fields still have their effect', async () => {
   const older: object = { leaderTimeoutMs: 500, windUp: () => Promise.resolve(['a backup is missing']) };
-  const reasons = await doubtsOf(run(older, (cluster) => void cluster.kill('n3')));
+  const reasons = await unknownReasonsOf(run(older, (cluster) => void cluster.kill('n3')));
   expect(reasons).toContain('a backup is missing');
   expect(reasons.join()).toContain('n3 never came up');
 });
@@ -292,5 +292,5 @@ describe('a run', () => {
 it('both names of the final check have their effect', async () => {
   const problem = (text: string) => () => Promise.resolve([text]);
   const both: object = { windUp: problem('older'), finalCheck: problem('newer') };
-  expect(await doubtsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));
+  expect(await unknownReasonsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));
 });

@@ -25,7 +25,7 @@ import { ClusterMonitor } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import { CrashMonitor } from './crash-monitor.ts';
 import { describeRun } from './describe-run.ts';
-import { doubtsAbout } from './doubts.ts';
+import { environmentReasons } from './environment-reasons.ts';
 import type { Experiment } from './experiment.ts';
 import { formCluster } from './form-cluster.ts';
 import { LiveCheck } from './live-check.ts';
@@ -249,14 +249,14 @@ export class Run {
     await this.#environment.stop().catch((error: unknown) => {
       if (!this.#isPerformed) throw error;
       this.stopFailure = { error };
-      // The last crashes, and doubts about the set-up, are found only as the nodes stop.
+      // The last crashes, and problems of the set-up, are found only as the nodes stop.
       this.#report('run_failed', `the environment did not stop: ${messageOf(error)}`);
     });
   }
 
   #noteEnd(): void {
     const { relay } = this.#environment;
-    this.runErrors.push(...doubtsAbout(this.#environment));
+    this.runErrors.push(...environmentReasons(this.#environment));
     this.#report('run_failed', ...this.#guard.problems);
     const { misuse } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]

@@ -78,7 +78,7 @@ export function concludeRun(findings: RunFindings): Results {
   const { verdict, causes } = conclude(
     reports,
     located,
-    findDoubts(findings, facts.elections, reports, endedEarly),
+    findUnknownReasons(findings, facts.elections, reports, endedEarly),
   );
   const ofService = ruled.filter(({ name }) => ['liveness', 'availability', 'crashes'].includes(name));
   const ofData = reports
@@ -134,7 +134,7 @@ export function concludeRun(findings: RunFindings): Results {
 }
 
 /** What makes the run inconclusive, whatever its checks say. */
-function findDoubts(
+function findUnknownReasons(
   { view, runErrors, ending, requirements, wasStopped }: RunFindings,
   elections: number,
   reports: readonly CheckReport[],
@@ -145,23 +145,23 @@ function findDoubts(
     message: `the cluster did not recover completely: ${what}`,
   }));
   const problems = [...(isTruncated(view, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
-  const doubts = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
+  const unknownReasons = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
   // Nothing else needs saying about a run that was interrupted while it started.
   if (hasReason(runErrors, 'interrupted') && view.phases.has('set-up') && !view.phases.has('main'))
-    return doubts;
-  if (hasReason(runErrors, 'flooded')) return doubts;
+    return unknownReasons;
+  if (hasReason(runErrors, 'flooded')) return unknownReasons;
   // The faults that a run did not reach say nothing beyond why it did not.
   const reached = (kind: string): boolean => view.faults.all.some((fault) => fault.kind === kind);
   const isCutShort = view.application !== undefined && hasReason(runErrors, 'not_recovered');
   const nemeses = requirements.nemeses.filter((kind) => !isCutShort || reached(kind));
   if (wasStopped !== true)
-    doubts.push(...findInconclusiveReasons(view, { ...requirements, nemeses }, elections));
+    unknownReasons.push(...findInconclusiveReasons(view, { ...requirements, nemeses }, elections));
   else if (reports.every(({ verdict }) => verdict !== 'invalid'))
-    doubts.push({
+    unknownReasons.push({
       code: 'interrupted',
       message: 'the run was stopped early, at a violation that this check does not find',
     });
-  return doubts;
+  return unknownReasons;
 }
 
 function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
@@ -176,7 +176,7 @@ const NO_MODEL = { model: 'none', verdict: 'valid', violations: [] } as const;
 function conclude(
   reports: readonly CheckReport[],
   located: ReadonlyMap<CheckerViolation, Location>,
-  doubts: readonly Reason[],
+  unknownReasons: readonly Reason[],
 ): { verdict: Verdict; causes: Reason[] } {
   const invalid = reports.filter(({ verdict }) => verdict === 'invalid');
   const violations = invalid
@@ -186,8 +186,8 @@ function conclude(
       message: one.sentence + describeLocation(located.get(one)),
     }));
   // Old data, a late set-up or an early drain looks like a violation, and casts doubt on nothing else.
-  const excuses = doubts.filter(({ code }) => code === 'doubtful_start' || code === 'unsettled');
-  const others = doubts.filter((reason) => !excuses.includes(reason));
+  const excuses = unknownReasons.filter(({ code }) => code === 'doubtful_start' || code === 'unsettled');
+  const others = unknownReasons.filter((reason) => !excuses.includes(reason));
   if (invalid.length > 0)
     return {
       verdict: excuses.length > 0 ? 'unknown' : 'invalid',

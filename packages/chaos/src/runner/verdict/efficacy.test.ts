@@ -4,8 +4,8 @@ import type { FaultWindow } from '../view/fault-windows.ts';
 import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import { findInconclusiveReasons } from './efficacy.ts';
 
-/** The doubts about a run with one leader throughout, in which these faults were required. */
-function doubts(...faults: readonly (Partial<FaultWindow> & { kind: string })[]): string[] {
+/** The reasons for UNKNOWN of a run with one leader throughout, in which these faults were required. */
+function unknownReasons(...faults: readonly (Partial<FaultWindow> & { kind: string })[]): string[] {
   const { view, at } = recordedView();
   const timed = faults.map(({ from = 1, to, ...fields }, id) => {
     return { from, to: to ?? 2, fault: faultOf({ id: `f${id}`, measured: { undoMs: 1 }, ...fields }) };
@@ -23,15 +23,15 @@ function doubts(...faults: readonly (Partial<FaultWindow> & { kind: string })[])
 describe('the efficacy of faults', () => {
   it('needs an election after the leader was cut off, unless another fault may have prevented it', () => {
     const cut = { kind: 'partition-leader' };
-    expect(doubts(cut, { kind: 'kill', from: 3, to: 4 })).toEqual([
+    expect(unknownReasons(cut, { kind: 'kill', from: 3, to: 4 })).toEqual([
       expect.stringContaining('no other leader'),
     ]);
-    expect(doubts(cut, { kind: 'kill' })).toEqual([]);
-    expect(doubts({ kind: 'slow-leader' })).toEqual([]);
+    expect(unknownReasons(cut, { kind: 'kill' })).toEqual([]);
+    expect(unknownReasons({ kind: 'slow-leader' })).toEqual([]);
   });
 
   it('does not take kill-all for a kill', () => {
-    expect(doubts({ kind: 'kill-all' }, { kind: 'kill', status: 'skipped' })).toEqual([
+    expect(unknownReasons({ kind: 'kill-all' }, { kind: 'kill', status: 'skipped' })).toEqual([
       'the requested fault kill never took effect: skipped',
     ]);
   });
@@ -44,12 +44,12 @@ describe('the efficacy of faults', () => {
       reason: 'n1 dials n2',
       measured,
     } as const;
-    expect(doubts({ kind: 'partition-one' }, bypassed)).toEqual(['no partition counts, since n1 dials n2']);
+    expect(unknownReasons({ kind: 'partition-one' }, bypassed)).toEqual(['no partition counts, since n1 dials n2']);
   });
 
   it('says what to do about nodes that never talk to each other', () => {
     const measured = { goesPast: true, noTraffic: true };
-    expect(doubts({ kind: 'partition-one', status: 'indeterminate', measured }).join()).toContain(
+    expect(unknownReasons({ kind: 'partition-one', status: 'indeterminate', measured }).join()).toContain(
       'leave out the partitions',
     );
   });

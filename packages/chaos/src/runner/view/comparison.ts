@@ -30,7 +30,7 @@ export class Comparison {
   readonly #answered = new Set<string>();
   /** By node: why it did not answer a last comparison. */
   readonly #silent = new Map<string, string>();
-  #doubt: string | undefined;
+  #unknownReason: string | undefined;
 
   /** The nodes that were asked, and those of them that answered. */
   get nodes(): { readonly asked: string[]; readonly answered: string[] } {
@@ -60,7 +60,7 @@ export class Comparison {
         operations: [other.index, index].sort((a, b) => a - b),
       });
     else
-      this.#doubt ??= `${sentence}; if answers hold details of their node, drop those in the workload's \`results\`, or waive convergence`;
+      this.#unknownReason ??= `${sentence}; if answers hold details of their node, drop those in the workload's \`results\`, or waive convergence`;
   }
 
   /** `readers`: the nodes that must answer. */
@@ -68,7 +68,7 @@ export class Comparison {
     const silent = readers.find((node) => this.#silent.has(node));
     const unread = `${silent} served reads before the faults, but not every final read: ${this.#silent.get(silent ?? '')}; see its log, or waive convergence`;
     this.#findings.count('nodes', this.#answered.size - this.#findings.count('nodes', 0));
-    return this.#findings.result(this.#doubt ?? (silent === undefined ? undefined : unread));
+    return this.#findings.result(this.#unknownReason ?? (silent === undefined ? undefined : unread));
   }
 }
 

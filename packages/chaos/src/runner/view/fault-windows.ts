@@ -75,8 +75,8 @@ export class FaultWindows {
     // What was measured while the fault lasted is often known only at its end.
     const { reason, ...ended } = { ...started, ...fault, from: started.from, to: time };
     // The `reason` of an initially indeterminate fault is dropped once its effect has been observed.
-    const isDoubted = reason !== undefined && (ended.status !== 'installed' || fault.reason !== undefined);
-    this.#windows.set(fault.id, isDoubted ? { ...ended, reason } : ended);
+    const keepsReason = reason !== undefined && (ended.status !== 'installed' || fault.reason !== undefined);
+    this.#windows.set(fault.id, keepsReason ? { ...ended, reason } : ended);
   }
 
   /** A pause may hold up every client in an operation that began before it, so that counts too. */

@@ -107,8 +107,8 @@ class MemorySystem {
   }
 }
 
-/** `doubt`: the share of operations that throw, having taken effect, taking effect later, or never. */
-function clientOf(system: MemorySystem, doubt: number): Client {
+/** `infoShare`: the share of operations that throw, having taken effect, taking effect later, or never. */
+function clientOf(system: MemorySystem, infoShare: number): Client {
   const random = new SeededRandom(5);
   const delayed: Operation[] = [];
   let count = 0;
@@ -117,7 +117,7 @@ function clientOf(system: MemorySystem, doubt: number): Client {
       // Lost answers to the final dequeues would leave no queue without an excuse.
       const isDrain = ++count > OPERATIONS && operation.f === 'dequeue';
       const fate =
-        random.chance(doubt) && !isDrain ? random.pick(['done', 'delayed', 'dropped']) : 'answered';
+        random.chance(infoShare) && !isDrain ? random.pick(['done', 'delayed', 'dropped']) : 'answered';
       await turn();
       if (random.chance(0.5)) for (const late of delayed.splice(0)) system.apply(late);
       if (fate === 'delayed') delayed.push(operation);
@@ -147,10 +147,10 @@ const ALL = {
   'unique-ids': workloads['unique-ids'](),
 };
 
-async function run(workload: Workload, bug?: Bug, doubt = 0) {
+async function run(workload: Workload, bug?: Bug, infoShare = 0) {
   const { events } = await runWorkload(
     workload,
-    clientOf(new MemorySystem(workload.name, bug), doubt),
+    clientOf(new MemorySystem(workload.name, bug), infoShare),
     OPERATIONS,
   );
   return { events, results: await judge(workload, events) };

@@ -80,8 +80,8 @@ describe('behind proxies', () => {
       await until('traffic', async () => (await proxied.witness?.())?.get('n2>n1')?.lost);
       expect(await proxied.bypasses?.()).toEqual([]);
       const direct = await start('native', true);
-      const doubt = async (): Promise<unknown> => await direct.bypasses?.().then(() => undefined, String);
-      expect(await until('a doubt', doubt)).toMatch(/perhaps a node, connected to n\d directly/);
+      const failure = async (): Promise<unknown> => await direct.bypasses?.().then(() => undefined, String);
+      expect(await until('an error', failure)).toMatch(/perhaps a node, connected to n\d directly/);
     },
   );
 });

@@ -21,7 +21,7 @@ export class BypassSearch {
   /** Only for programs that keep no connection log. */
   readonly #closed: ClosedConnections | undefined;
   #isCut = false;
-  #doubt: string | undefined;
+  #uncertainty: string | undefined;
 
   constructor(
     options: LocalNetworkOptions,
@@ -90,8 +90,8 @@ export class BypassSearch {
     for (const [node, [, ...ports]] of this.#isCut ? this.#ports : []) {
       const port = this.#closed?.find(ports);
       if (port !== undefined)
-        this.#doubt ??= `another process than the runner, perhaps a node, connected to ${node} directly at port ${port}`;
+        this.#uncertainty ??= `another process than the runner, perhaps a node, connected to ${node} directly at port ${port}`;
     }
-    if (this.#doubt !== undefined) throw new ChaosError('environment_failed', this.#doubt);
+    if (this.#uncertainty !== undefined) throw new ChaosError('environment_failed', this.#uncertainty);
   }
 }

@@ -64,8 +64,8 @@ function atOnce<Plan extends object>(
       const proofs = await Promise.all(watches.map((watch) => watch.evidence()));
       const processes = proofs.reduce((sum, { measured }) => sum + Number(measured['processes'] ?? 0), 0);
       const evidence = ACTIONS[action].evidence(nodes.join(', '));
-      const doubt = proofs.find(({ status }) => status !== 'installed');
-      return doubt ?? { status: 'installed', evidence, measured: { nodes: nodes.length, processes } };
+      const unproven = proofs.find(({ status }) => status !== 'installed');
+      return unproven ?? { status: 'installed', evidence, measured: { nodes: nodes.length, processes } };
     },
     stop: async ({ nodes, watches }, { environment }) => {
       for (const watch of watches) watch.close();

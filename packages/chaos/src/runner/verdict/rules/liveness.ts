@@ -57,14 +57,14 @@ export function judgeLiveness(view: RunView): CheckerResult | undefined {
       return { sentence: `${subject} ${describe(view, streak)}.`, operations, at: operations[0] as number };
     });
   if (violations.length > 0) return { verdict: 'invalid', violations };
-  const reason = findDoubt(
+  const reason = findUnknownReason(
     view,
     writers.map(([, streak]) => streak),
   );
   return reason === undefined ? { verdict: 'valid', violations } : { verdict: 'unknown', violations, reason };
 }
 
-function findDoubt(view: RunView, writers: readonly Streak[]): string | undefined {
+function findUnknownReason(view: RunView, writers: readonly Streak[]): string | undefined {
   if (view.service.writes.takenAt < view.faults.healedAt || writers.some((one) => isInDoubt(view, one)))
     return 'too few writes were tried after the last fault to show a recovery; let the generator write until the run ends';
   const [f, streak] = [...view.service.byFunction].find(([, one]) => isRefusing(view, one)) ?? [];

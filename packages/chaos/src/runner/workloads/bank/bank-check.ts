@@ -31,7 +31,7 @@ export class BankCheck extends OperationCheck {
     if (operation.f === 'read') this.#read(operation);
   }
 
-  protected doubt(): string | undefined {
+  protected unknownReason(): string | undefined {
     if (!this.#hasFinalRead) return 'the accounts had no final read';
     return this.#hasChanged ? undefined : 'no read saw the effect of a transfer';
   }

@@ -51,11 +51,11 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     }
   }
 
-  protected override doubt(): string | undefined {
+  protected override unknownReason(): string | undefined {
     if (this.#hasOtherWrites) return undefined;
     const excuses = this.#countExcuses();
     const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
-    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.doubt();
+    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.unknownReason();
     return `${excuses} transfers of unknown outcome could explain lost ones; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
   }
 

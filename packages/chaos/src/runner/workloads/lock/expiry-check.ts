@@ -56,7 +56,7 @@ export class ExpiryCheck extends OperationCheck {
     else this.#judgeRefusal(operation);
   }
 
-  protected doubt(): undefined {
+  protected unknownReason(): undefined {
     return undefined;
   }
 

@@ -42,7 +42,7 @@ export class LockCheck extends OperationCheck {
     this.findings.violation('overlaps', { sentence, key, operations: [first.index, acquire.index] });
   }
 
-  protected doubt(): string | undefined {
+  protected unknownReason(): string | undefined {
     return this.#acquired === undefined ? undefined : 'no lock was acquired a second time';
   }
 }

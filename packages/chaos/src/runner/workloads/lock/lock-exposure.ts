@@ -80,7 +80,7 @@ export class LockExposureCheck extends OperationCheck {
       });
   }
 
-  protected doubt(): string | undefined {
+  protected unknownReason(): string | undefined {
     const untested = [...this.#injected].find((what) => !this.#tested.has(what));
     if (untested === undefined) return undefined;
     const remedy =

@@ -51,10 +51,10 @@ export class QueueCheck extends ElementCheck<Queue> {
     if (final) this.settle(dequeue, []);
   }
 
-  protected override doubt(): string | undefined {
+  protected override unknownReason(): string | undefined {
     const acknowledged = this.findings.count('acknowledged', 0);
     const isBlind = this.#excused > 0 && this.#withoutExcuse < LEAST_SHARE_WITHOUT_EXCUSE * acknowledged;
-    if (!isBlind || this.mayLose) return super.doubt();
+    if (!isBlind || this.mayLose) return super.unknownReason();
     return `${this.#excused} acknowledged elements never came out, and dequeues of unknown outcome may have taken them or not; answer fail for a dequeue that certainly took nothing, or leave some queues alone until the final dequeues`;
   }
 

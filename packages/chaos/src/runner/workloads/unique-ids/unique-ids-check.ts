@@ -26,7 +26,7 @@ export class UniqueIdsCheck extends OperationCheck {
     this.findings.violation('duplicated', { sentence: `the id ${id} was generated twice.`, operations });
   }
 
-  protected doubt(): string | undefined {
+  protected unknownReason(): string | undefined {
     return this.findings.count('ids', 0) < 2 ? 'fewer than two ids were generated' : undefined;
   }
 }
