@@ -6,7 +6,7 @@ import tseslint from 'typescript-eslint';
 import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
 import { layersRule } from './layers.js';
 
-const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
+const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**'];
 
 /** Time, chance and the process, as code on a node must not reach them. */
 const AMBIENT = [

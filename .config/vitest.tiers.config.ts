@@ -135,7 +135,7 @@ export default defineConfig({
       project({
         name: 'detection',
         ...secondTier,
-        include: named('*.{teeth,examples}'),
+        include: named('*.{detection,examples}'),
         maxWorkers: 1,
         sequence: { groupOrder: 7 },
       }),

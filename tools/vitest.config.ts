@@ -2,6 +2,6 @@ import { longTimeouts, vitestConfig } from '../.config/vitest.ts';
 
 export default vitestConfig({
   include: ['**/*.test.{ts,mjs}'],
-  exclude: ['**/node_modules/**', 'test-support/**', 'detection/**/*.teeth.test.ts'],
+  exclude: ['**/node_modules/**', 'test-support/**', 'detection/**/*.detection.test.ts'],
   ...longTimeouts,
 });

@@ -1,5 +1,5 @@
 import { vitestConfig } from '../../.config/vitest.ts';
 
 export default vitestConfig({
-  exclude: ['**/node_modules/**', 'src/**/*.{teeth,examples}.test.ts'],
+  exclude: ['**/node_modules/**', 'src/**/*.{detection,examples}.test.ts'],
 });

@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { expect, it } from 'vitest';
 
 import { PLANTED_BUGS } from '../bugs/catalog.ts';
-import { MUTANTS } from '../teeth/mutants.ts';
+import { MUTANTS } from '../scripted/mutants.ts';
 import { plant, type Bug } from './bug.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../packages/', import.meta.url));

@@ -23,7 +23,7 @@ import { restartVoters, isolateLeader, KEYS, script, split } from './script.ts';
 let folder: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'seaworthy-teeth-'));
+  folder = await mkdtemp(join(tmpdir(), 'seaworthy-detection-'));
 });
 
 afterEach(async () => {
@@ -52,7 +52,7 @@ async function run(
 ): Promise<RunOutcome> {
   return await runExperiment(
     {
-      name: 'teeth',
+      name: 'detection',
       nodes: ['n1', 'n2', 'n3', 'n4', 'n5'],
       makeEnvironment: (options) => createLocalEnvironment({ ...options, system }),
       makeClient,
@@ -70,7 +70,7 @@ async function run(
     },
     {
       store: join(folder, 'store'),
-      ...(process.env['TEETH_VERBOSE'] === undefined
+      ...((process.env['DETECTION_VERBOSE'] ?? process.env['TEETH_VERBOSE']) === undefined
         ? {}
         : {
             output: { isTerminal: false, columns: 80, write: (text: string) => process.stdout.write(text) },
