@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { BUGS } from './selftest/bugs/bugs.ts';
-import { huntSound, plantBugs } from './selftest/bugs/plant.ts';
+import { plantBugs, searchUnmodified } from './selftest/bugs/plant.ts';
 
 /** Of each model. */
 const SEEDS = 5_000;
@@ -25,7 +25,7 @@ function words(caught) {
 }
 
 const begin = performance.now();
-const sound = await huntSound(src, bugs, SEEDS);
+const sound = await searchUnmodified(src, bugs, SEEDS);
 const limitMs = Math.ceil(PATIENCE * (performance.now() - begin));
 if (sound !== null) throw new Error(`the checker as it is: ${words(sound)}`);
 console.log(`no alarm over ${SEEDS} seeds of each model in the checker as it is`);

@@ -1,9 +1,9 @@
-// Plants every known bug in turn, lets the simulator hunt for it, and prints when and by which check each was caught.
+// Plants every known bug in turn, lets the simulator search for it, and prints when and by which check each was caught.
 // `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if a bug is missed, or the unmodified code fails.
 //   --generated   uses the plans of the seeds as they are, without any bug's schedule or settings; a miss is then no failure
 //   --seeds N     tries N seeds for each bug
 //   --from N      begins with seed N
-//   --workers N   hunts N bugs at a time
+//   --workers N   tries N bugs at a time
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';

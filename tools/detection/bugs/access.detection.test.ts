@@ -7,7 +7,7 @@ import { plantBugs } from './plant-bugs.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
-/** `nx run chaos:bugs` hunts for all. */
+/** `nx run chaos:bugs` tries all. */
 const CAUGHT_BY = { 'renewal-unchecked': 'rights-kept', 'lease-overhead-leaks': 'answer-exact' };
 
 it('each property of the model catches a bug, and raises no alarm without it', async () => {

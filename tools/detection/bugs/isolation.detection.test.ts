@@ -8,7 +8,7 @@ import { plantBugs } from './plant-bugs.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
-/** Short runs with many transactions and a deposed leader; `nx run chaos:bugs` hunts with generated plans. */
+/** Short runs with many transactions and a deposed leader; `nx run chaos:bugs` searches with generated plans. */
 const QUICK: Partial<Plan> = {
   durationMs: 6_000,
   size: 3,

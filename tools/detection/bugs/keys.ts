@@ -64,7 +64,7 @@ function edit(file: keyof typeof files, find: string, replace: string): Edit {
   return { file: files[file], find, replace };
 }
 
-/** Bugs that are hunted with a schedule. All others are left to the generated plans. */
+/** Bugs that get a scripted schedule. All others are left to the generated plans. */
 const SCHEDULES: Readonly<Record<string, Partial<Plan>>> = {
   'less-or-equal': BUSY,
   'page-skips-a-key': BUSY,

@@ -6,10 +6,10 @@ import { promisify } from 'node:util';
 
 import { bundle } from '../planting/bundle.ts';
 import { PLANTED_BUGS } from './catalog.ts';
-import type { Catch, Hunt } from './hunt.ts';
+import type { Catch, SeedSearch } from './seed-search.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-const HUNT = '../tools/detection/bugs/hunt.ts';
+const SEARCH_PROGRAM = '../tools/detection/bugs/seed-search.ts';
 const MAX_SEEDS = 60;
 /** Among this many seeds, about `MAX_SEEDS` have plans with features. */
 const MAX_FEATURE_SEEDS = 480;
@@ -28,31 +28,31 @@ export interface Outcome {
   readonly error: string | null;
 }
 
-export interface HuntOptions {
+export interface SearchOptions {
   /** Whether the generated plans are used unchanged, without the bug's overrides. Default false. */
   readonly generated?: boolean | undefined;
   /** The first seed that is tried. Default 1. */
   readonly from?: number | undefined;
   /** How many seeds are tried for each bug. Default: 60, or what the bug prescribes. */
   readonly seeds?: number | undefined;
-  /** How many bugs are hunted at a time. Default: one for each processor. */
+  /** How many bugs are tried at a time. Default: one for each processor. */
   readonly workers?: number | undefined;
 }
 
 /** The control run: the first violation of the unmodified code in the seeds up to `to`. */
-type Control = (plans: Omit<Hunt, 'from' | 'to'>, to: number) => Promise<Catch | null>;
+type Control = (plans: Omit<SeedSearch, 'from' | 'to'>, to: number) => Promise<Catch | null>;
 
 /** Plants each bug in turn and lets seeds run until it is caught. `packages` is the directory of all packages. */
 export async function plantBugs(
   packages: string,
   bugs: readonly PlantedBug[],
   onOutcome: (outcome: Outcome) => void,
-  options: HuntOptions = {},
+  options: SearchOptions = {},
 ): Promise<readonly Outcome[]> {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-bugs-'));
   try {
     const baseline = join(folder, 'sound.mjs');
-    await bundle({ packages, entry: HUNT, outfile: baseline, bug: null });
+    await bundle({ packages, entry: SEARCH_PROGRAM, outfile: baseline, bug: null });
     const control = controlWith(baseline, options.from ?? 1);
     const waiting = [...bugs];
     const outcomes: Outcome[] = [];
@@ -78,7 +78,7 @@ function controlWith(baseline: string, from: number): Control {
     let known = done.get(key) ?? { to: from - 1, alarm: Promise.resolve(null) };
     if (known.to < to) {
       const rest = { ...plans, from: known.to + 1, to };
-      known = { to, alarm: known.alarm.then((alarm) => alarm ?? hunt(baseline, rest)) };
+      known = { to, alarm: known.alarm.then((alarm) => alarm ?? searchSeeds(baseline, rest)) };
       done.set(key, known);
     }
     const alarm = await known.alarm;
@@ -91,7 +91,7 @@ async function tryBug(
   folder: string,
   control: Control,
   bug: PlantedBug,
-  options: HuntOptions,
+  options: SearchOptions,
 ): Promise<Outcome> {
   const file = join(folder, `${bug.id}.mjs`);
   const prescribed: Partial<PlantedBug> = options.generated === true ? {} : bug;
@@ -112,8 +112,8 @@ async function tryBug(
       : MAX_SEEDS;
   const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : usual);
   try {
-    await bundle({ packages, entry: HUNT, outfile: file, bug });
-    const caught = await hunt(file, { ...plans, from, to: from + seeds - 1 });
+    await bundle({ packages, entry: SEARCH_PROGRAM, outfile: file, bug });
+    const caught = await searchSeeds(file, { ...plans, from, to: from + seeds - 1 });
     const falseAlarm = caught === null ? null : await control(plans, caught.seed);
     return { bug, caught, falseAlarm, error: null };
   } catch (error) {
@@ -121,7 +121,7 @@ async function tryBug(
   }
 }
 
-async function hunt(file: string, task: Hunt): Promise<Catch | null> {
+async function searchSeeds(file: string, task: SeedSearch): Promise<Catch | null> {
   const { stdout } = await promisify(execFile)(process.execPath, [file, JSON.stringify(task)], {
     maxBuffer: 1 << 26,
     timeout: 600_000,

@@ -13,7 +13,7 @@ export interface PlantedBug extends Bug {
   readonly needsTransactions?: boolean;
   /** Whether it shows only in plans with `slowClients`; every seed then gets such a plan. Default false. */
   readonly needsSlowClients?: boolean;
-  /** Whether it is hunted only with the default plans that have episodes; other seeds are passed over. Default false. */
+  /** Whether its seed search uses only the default plans that have episodes; other seeds are passed over. Default false. */
   readonly needsEpisodes?: boolean;
   /** The same for the default plans that have an `accessLoad`. Default false. */
   readonly needsAccessLoad?: boolean;

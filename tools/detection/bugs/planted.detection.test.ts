@@ -7,7 +7,7 @@ import { plantBugs } from './plant-bugs.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
-/** Each is caught within a few runs; `nx run chaos:bugs` hunts for all. */
+/** Each is caught within a few runs; `nx run chaos:bugs` tries all. */
 const QUICK = [
   'acknowledges-before-durable',
   'leader-counts-itself-early',

@@ -8,7 +8,7 @@ import { SLOW_CLIENT_BUGS } from './slow-clients.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
-/** A short run on one node; `nx run chaos:bugs` hunts with generated plans. */
+/** A short run on one node; `nx run chaos:bugs` searches with generated plans. */
 const QUICK: Partial<Plan> = {
   size: 1,
   durationMs: 15_000,

@@ -17,7 +17,7 @@ import { UnitTests } from './unit-tests.ts';
 /** These few catch most of what the simulator catches at all. */
 const FIRST_SEEDS = 4;
 
-type Hunter = (drawn: Drawn) => Promise<Outcome['caught']>;
+type Detector = (drawn: Drawn) => Promise<Outcome['caught']>;
 
 /** Runs the command and returns its exit code. `packages` is the directory of all packages. */
 export async function runMutants(
@@ -59,13 +59,13 @@ async function runInCopy(
     }
     const simulator = await Simulator.of(copy, options.workers, signal);
     const tests = new UnitTests(copy, signal);
-    const hunters =
-      reach === null ? huntersFor(options, simulator, tests) : [guidedHunter(options, simulator, reach)];
+    const detectors =
+      reach === null ? detectorsFor(options, simulator, tests) : [guidedDetector(options, simulator, reach)];
     const outcomes: Outcome[] = [];
     const explanations = reach === null ? EXPLAINED : [...EXPLAINED, ...HARMLESS];
     const isNamed = options.only.length > 0;
     for (const each of drawn) {
-      const outcome = explain(each, isNamed ? [] : explanations) ?? (await hunt(each, copy, hunters));
+      const outcome = explain(each, isNamed ? [] : explanations) ?? (await tryMutant(each, copy, detectors));
       outcomes.push(outcome);
       print(`${String(outcomes.length).padStart(3)}/${drawn.length} ${lineOf(outcome)}`);
       // Written after each mutant, so that the results survive an interruption.
@@ -82,25 +82,25 @@ async function runInCopy(
   }
 }
 
-/** Orders the hunters by cost: those that take seconds before those that take minutes. */
-function huntersFor(options: MutantOptions, simulator: Simulator, tests: UnitTests): readonly Hunter[] {
-  const ifWanted = (hunter: Hunter): Hunter[] => (options.tests ? [hunter] : []);
+/** Orders the detectors by cost: those that take seconds before those that take minutes. */
+function detectorsFor(options: MutantOptions, simulator: Simulator, tests: UnitTests): readonly Detector[] {
+  const ifWanted = (detector: Detector): Detector[] => (options.tests ? [detector] : []);
   const seeds = Array.from({ length: options.seeds }, (_, position) => position + 1);
   const first = [
-    ...ifWanted(({ mutant: { file }, ...texts }) => tests.huntNearby({ file, ...texts })),
-    () => simulator.hunt(seeds.slice(0, FIRST_SEEDS)),
+    ...ifWanted(({ mutant: { file }, ...texts }) => tests.detectNearby({ file, ...texts })),
+    () => simulator.searchSeeds(seeds.slice(0, FIRST_SEEDS)),
   ];
   if (options.quick) return first;
   return [
     ...first,
-    ...ifWanted(({ mutant: { file }, ...texts }) => tests.hunt({ file, ...texts })),
-    () => simulator.hunt(seeds.slice(FIRST_SEEDS)),
+    ...ifWanted(({ mutant: { file }, ...texts }) => tests.detect({ file, ...texts })),
+    () => simulator.searchSeeds(seeds.slice(FIRST_SEEDS)),
   ];
 }
 
 /** Runs only seeds that reach the change, and that `chaos:sim-marks` saw pass without it. */
-function guidedHunter({ seeds }: MutantOptions, simulator: Simulator, reach: Reach): Hunter {
-  return ({ mutant }) => simulator.hunt(reach.seedsFor(mutant, seeds), true);
+function guidedDetector({ seeds }: MutantOptions, simulator: Simulator, reach: Reach): Detector {
+  return ({ mutant }) => simulator.searchSeeds(reach.seedsFor(mutant, seeds), true);
 }
 
 /** Skips an explained mutant. One that was named with `--only` has no `explanations`. */
@@ -110,14 +110,14 @@ function explain({ mutant }: Drawn, explanations: readonly Explained[]): Outcome
   return { mutant, explained: explained.why, caught: null, wallMs: 0 };
 }
 
-async function hunt(drawn: Drawn, copy: Copy, hunters: readonly Hunter[]): Promise<Outcome> {
+async function tryMutant(drawn: Drawn, copy: Copy, detectors: readonly Detector[]): Promise<Outcome> {
   const { mutant, sound, text } = drawn;
   const { file } = mutant;
   const beganMs = performance.now();
   await copy.write(file, text);
   try {
     let caught: Outcome['caught'] = null;
-    for (const hunter of hunters) caught ??= await hunter(drawn);
+    for (const detector of detectors) caught ??= await detector(drawn);
     return { mutant, explained: null, caught, wallMs: performance.now() - beganMs };
   } finally {
     await copy.write(file, sound);

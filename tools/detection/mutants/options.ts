@@ -13,11 +13,11 @@ Mutation testing: applies one small change at a time, and reports whether the si
   --package NAME  only in this package; may be repeated: ${PACKAGES.map(({ name }) => name).join(', ')}
   --only ID       only this mutant; may be repeated
   --seeds N       how many seeds the simulator runs for each, 0 for none (default 300)
-  --no-tests      only the simulator hunts
-  --marks FILE    only the simulator hunts, in the code that chaos:sim-marks measured into FILE, and only
+  --no-tests      run only the simulator
+  --marks FILE    run only the simulator, on the code that chaos:sim-marks measured into FILE, and only
                   with seeds that reach the change; --seeds is then the most for each mutant
   --workers N     how many seeds run at a time (default 2)
-  --quick         only the first seeds hunt, and the tests in the directory of the change
+  --quick         run only the first seeds, and the tests in the directory of the change
   --json FILE     write all results to a file
   --list          print the mutants, and try none
   --help          print this`;
@@ -29,7 +29,7 @@ export interface MutantOptions {
   /** Names of mutants; empty if they are to be drawn. */
   readonly only: readonly string[];
   readonly seeds: number;
-  /** Whether unit tests hunt for what the simulator does not notice. */
+  /** Whether unit tests look for what the simulator does not notice. */
   readonly tests: boolean;
   /** The file of `chaos:sim-marks`, if it is to choose the code and the seeds. */
   readonly marks: string | null;

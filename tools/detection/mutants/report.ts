@@ -8,7 +8,7 @@ export interface Outcome {
   /** Why the mutant is equivalent, if it was explained and therefore not tried. */
   readonly explained: string | null;
   readonly caught: SimulatorCatch | TestCatch | null;
-  /** From the beginning of the hunt to the catch, or to its end. */
+  /** From the beginning of the search to the catch, or to its end. */
   readonly wallMs: number;
 }
 

@@ -24,7 +24,7 @@ export interface SimulatorCatch {
   readonly seed: number;
   readonly property: string;
   readonly message: string;
-  /** Virtual time of all runs of that hunt together until then. */
+  /** Virtual time of all runs of that seed search together until then. */
   readonly virtualMs: number;
 }
 
@@ -56,7 +56,7 @@ export class Simulator {
    * Runs `seeds` on the mutated copy. Null if no seed fails, or the mutant is not part of the simulator's bundle.
    * `arePassing`: whether the seeds are known to pass without a mutant.
    */
-  async hunt(seeds: readonly number[], arePassing = false): Promise<SimulatorCatch | null> {
+  async searchSeeds(seeds: readonly number[], arePassing = false): Promise<SimulatorCatch | null> {
     if (seeds.length === 0) return null;
     const program = join(this.#copy.root, 'mutant.mjs');
     await bundle({ packages: this.#copy.packages, entry: WORKER, outfile: program, bug: null });
@@ -73,7 +73,7 @@ export class Simulator {
     const found: Omit<SimulatorCatch, 'virtualMs'>[] = [];
     let next = 0;
     await withPool(program, this.#workers, this.#signal, async (pool) => {
-      const hunt = async (): Promise<void> => {
+      const worker = async (): Promise<void> => {
         while (found.length === 0 && next < seeds.length) {
           const seed = seeds[next++] as number;
           if (this.alarms.has(seed)) continue;
@@ -84,7 +84,7 @@ export class Simulator {
           if (wrong !== null) found.push({ by: 'simulator', seed, ...wrong });
         }
       };
-      await Promise.all(Array.from({ length: this.#workers }, hunt));
+      await Promise.all(Array.from({ length: this.#workers }, worker));
     });
     const [first] = found.sort((a, b) => seeds.indexOf(a.seed) - seeds.indexOf(b.seed));
     if (first === undefined) return null;

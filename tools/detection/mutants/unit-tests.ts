@@ -38,25 +38,25 @@ export class UnitTests {
   }
 
   /**
-   * Hunts for what was changed in the copy: in its own package, in those that build on it, and last in the tests of whole servers,
+   * Looks for what was changed in the copy: in its own package, in those that build on it, and last in the tests of whole servers,
    * which take minutes.
    */
-  async hunt(changed: Changed): Promise<TestCatch | null> {
+  async detect(changed: Changed): Promise<TestCatch | null> {
     const [owner = ''] = changed.file.split('/');
     const usedBy = PACKAGES.find(({ name }) => name === owner)?.usedBy ?? [];
     for (const name of [owner, ...usedBy]) {
-      const caught = await this.#huntIn(name, this.#leadingTo(changed.file), changed);
+      const caught = await this.#detectIn(name, this.#leadingTo(changed.file), changed);
       if (caught !== null) return caught;
     }
-    return await this.#huntIn('kv-server', this.#leadingTo(SERVER), changed);
+    return await this.#detectIn('kv-server', this.#leadingTo(SERVER), changed);
   }
 
-  /** Hunts with the tests of the changed file itself, and then with those of its directory. */
-  async huntNearby(changed: Changed): Promise<TestCatch | null> {
+  /** Runs the tests of the changed file itself, and then those of its directory. */
+  async detectNearby(changed: Changed): Promise<TestCatch | null> {
     const [owner = '', ...parts] = changed.file.split('/');
     const { dir, name } = posix.parse(parts.join('/'));
-    const own = await this.#huntIn(owner, ['run', `${dir}/${name}.test.ts`], changed);
-    return own ?? (await this.#huntIn(owner, ['run', `${dir}/`], changed));
+    const own = await this.#detectIn(owner, ['run', `${dir}/${name}.test.ts`], changed);
+    return own ?? (await this.#detectIn(owner, ['run', `${dir}/`], changed));
   }
 
   #leadingTo(file: string): TestRun['command'] {
@@ -64,7 +64,7 @@ export class UnitTests {
   }
 
   /** Runs tests of a package. A failure counts only if it repeats, and the test passes without the mutant. */
-  async #huntIn(owner: string, all: TestRun['command'], changed: Changed): Promise<TestCatch | null> {
+  async #detectIn(owner: string, all: TestRun['command'], changed: Changed): Promise<TestCatch | null> {
     const doubtful: string[] = [];
     for (;;) {
       const isNearby = all[0] === 'run';

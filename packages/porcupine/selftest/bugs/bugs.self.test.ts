@@ -5,7 +5,7 @@ import { plantBugs } from './plant.ts';
 
 const SRC = fileURLToPath(new URL('../../src', import.meta.url)).replace(/[\\/]$/, '');
 
-/** Each is caught within a second or so; `nx run porcupine:bugs` hunts for all. */
+/** Each is caught within a second or so; `nx run porcupine:bugs` tries all. */
 const QUICK = [
   'open-intervals',
   'memory-without-state',

@@ -7,13 +7,13 @@ import { build } from 'esbuild';
 import type { Plugin } from 'esbuild';
 import { plant } from './bug.ts';
 import type { Bug } from './bug.ts';
-import type { Catch } from './hunt.ts';
+import type { Catch } from './seed-search.ts';
 
 /** The default time limit of a seed search. A checker that exceeds it is in an endless loop, and counts as caught. */
 const LIMIT_MS = 180_000;
 
-/** The programs that hunt: one for linearizability, and one for isolation. */
-type Hunt = 'hunt.ts' | 'hunt-isolation.ts';
+/** The programs that search seeds: one for linearizability, and one for isolation. */
+type SearchProgram = 'seed-search.ts' | 'seed-search-isolation.ts';
 
 /** What came of one bug. */
 export interface Outcome {
@@ -27,7 +27,7 @@ export interface Outcome {
  *
  * @param src the directory of the sources.
  * @param seeds how many seeds of each model are tried.
- * @param limitMs how long one hunt may take.
+ * @param limitMs how long one seed search may take.
  */
 export async function plantBugs(
   src: string,
@@ -40,7 +40,7 @@ export async function plantBugs(
     const outcomes: Outcome[] = [];
     for (const bug of bugs) {
       const begin = performance.now();
-      const caught = await hunt(src, folder, huntOf(bug), bug, seeds, limitMs);
+      const caught = await searchSeeds(src, folder, programOf(bug), bug, seeds, limitMs);
       const outcome = { bug, caught, milliseconds: performance.now() - begin };
       outcomes.push(outcome);
       onOutcome(outcome);
@@ -49,21 +49,21 @@ export async function plantBugs(
   });
 }
 
-/** What the hunts for these bugs, however long they take, find in the checker as it is. */
-export async function huntSound(
+/** What the seed searches for these bugs, however long they take, find in the checker as it is. */
+export async function searchUnmodified(
   src: string,
   bugs: readonly Bug[],
   seeds: number,
 ): Promise<Outcome['caught']> {
-  for (const program of new Set(bugs.map(huntOf))) {
-    const caught = await inFolder((folder) => hunt(src, folder, program, undefined, seeds, 0));
+  for (const program of new Set(bugs.map(programOf))) {
+    const caught = await inFolder((folder) => searchSeeds(src, folder, program, undefined, seeds, 0));
     if (caught !== null) return caught;
   }
   return null;
 }
 
-function huntOf({ edit }: Bug): Hunt {
-  return edit.file.startsWith('isolation/') ? 'hunt-isolation.ts' : 'hunt.ts';
+function programOf({ edit }: Bug): SearchProgram {
+  return edit.file.startsWith('isolation/') ? 'seed-search-isolation.ts' : 'seed-search.ts';
 }
 
 async function inFolder<T>(act: (folder: string) => Promise<T>): Promise<T> {
@@ -75,10 +75,10 @@ async function inFolder<T>(act: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-async function hunt(
+async function searchSeeds(
   src: string,
   folder: string,
-  program: Hunt,
+  program: SearchProgram,
   bug: Bug | undefined,
   seeds: number,
   timeout: number,
@@ -95,7 +95,7 @@ async function hunt(
   }
 }
 
-async function bundle(src: string, program: Hunt, outfile: string, bug: Bug | undefined): Promise<void> {
+async function bundle(src: string, program: SearchProgram, outfile: string, bug: Bug | undefined): Promise<void> {
   const planted: string[] = [];
   await build({
     entryPoints: [join(src, '..', 'selftest', 'bugs', program)],

@@ -1,8 +1,8 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
 # finds Jepsen's results again, upgrades from the last release and compares speed with it, and runs the chart in a real Kubernetes.
 # It also runs the nightly stage of .ci/run, and the installs with each supported Node.js and npm.
-# Each hunt prints the command that replays it.
-name: hunt
+# Each seed search prints the command that replays it.
+name: nightly
 on:
   schedule:
     - cron: '17 2 * * *'
@@ -40,9 +40,9 @@ jobs:
           name: failures-toolchains
           path: store/toolchains
 
-  hunt:
+  seed-search:
     runs-on: ubuntu-24.04
-    # The hunt stops itself after 300 minutes, so that its logs are uploaded before GitHub's limit of 360.
+    # The search stops itself after 300 minutes, so that its logs are uploaded before GitHub's limit of 360.
     timeout-minutes: 330
     strategy:
       fail-fast: false
@@ -55,12 +55,12 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: npx nx run tools:hunt ${{ matrix.part }}
+      - run: npx nx run tools:seed-search ${{ matrix.part }}
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: failures-${{ matrix.part }}
-          path: store/hunt
+          path: store/seed-search
 
   jepsen:
     runs-on: ubuntu-24.04

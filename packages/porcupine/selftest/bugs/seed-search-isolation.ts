@@ -1,13 +1,13 @@
 import { TRANSACTION_MODELS } from '../../src/isolation/transaction.ts';
 import { compare, compareWithDatabase, Disagreement, excessOf, Tally } from '../isolation/agreement.ts';
 import { mediumHistory, smallHistory } from '../isolation/histories.ts';
-import type { Catch } from './hunt.ts';
+import type { Catch } from './seed-search.ts';
 
 /** There is one history of {@link MEDIUM_SIZE} transactions per this many small ones. */
 const MEDIUM = 25;
 const MEDIUM_SIZE = 100;
 
-function huntUpTo(last: number): Catch | null {
+function searchUpTo(last: number): Catch | null {
   const tallies = TRANSACTION_MODELS.map((model) => [model, new Tally()] as const);
   let histories = 0;
   for (let seed = 1; seed <= last; seed++) {
@@ -28,4 +28,4 @@ function huntUpTo(last: number): Catch | null {
   return null;
 }
 
-process.stdout.write(`${JSON.stringify(huntUpTo(Number(process.argv[2])))}\n`);
+process.stdout.write(`${JSON.stringify(searchUpTo(Number(process.argv[2])))}\n`);

@@ -3,7 +3,7 @@ import { compareMany } from '../agreement/many.ts';
 import { specs } from '../agreement/specs.ts';
 import type { AnySpec } from '../agreement/specs.ts';
 
-/** What a hunting process prints: the first history about which the checker and the reference differ, or null. */
+/** What a seed search prints: the first history about which the checker and the reference differ, or null. */
 export interface Catch {
   readonly spec: string;
   readonly seed: number;
@@ -18,7 +18,7 @@ const MANY = 100;
 
 let histories = 0;
 
-async function hunt(spec: AnySpec, seed: number): Promise<void> {
+async function trySeed(spec: AnySpec, seed: number): Promise<void> {
   const tally = new Tally();
   histories += 1;
   compare(spec, seed, tally, { explainEvery: EXPLAIN_EVERY });
@@ -28,11 +28,11 @@ async function hunt(spec: AnySpec, seed: number): Promise<void> {
   await compareMany(spec, seeds, tally);
 }
 
-async function huntUpTo(last: number): Promise<Catch | null> {
+async function searchUpTo(last: number): Promise<Catch | null> {
   for (let seed = 1; seed <= last; seed++) {
     for (const spec of specs) {
       try {
-        await hunt(spec, seed);
+        await trySeed(spec, seed);
       } catch (error) {
         if (!(error instanceof Disagreement)) throw error;
         const { way } = error;
@@ -43,4 +43,4 @@ async function huntUpTo(last: number): Promise<Catch | null> {
   return null;
 }
 
-process.stdout.write(`${JSON.stringify(await huntUpTo(Number(process.argv[2])))}\n`);
+process.stdout.write(`${JSON.stringify(await searchUpTo(Number(process.argv[2])))}\n`);

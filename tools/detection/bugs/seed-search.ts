@@ -8,8 +8,8 @@ import type { Plan } from '../../../packages/chaos/src/seaworthy/simulation/plan
 import { simulate } from '../../../packages/chaos/src/seaworthy/simulation/simulate.ts';
 import { chooseSlowClientsPlan } from '../../../packages/chaos/src/seaworthy/simulation/slow-clients/choose-slow-clients.ts';
 
-/** The job of a hunting process, passed as JSON in its first argument. */
-export interface Hunt {
+/** The job of a process that searches seeds, passed as JSON in its first argument. */
+export interface SeedSearch {
   readonly overrides: Partial<Plan>;
   /** Whether only the seeds are run whose plans have features. Otherwise every seed gets a plan without. */
   readonly needsFeatures: boolean;
@@ -47,7 +47,7 @@ const {
   isGenerated,
   from,
   to,
-} = JSON.parse(process.argv[2] ?? '{}') as Hunt;
+} = JSON.parse(process.argv[2] ?? '{}') as SeedSearch;
 const beganMs = performance.now();
 let virtualMs = 0;
 let caught: Catch | null = null;

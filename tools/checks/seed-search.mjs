@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 
 import { TestProcess } from '@seaworthy/test-support';
 
-const USAGE = `usage: npx nx run tools:hunt PART [--seed N] [--count N] [--only NAME] [--minutes N]
+const USAGE = `usage: npx nx run tools:seed-search PART [--seed N] [--count N] [--only NAME] [--minutes N]
 
   seeds          simulates --count seeds (default 5000)
   properties     runs the property tests with --count seeds (default 10)
@@ -17,10 +17,10 @@ const USAGE = `usage: npx nx run tools:hunt PART [--seed N] [--count N] [--only 
 
   --seed         the first seed (default: random)
   --only         a part of a test file's path, or the id of a planted bug; may be repeated
-  --minutes      the time after which the hunt is stopped, and fails (default 300)`;
+  --minutes      the time after which the search is stopped, and fails (default 300)`;
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const STORE = 'store/hunt';
+const STORE = 'store/seed-search';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /** Above the seeds that tests and documents name, and within the signed 32 bits that fast-check uses. */
 const RANDOM_SEEDS = [1_000_000, 2_000_000_000];
@@ -47,7 +47,7 @@ try {
   const end = performance.now() + minutes * 60_000;
   for (const command of PARTS[part](options)) await run(command, end);
 } catch (cause) {
-  console.error(`hunt: ${cause.message}`);
+  console.error(`seed-search: ${cause.message}`);
   process.exitCode = 1;
 }
 
@@ -80,7 +80,7 @@ function plantBugs(name, ids) {
   return ['npm', 'run', 'bugs', '--workspace', `packages/${name}`, '--', ...ids];
 }
 
-/** Runs a command, after printing the line that replays it. A failure keeps its log; one at the deadline ends the hunt. */
+/** Runs a command, after printing the line that replays it. A failure keeps its log; one at the deadline ends the search. */
 async function run({ name, words, env = {} }, end) {
   const line = [...Object.entries(env).map((pair) => pair.join('=')), ...words].join(' ');
   console.log(`\n> ${line}`);
