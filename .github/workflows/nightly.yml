@@ -105,7 +105,7 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npx nx run tools:upgrade
-      - run: npx nx run tools:bench-check
+      - run: npx nx run tools:bench check
 
   kubernetes:
     runs-on: ubuntu-24.04

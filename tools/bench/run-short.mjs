@@ -1,30 +1,31 @@
 // Shows that the benchmarks still run: each once and briefly, in a built checkout. Ends with 1 if any has failed.
-// node tools/bench/run-short.mjs [TARGET…]
+// node tools/bench/run-short.mjs [NAME…]
 import { spawnSync } from 'node:child_process';
 
 import { chosen } from './flags.mjs';
 import { SHORT_RUNS } from './short-runs.mjs';
 
-const names = process.argv.slice(2);
+// The former targets, `bench` and `bench-NAME`, are accepted as names.
+const names = process.argv.slice(2).flatMap((text) => text.split(',')).map((name) => (name === 'bench' ? 'cluster' : name.replace(/^bench-/, '')));
 const runs = Object.fromEntries(Object.entries(SHORT_RUNS).map((run) => [run[0], run]));
 // The benchmark of the storage reads 64 MiB of the log that it opens.
 const env = { ...process.env, SEAWORTHY_BENCH_OPEN_MIB: '80' };
 const outcomes = [];
 
-for (const [target, args] of chosen('targets', names.length > 0 ? names : undefined, runs)) {
-  if (target === 'bench-apiserver' && spawnSync('kube-apiserver', ['--version']).error !== undefined) {
-    outcomes.push(`skipped: ${target}, which needs kube-apiserver`);
+for (const [name, args] of chosen('benchmarks', names.length > 0 ? names : undefined, runs)) {
+  if (name === 'apiserver' && spawnSync('kube-apiserver', ['--version']).error !== undefined) {
+    outcomes.push(`skipped: ${name}, which needs kube-apiserver`);
     continue;
   }
   const began = performance.now();
-  const { status } = spawnSync(`npm run ${target} -- ${args}`, {
+  const { status } = spawnSync(`npm run bench -- ${name} ${args}`, {
     cwd: new URL('..', import.meta.url),
     env,
     shell: true,
     stdio: 'inherit',
   });
   outcomes.push(
-    `${status === 0 ? 'ok' : 'FAILED'}: ${target}, ${Math.round((performance.now() - began) / 1000)} s`,
+    `${status === 0 ? 'ok' : 'FAILED'}: ${name}, ${Math.round((performance.now() - began) / 1000)} s`,
   );
   if (status !== 0) process.exitCode = 1;
 }

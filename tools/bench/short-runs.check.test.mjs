@@ -1,17 +1,17 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 
 import { expect, it } from 'vitest';
 
+import { BENCHMARKS } from './benchmarks.mjs';
 import { SHORT_RUNS } from './short-runs.mjs';
 
-const { scripts } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-const targets = Object.keys(scripts).filter((name) => /^bench\b/.test(name));
-
-it('every benchmark target has a short run', () => {
-  expect(Object.keys(SHORT_RUNS).sort()).toEqual(targets.sort());
+it('every benchmark has a short run', () => {
+  expect(Object.keys(SHORT_RUNS).sort()).toEqual(BENCHMARKS.toSorted());
 });
 
-it('every benchmark program has a target', () => {
-  const hasTarget = (file) => targets.some((name) => scripts[name].endsWith(` bench/commands/${file}`));
-  expect(readdirSync(new URL('commands', import.meta.url)).filter((file) => !hasTarget(file))).toEqual([]);
+it('every former target runs the benchmark of its name', () => {
+  const { scripts } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+  const names = Object.keys(scripts).flatMap((target) => /^bench-(.+)/.exec(target)?.[1] ?? []);
+  expect(BENCHMARKS).toEqual(expect.arrayContaining(names));
+  for (const name of names) expect(scripts[`bench-${name}`]).toBe(`node bench.mjs ${name}`);
 });

@@ -1,6 +1,6 @@
 // What paged lists of kube-apiserver, which must be on the PATH, cost one node of Seaworthy and one of etcd. CPU time and
 // memory are the store's.
-// npx nx run tools:bench-apiserver [--objects 100000] [--etcd PROGRAM] [--skip-etcd]
+// npx nx run tools:bench apiserver [--objects 100000] [--etcd PROGRAM] [--skip-etcd]
 //   [--checkout DIRECTORY: a built checkout, in the place of this one] [--dir DIRECTORY]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
 // What the client library adds to a web page: all of it, bundled by esbuild.
-// npx nx run tools:bench-bundle
+// npx nx run tools:bench bundle
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 

@@ -1,6 +1,6 @@
 // Whether anything became slower: measures this checkout and the last release in alternating rounds. Ends with 1 if a
 // figure is worse by more than the tolerance, and again so on new clusters.
-// npx nx run tools:bench-check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
+// npx nx run tools:bench check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
 //   [--only native,etcd-api,quiet: the last is idle CPU, idle memory and latency] [--dir DIRECTORY]
 //   [--short: too briefly to measure, and so without a verdict]
 import { parseArgs } from 'node:util';

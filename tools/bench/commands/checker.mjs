@@ -10,7 +10,7 @@
 //   6. A million transactions of simulated databases, read from a file and judged at all levels in a fresh process.
 //      Asked for: at most 3 times as long as JSON.parse of the lines, and under 1 GiB; at most 12 times as long as a
 //      tenth of them; with 100 sessions at most twice as long as with 10. --keep leaves the histories in a folder.
-// npx nx run tools:bench-checker [--rounds 9] [--porcupine DIR] [--long] [--json FILE]
+// npx nx run tools:bench checker [--rounds 9] [--porcupine DIR] [--long] [--json FILE]
 //   [--only linearizability|isolation] [--transactions 1000000] [--keep DIR]
 import { mkdir, writeFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';

@@ -1,6 +1,6 @@
 // What contention costs transaction functions, on three real server processes: 10, 50 and 200 increments of one key begin at once, from
 // one client and from as many clients, with the default timeout. Prints the round with the median time.
-// npx nx run tools:bench-contention [--rounds 3] [--against CHECKOUT]   (the client library of another built checkout, too)
+// npx nx run tools:bench contention [--rounds 3] [--against CHECKOUT]   (the client library of another built checkout, too)
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';

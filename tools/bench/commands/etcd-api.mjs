@@ -1,6 +1,6 @@
 // etcd's API: three nodes of this project against three of etcd, with the same calls of gRPC to the leader of each, and
 // against the gRPC layer alone.
-// npx nx run tools:bench-etcd-api [--only TEXT] [--rounds 5] [--seconds 1.5] [--etcd PROGRAM]
+// npx nx run tools:bench etcd-api [--only TEXT] [--rounds 5] [--seconds 1.5] [--etcd PROGRAM]
 //   [--against DIRECTORY: another built checkout, in the place of etcd]
 import { readFlags } from '../flags.mjs';
 import { ETCD_API_LOADS, measureEtcdApi } from '../parts/etcd-api.mjs';

@@ -1,5 +1,5 @@
 // How long `startSystem` takes beside `docker compose up --wait`, and how long a cut and a heal take. It needs Compose 2 or later.
-// npx nx run tools:bench-faults [--rounds 3]
+// npx nx run tools:bench faults [--rounds 3]
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';

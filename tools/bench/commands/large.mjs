@@ -1,5 +1,5 @@
 // What a large store costs one node of Seaworthy and one of etcd, through gRPC, with values of 2 to 8 KiB.
-// npx nx run tools:bench-large [--mebibytes 1000] [--steps overwrite,pages,restart,join,delete] [--etcd PROGRAM]
+// npx nx run tools:bench large [--mebibytes 1000] [--steps overwrite,pages,restart,join,delete] [--etcd PROGRAM]
 //   [--skip-etcd] [--checkout DIRECTORY: a built checkout, in the place of this one] [--dir DIRECTORY]
 import { parseArgs } from 'node:util';
 

@@ -1,6 +1,6 @@
 // What a handover costs behind a short and a long queue, on one real server: the bytes in both directions, and the server's processor
 // time. Each holder that leaves joins again, so the queue keeps its length and the figures include a join. The election has an observer.
-// npx nx run tools:bench-locks [--waiters 10,10000] [--handovers 200] [--client CHECKOUT] [--server CHECKOUT]   (other built checkouts)
+// npx nx run tools:bench locks [--waiters 10,10000] [--handovers 200] [--client CHECKOUT] [--server CHECKOUT]   (other built checkouts)
 import { once } from 'node:events';
 import { connect as dial, createServer } from 'node:net';
 import { resolve } from 'node:path';

@@ -1,6 +1,6 @@
 // The speed of `seaworthy-chaos test`: its first operation, its rate of messages beside a bare relay, and the rates that it
 // reaches in the most demanding challenges of Gossip Glomers.
-// npx nx run tools:bench-maelstrom [--rounds 3]
+// npx nx run tools:bench maelstrom [--rounds 3]
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

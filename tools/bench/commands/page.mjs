@@ -1,6 +1,6 @@
 // How smoothly the live page draws a cluster of five nodes under 50,000 puts per second, and how soon it is there. Such a cluster leaves
 // no room for a browser on a small machine, so the page gets the feed that it would send.
-// npx nx run tools:bench-page [--puts 50000] [--seconds 10] [--loads 15] [--url http://localhost:7400]
+// npx nx run tools:bench page [--puts 50000] [--seconds 10] [--loads 15] [--url http://localhost:7400]
 /* global document, MutationObserver, requestAnimationFrame */
 import { once } from 'node:events';
 import { createServer } from 'node:http';

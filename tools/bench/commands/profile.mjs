@@ -2,7 +2,7 @@
 // prints microseconds per operation by stage and the most expensive functions. The stages of a process add up to its CPU
 // time: those of the main thread are samples by the clock, scaled to the CPU time of that thread, for on a busy machine it
 // does not run all the time; what other threads do (disk, compiler, garbage collection) is a line of its own.
-// npx nx run tools:bench-profile [--shape put] [--in-flight 1000] [--connections 1] [--value-bytes 256] [--keys 10000]
+// npx nx run tools:bench profile [--shape put] [--in-flight 1000] [--connections 1] [--value-bytes 256] [--keys 10000]
 //   [--etcd-api: the load goes through etcd's API] [--seconds 5] [--keep DIRECTORY for the .cpuprofile files] [-- flags of seaworthy-server]
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // Where the time of `nx run chaos:test` goes: seconds and CPU seconds for each phase and each kind of fault.
-// npx nx run tools:bench-run [--in CHECKOUT] [OPTIONS OF THE RUN…]
+// npx nx run tools:bench run [--in CHECKOUT] [OPTIONS OF THE RUN…]
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';

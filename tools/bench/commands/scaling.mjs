@@ -1,5 +1,5 @@
 // Which operations cost more in a large store: the server's CPU for each, on a small and a large node side by side.
-// npx nx run tools:bench-scaling [--keys 20000,2000000] [--leases 100,10000] [--watches 100,10000]
+// npx nx run tools:bench scaling [--keys 20000,2000000] [--leases 100,10000] [--watches 100,10000]
 //   [--users 100,10000] [--only TEXT] [--dir DIRECTORY]
 import { join } from 'node:path';
 

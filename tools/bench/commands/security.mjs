@@ -1,5 +1,5 @@
 // What encryption and access control cost: CPU time of three server processes for each put of 256 bytes, 1,000 in flight.
-// npx nx run tools:bench-security [--rounds 5] [--seconds 2]
+// npx nx run tools:bench security [--rounds 5] [--seconds 2]
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 // How fast the simulation is: plans of five nodes and a minute of virtual time, drawn from seeds 1, 2, …, run one after
 // the other in this process. The hash of all traces is left alone by what only makes the simulation faster. The last line is the
 // floor: five nodes that do nothing but tick and send heartbeats for that minute.
-// npx nx run tools:bench-sim [--runs 60]
+// npx nx run tools:bench sim [--runs 60]
 import { createHash } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';

@@ -1,5 +1,5 @@
 // What more keys cost: filling three real servers, restarting one, bringing one back whose disk is empty, and memory.
-// npx nx run tools:bench-size [--keys 1000000,10000000] [--value-bytes 16] [--dir DIRECTORY]
+// npx nx run tools:bench size [--keys 1000000,10000000] [--value-bytes 16] [--dir DIRECTORY]
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,11 +1,13 @@
 // What the log costs beyond the disk: ratios of the store to a bare write + fdatasync of the same bytes on a preallocated
 // file, both measured in this run, in turn, by medians. Prints one line for each figure, with what is asked for.
-//   node tools/bench/commands/storage.mjs [directory on the disk to measure]
+// npx nx run tools:bench storage [directory on the disk to measure]
 import fs from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 import { until } from '@seaworthy/test-support';
 
@@ -22,6 +24,9 @@ const RECORD_BYTES = 24 + 16 + ENTRY_BYTES;
 const CACHE_BYTES = 32 * MIB;
 const READ_BYTES = 64 * MIB;
 const OPEN_BYTES = Number(process.env.SEAWORTHY_BENCH_OPEN_MIB ?? 1024) * MIB;
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc');
 
 const root = await mkdtemp(join(process.argv[2] ?? tmpdir(), 'seaworthy-bench-storage-'));
 let directories = 0;
@@ -212,7 +217,7 @@ async function openLog(entryBytes) {
 
 /** What a whole node takes, with a log that grows far beyond what it may keep in memory. */
 async function memoryOfNode() {
-  globalThis.gc?.();
+  collectGarbage();
   const before = process.memoryUsage().rss;
   const storage = await open({ sync: 'none', segmentBytes: 16 * MIB });
   const node = await startNode({
@@ -235,7 +240,7 @@ async function memoryOfNode() {
     );
   for (let done = 0; done < 512 * MIB; done += 64 * 4096)
     await Promise.all(Array.from({ length: 64 }, propose));
-  globalThis.gc?.();
+  collectGarbage();
   const grown = (process.memoryUsage().rss - before) / MIB;
   const { logMemoryBytes } = node.inspect().view;
   report(
@@ -259,7 +264,7 @@ async function memory() {
       if (appender.next % 4096 === 1 && appender.next > 4096)
         await storage.logStore.compact({ index: appender.next - 1, term: 1 });
     }
-    globalThis.gc?.();
+    collectGarbage();
     return process.memoryUsage().rss;
   };
   const before = await pass(64 * MIB);

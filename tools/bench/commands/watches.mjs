@@ -2,7 +2,7 @@
 // etcd itself if it is installed.
 //   1. a thousand watchers hear of one change; 2. a hundred hear of ten thousand changes a second.
 // A watcher only counts events, the same way for all; that they are whole and right is checked once before.
-// npx nx run tools:bench-watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
+// npx nx run tools:bench watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
 //   [--etcd PROGRAM]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -8,7 +8,7 @@ import { Rounds } from './rounds.mjs';
 
 const CHANGES = 200;
 
-/** The first load of `bench-watches`, in alternating rounds. */
+/** The first load of `tools:bench watches`, in alternating rounds. */
 export async function measureWatchers({ directory, etcd, rounds }) {
   const systems = [];
   const measured = new Rounds();
