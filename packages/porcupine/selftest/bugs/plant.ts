@@ -95,7 +95,12 @@ async function searchSeeds(
   }
 }
 
-async function bundle(src: string, program: SearchProgram, outfile: string, bug: Bug | undefined): Promise<void> {
+async function bundle(
+  src: string,
+  program: SearchProgram,
+  outfile: string,
+  bug: Bug | undefined,
+): Promise<void> {
   const planted: string[] = [];
   await build({
     entryPoints: [join(src, '..', 'selftest', 'bugs', program)],

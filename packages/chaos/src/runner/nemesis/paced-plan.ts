@@ -11,7 +11,13 @@ import type { Fault } from './fault.ts';
 import { latency } from './faults/latency.ts';
 import { listLeftOut, type Schedule } from './fit-plan.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
-import { chooseForOpenRun, fromMildToHarsh, isSequence, SHORTEST_MS, type PlannerOptions } from './planner.ts';
+import {
+  chooseForOpenRun,
+  fromMildToHarsh,
+  isSequence,
+  SHORTEST_MS,
+  type PlannerOptions,
+} from './planner.ts';
 import { shuffle } from './shuffle.ts';
 import { decide, hasNodesFor, LEAD_MS, type UnscheduledFault } from './timetable.ts';
 import { takeTurns } from './turns.ts';
@@ -56,7 +62,8 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
   const unscheduled = chooseForOpenRun(faults, options, everyKind, random);
-  const inStage = (stage: UnscheduledFault['stage']): UnscheduledFault[] => unscheduled.filter((entry) => entry.stage === stage);
+  const inStage = (stage: UnscheduledFault['stage']): UnscheduledFault[] =>
+    unscheduled.filter((entry) => entry.stage === stage);
   const canSlowDown = faults.some(({ name }) => name === SLOW_LINK.name);
   const inMidWork = (entry: UnscheduledFault): UnscheduledFault[] =>
     entry.isInMidWork === true && canSlowDown ? [{ fault: SLOW_LINK, target: entry.target }, entry] : [entry];
@@ -68,7 +75,11 @@ function planPaced(among: readonly Fault[], options: PlannerOptions, everyKind: 
   return takeTurns(timed(windows, options, random), shuffle(options.nodes, random));
 }
 
-function windowsOfCluster(unscheduled: readonly UnscheduledFault[], options: PlannerOptions, random: Random): UnscheduledFault[][] {
+function windowsOfCluster(
+  unscheduled: readonly UnscheduledFault[],
+  options: PlannerOptions,
+  random: Random,
+): UnscheduledFault[][] {
   const first = fromMildToHarsh(
     unscheduled.filter(({ isFirst }) => isFirst),
     random,

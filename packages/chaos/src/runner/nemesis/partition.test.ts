@@ -103,7 +103,9 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
 
   it('when it separates nodes that never communicate', async () => {
     const ring = one({ kind: 'partition-majorities-ring', order: ['n1', 'n3', 'n2'] });
-    expect(await outcome(cluster({ sends: STAR }), ring)).toMatchObject(indeterminate(/never used n1→n2, n2→n1/));
+    expect(await outcome(cluster({ sends: STAR }), ring)).toMatchObject(
+      indeterminate(/never used n1→n2, n2→n1/),
+    );
   });
 
   it.each([
@@ -145,14 +147,18 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
 
   it('when the environment cannot look for a bypass', async () => {
     const environment = cluster({ bypasses: async () => undefined });
-    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/cannot be ruled out.*containers/));
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(
+      indeterminate(/cannot be ruled out.*containers/),
+    );
   });
 
   it('when one search for a bypass fails', async () => {
     let searches = 0;
     const bypasses = async (): Promise<[]> =>
       searches++ === 0 ? Promise.reject(new Error('no access')) : [];
-    expect(await outcome(cluster({ bypasses }), ISOLATE_N1)).toMatchObject(indeterminate(/ruled out: no access/));
+    expect(await outcome(cluster({ bypasses }), ISOLATE_N1)).toMatchObject(
+      indeterminate(/ruled out: no access/),
+    );
   });
 
   it('when a bypass is open only in the middle of the fault', async () => {
@@ -161,7 +167,9 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     const state = { nodes: ['n1'], description: '', links: [{ from: 'n1', to: 'n3' }] };
     await PARTITION.start(state, contextOf(environment, 'n1'));
     await untilInVirtualTime('a second search', async () => found.length === 0);
-    expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(indeterminate(/directly/));
+    expect(await PARTITION.evidence(state, contextOf(environment, 'n1'))).toMatchObject(
+      indeterminate(/directly/),
+    );
   });
 
   it('when the environment counts no traffic, and its probes cannot tell', async () => {

@@ -111,7 +111,11 @@ export function chooseForOpenRun(
 }
 
 /** The first faults that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
-function firstRound(unscheduled: readonly UnscheduledFault[], withinMs: number, options: PlannerOptions): UnscheduledFault[] {
+function firstRound(
+  unscheduled: readonly UnscheduledFault[],
+  withinMs: number,
+  options: PlannerOptions,
+): UnscheduledFault[] {
   const {
     overlap = 1,
     named: [kinds = []],
@@ -153,7 +157,11 @@ export function isSequence({ effects = [] }: Fault): boolean {
   return effects.includes('interrupts-recovery');
 }
 
-function rankByPriority(faults: readonly Fault[], options: PlannerOptions, random: Random): UnscheduledFault[] {
+function rankByPriority(
+  faults: readonly Fault[],
+  options: PlannerOptions,
+  random: Random,
+): UnscheduledFault[] {
   const { nodes, leadership, application, seed, listsFaults = false } = options;
   const goals = goalsOf(nodes, leadership, application, {
     order: (some) => shuffle(some, new SeededRandom(seed)),
@@ -203,7 +211,11 @@ function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): Un
 }
 
 /** The first faults that fit into the time. Of two that differ only in their length, the longer one stays. */
-function choose(unscheduled: readonly UnscheduledFault[], withinMs: number, cost: (entry: UnscheduledFault) => number): UnscheduledFault[] {
+function choose(
+  unscheduled: readonly UnscheduledFault[],
+  withinMs: number,
+  cost: (entry: UnscheduledFault) => number,
+): UnscheduledFault[] {
   let chosen = new Map<string, UnscheduledFault>();
   for (const entry of unscheduled) {
     const key = JSON.stringify([entry.fault.name, entry.target, entry.preset]);
@@ -219,7 +231,10 @@ function choose(unscheduled: readonly UnscheduledFault[], withinMs: number, cost
  * Starts with the lowest-priority fault, since replicas may not have caught up by then, and no failover can be expected. The
  * early faults follow it.
  */
-export function fromMildToHarsh(unscheduled: readonly UnscheduledFault[], random: Random): UnscheduledFault[] {
+export function fromMildToHarsh(
+  unscheduled: readonly UnscheduledFault[],
+  random: Random,
+): UnscheduledFault[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
     // A goal may name a node that a change of members removes.

@@ -61,7 +61,8 @@ const UNEVEN = { times: 3, leastStretch: 1.5 };
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-export const slotsOf = ({ fault }: UnscheduledFault): number => (fault.isSlow === true ? SLOW_WEIGHT.slots : 1);
+export const slotsOf = ({ fault }: UnscheduledFault): number =>
+  fault.isSlow === true ? SLOW_WEIGHT.slots : 1;
 
 /** Spreads the unscheduled faults over the duration, in their order. Any of `faults` may join one. */
 export function assignTimes(
@@ -147,7 +148,8 @@ function addOverlaps(
     const together: UnscheduledFault[] = [entry, ...(entry.joined ?? []).map((fault) => ({ fault }))];
     const fits = (fault: Fault): boolean => together.every((other) => mayOverlap(fault, other.fault));
     if (overlap === 1 || !faults.some(fits)) return together;
-    const isDue = eligible++ % 2 === 0 || (unscheduled.length > 2 * unplanned.size && [...unplanned].some(fits));
+    const isDue =
+      eligible++ % 2 === 0 || (unscheduled.length > 2 * unplanned.size && [...unplanned].some(fits));
     if (!isDue) return together;
     // The least used fault first, so that few windows have many pairs.
     const rank = (fault: Fault): number => (unplanned.has(fault) ? -1 : (uses.get(fault) ?? 0));

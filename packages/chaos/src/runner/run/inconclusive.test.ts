@@ -88,7 +88,9 @@ describe('a run is inconclusive if', () => {
   });
 
   it('a follower never came up', async () => {
-    const reasons = await unknownReasonsOf(run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
+    const reasons = await unknownReasonsOf(
+      run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')),
+    );
     expect(reasons).toContain('n3 never came up: it does not answer status (down)');
   });
 
@@ -102,7 +104,9 @@ describe('a run is inconclusive if', () => {
   it('a nemesis ignores its signal, which then cannot start a node any more', async () => {
     let kept: Environment | undefined;
     const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
-    expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(/nemesis\.run\(\) did not return/);
+    expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(
+      /nemesis\.run\(\) did not return/,
+    );
     await expect(kept?.restart('n1')).rejects.toThrow('environment.restart(): the run has ended');
   });
 
@@ -135,7 +139,9 @@ describe('a run is inconclusive if', () => {
     const finalCheck = (): never => {
       throw new Error('no such file');
     };
-    expect(await unknownReasonsOf(run({ finalCheck }))).toContain("the experiment's finalCheck failed: no such file");
+    expect(await unknownReasonsOf(run({ finalCheck }))).toContain(
+      "the experiment's finalCheck failed: no such file",
+    );
   });
 });
 

@@ -44,7 +44,9 @@ describe('the efficacy of faults', () => {
       reason: 'n1 dials n2',
       measured,
     } as const;
-    expect(unknownReasons({ kind: 'partition-one' }, bypassed)).toEqual(['no partition counts, since n1 dials n2']);
+    expect(unknownReasons({ kind: 'partition-one' }, bypassed)).toEqual([
+      'no partition counts, since n1 dials n2',
+    ]);
   });
 
   it('says what to do about nodes that never talk to each other', () => {
