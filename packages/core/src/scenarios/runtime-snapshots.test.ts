@@ -139,7 +139,7 @@ describe('when a running node takes snapshots', () => {
     expect(await cluster.finished(only.node?.takeSnapshot() ?? Promise.resolve(false))).toBe(true);
   });
 
-  it('one is due at the limit of bytes as well as at the limit of entries', async () => {
+  it('one is due after so many bytes as well as after so many entries', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000, snapshotEveryBytes: 5_000 });
     await one(cluster, 'x'.repeat(4_000));
     expect(snapshotOf(only)).toBe(0);
