@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { BUGS } from './selftest/bugs/bugs.ts';
-import { huntSound, plantBugs } from './selftest/bugs/plant.ts';
+import { plantBugs, searchUnmodified } from './selftest/bugs/plant.ts';
 
 /** Of each model. */
 const SEEDS = 5_000;
-/** What takes so many times as long as the checker as it is does not end. */
+/** A search counts as endless once it takes this many times as long as with the unmodified checker. */
 const PATIENCE = 3;
 
 const src = join(dirname(fileURLToPath(import.meta.url)), 'src');
@@ -25,7 +25,7 @@ function words(caught) {
 }
 
 const begin = performance.now();
-const sound = await huntSound(src, bugs, SEEDS);
+const sound = await searchUnmodified(src, bugs, SEEDS);
 const limitMs = Math.ceil(PATIENCE * (performance.now() - begin));
 if (sound !== null) throw new Error(`the checker as it is: ${words(sound)}`);
 console.log(`no alarm over ${SEEDS} seeds of each model in the checker as it is`);

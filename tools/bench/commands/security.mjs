@@ -1,5 +1,5 @@
 // What encryption and access control cost: CPU time of three server processes for each put of 256 bytes, 1,000 in flight.
-// npx nx run tools:bench-security [--rounds 5] [--seconds 2]
+// npx nx run tools:bench security [--rounds 5] [--seconds 2]
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const KEYS = 10_000;
 const VALUE = Buffer.alloc(256, 'v');
 const CERTS = fileURLToPath(new URL('../../../packages/kv-server/dist/cli.js', import.meta.url));
 
-/** Puts for so long; returns how many were done. */
+/** Puts for `seconds`; returns how many were done. */
 async function load(kv, seconds) {
   const end = performance.now() + seconds * 1_000;
   let done = 0;

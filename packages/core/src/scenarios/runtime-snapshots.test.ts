@@ -185,7 +185,7 @@ describe('when a running node restores snapshots', () => {
 
   const storeOfSlow = (): GatedSnapshotStore => slow.snapshots as GatedSnapshotStore;
 
-  /** It misses so much that it is sent a snapshot, which has arrived when this resolves. */
+  /** It misses enough to be sent a snapshot, which has arrived when this resolves. */
   async function miss(): Promise<void> {
     others.hub.cut.add(slow.id);
     await commit(12, 2);

@@ -6,7 +6,7 @@ import { Unreached } from '../../checkers/unreached.ts';
 
 type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
 
-/** The generator keeps the transfers whose answer is doubtful among the first so many accounts. */
+/** The number of accounts, from the first on, to which the generator confines transfers whose outcome may stay unknown. */
 export const PROBE_ACCOUNTS = 2;
 /** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
 const UNKNOWN_TRANSFERS = 'possible excuses';
@@ -51,11 +51,11 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     }
   }
 
-  protected override doubt(): string | undefined {
+  protected override unknownReason(): string | undefined {
     if (this.#hasOtherWrites) return undefined;
     const excuses = this.#countExcuses();
     const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
-    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.doubt();
+    if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.unknownReason();
     return `${excuses} transfers of unknown outcome could explain lost ones; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
   }
 
