@@ -64,7 +64,7 @@ export function faketimeOffset(offsetMs: number): string {
 
 /**
  * Lets Python run with `clock_nanosleep` intercepted. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
- * module that it hides.
+ * module that it hides. Python ignores it with `-E`, `-I` or `-S`, and if `PYTHONPATH` is replaced.
  */
 export const SITECUSTOMIZE = `import os, select, sys, time
 def sleep(seconds, select=select.select): select([], [], [], seconds)
