@@ -98,8 +98,8 @@ export class Election {
 
   /**
    * Yields the current leader, or null, and again whenever the leader or its value has changed. It
-   * never goes back, but skips states that are over before it reads them. It outlasts outages and
-   * restores, and ends with `signal` or the client.
+   * goes back only after a restore, and skips states that are over before it reads them. It outlasts
+   * outages and restores, and ends with `signal` or the client.
    */
   observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
     return interruptible((left) => this.#observe(options, left));
