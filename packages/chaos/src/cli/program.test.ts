@@ -56,6 +56,11 @@ describe('shrink', () => {
       { experiment: { name: 'mine', command: 'seaworthy-chaos run --system redis' } },
       /the run is of the test mine, but here its command runs redis/,
     ],
+    [
+      'ran a program that is elsewhere',
+      { experiment: { command: 'seaworthy-chaos test --workload echo --bin mine.py --nodes n1' } },
+      /mine\.py is neither a file.*relative to the directory/,
+    ],
     ['was made elsewhere', {}, /cannot read the test .*it's mine\.mjs.*relative to the directory/],
   ])('refuses a run that %s', async (_, changes, message) => {
     const experiment = { command: `seaworthy-chaos run 'it'\\''s mine.mjs' --seed 1` };

@@ -58,14 +58,9 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
   const series = await seriesOf(
     stored ?? { name: 'run', args: [], flags: definedOf({ rate, concurrency }) },
     flags,
+    name,
     output,
   );
-  const found = series.test && toExperiment(series.test, 0).name;
-  if (test === undefined && found !== undefined && name !== undefined && found !== name)
-    throw new ChaosError(
-      'bad_arguments',
-      `the run is of the test ${name}, but here its command runs ${found} (${HINT}); name the file with --test`,
-    );
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   try {
     const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
@@ -79,6 +74,7 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
 async function seriesOf(
   stored: StoredCommand,
   { test, variant }: ShrinkFlags,
+  testName: string | undefined,
   output: Output,
 ): Promise<Series> {
   const { name, args } = stored;
@@ -87,7 +83,14 @@ async function seriesOf(
   if (test !== undefined)
     return await seriesOfRun(test, { ...(name === 'run' && flags), ...definedOf({ variant }) });
   try {
-    return name === 'run' ? await seriesOfRun(args[0], flags) : await seriesOfMaelstrom(args, flags, output);
+    const series =
+      name === 'run' ? await seriesOfRun(args[0], flags) : await seriesOfMaelstrom(args, flags, output);
+    const found = series.test && toExperiment(series.test, 0).name;
+    if (found === undefined || testName === undefined || found === testName) return series;
+    throw new ChaosError(
+      'bad_arguments',
+      `the run is of the test ${testName}, but here its command runs ${found}; name the file with --test`,
+    );
   } catch (cause) {
     if (!(cause instanceof ChaosError)) throw cause;
     throw new ChaosError(cause.code, `${messageOf(cause)} (${HINT})`, { cause });

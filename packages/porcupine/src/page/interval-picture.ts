@@ -64,11 +64,11 @@ export function drawIntervals(picture: IntervalPicture): HTMLElement {
 
 function draw(picture: IntervalPicture, width: number): SVGSVGElement {
   const { intervals, moments, bands = [] } = picture;
-  const processes = [...new Set(intervals.map(({ process }) => process))];
+  const rows = rowsOf(intervals);
   const xOf = placer(picture, width);
   const head = 18;
   const top = head + bands.length * bandHeight;
-  const height = top + processes.length * rowHeight + 4;
+  const height = top + rows.length * rowHeight + 4;
   const noun = intervals.length === 1 ? 'operation' : 'operations';
   const root = svg('svg', {
     viewBox: `0 0 ${width} ${height}`,
@@ -79,7 +79,7 @@ function draw(picture: IntervalPicture, width: number): SVGSVGElement {
   });
   bands.forEach((band, row) => root.append(...drawBand(band, xOf, head + row * bandHeight, height)));
   root.append(...drawMoments(moments, xOf, head, height));
-  processes.forEach((process, row) => {
+  rows.forEach(([{ process }], row) => {
     const middle = top + (row + 0.5) * rowHeight;
     root.append(
       svg('line', { x1: left - 12, x2: width - right, y1: middle, y2: middle, class: 'rule' }),
@@ -87,10 +87,24 @@ function draw(picture: IntervalPicture, width: number): SVGSVGElement {
     );
   });
   for (const interval of intervals) {
-    const y = top + (processes.indexOf(interval.process) + 0.5) * rowHeight - barHeight / 2;
+    const y = top + (rows.findIndex((row) => row.includes(interval)) + 0.5) * rowHeight - barHeight / 2;
     root.append(drawBar(interval, picture.visits, xOf, y, width));
   }
   return root;
+}
+
+/** An open interval fills the rest of its row, so what its process does later gets another one. */
+function rowsOf(intervals: readonly Interval[]): [Interval, ...Interval[]][] {
+  const covers = (a: Interval, b: Interval): boolean => a.isOpen && a.from <= b.from;
+  const rows: [Interval, ...Interval[]][] = [];
+  for (const next of intervals) {
+    const fits = (other: Interval): boolean =>
+      other.process === next.process && !covers(other, next) && !covers(next, other);
+    const row = rows.find((others) => others.every(fits));
+    if (row === undefined) rows.push([next]);
+    else row.push(next);
+  }
+  return rows;
 }
 
 /** Maps places to pixels in order; places between two moments lie between them. */

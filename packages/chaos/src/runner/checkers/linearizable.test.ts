@@ -43,6 +43,14 @@ describe('linearizable', () => {
     expect(check.finish()).toMatchObject({ verdict, counts: { operations: 401 } });
   });
 
+  it('lists the earliest violation first', () => {
+    const check = linearizable(kv).start();
+    const perform = performer(check);
+    for (const key of ['a', 'b']) perform('put', key, 1);
+    for (const key of ['b', 'a']) perform('get', key, null);
+    expect(check.finish()).toMatchObject({ violations: [{ key: 'b' }, { key: 'a' }] });
+  });
+
   it('takes a model that does not know histories', () => {
     const maximum = defineModel({
       name: 'maximum',

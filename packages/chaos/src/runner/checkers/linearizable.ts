@@ -167,9 +167,11 @@ class LinearizabilityCheck implements Check {
     const result = checkHistory(readHistory(events, this.#model), this.#model, { timeLimit });
     return {
       verdict: result.verdict,
-      violations: result.partitions.flatMap(({ key, verdict, explanation }) =>
-        verdict === 'invalid' && explanation !== undefined ? [toViolation(key, explanation)] : [],
-      ),
+      violations: result.partitions
+        .flatMap(({ key, verdict, explanation }) =>
+          verdict === 'invalid' && explanation !== undefined ? [toViolation(key, explanation)] : [],
+        )
+        .sort((a, b) => lastIndexOf(a) - lastIndexOf(b)),
       ...(result.reason === undefined ? {} : { reason: UNKNOWN_REASONS[result.reason] }),
     };
   }
@@ -191,4 +193,9 @@ class LinearizabilityCheck implements Check {
 
 function toViolation(key: PartitionKey, { sentence, operations, minimal }: Explanation): CheckerViolation {
   return { ...(key === null ? {} : { key: String(key) }), sentence: `${sentence}.`, operations, minimal };
+}
+
+/** The verdict and the report tell the first violation of the list, so that must be the earliest. */
+function lastIndexOf({ operations = [] }: CheckerViolation): number {
+  return operations.reduce((a, b) => Math.max(a, b), 0);
 }

@@ -86,6 +86,7 @@ export interface Story {
   readonly events: readonly StoryEvent[];
   /** The key and the values of the violation. */
   readonly words: readonly string[];
+  readonly key?: string | undefined;
   /** How the faults relate in time to the write of the violation, if none was in force then. */
   readonly remark?: string;
 }

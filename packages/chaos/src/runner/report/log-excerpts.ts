@@ -209,7 +209,8 @@ function toText(line: Buffer): string {
   const head = line.subarray(0, 4 * LINE_CHARACTERS);
   const text = stripVTControlCharacters(head.toString('utf8')).trimEnd();
   if (text.length <= LINE_CHARACTERS && head.length === line.length) return text;
-  return `${text.slice(0, LINE_CHARACTERS)}… [cut from a line of ${line.length} bytes]`;
+  // The excerpt may hold only a piece of the line.
+  return `${text.slice(0, LINE_CHARACTERS)}… [cut from a line of at least ${line.length} bytes]`;
 }
 
 function withTimes({ size, stamps }: OpenLog, parts: readonly Part[], end: number): LogLine[] {

@@ -45,7 +45,8 @@ export function tellViolation(
       ),
     ];
     const events = [...others, ...evidence].sort((a, b) => a.time - b.time);
-    return { sentence: violation.sentence, from, to, events, words, ...remarkOnFaults(told, faults) };
+    const { sentence, key } = violation;
+    return { sentence, from, to, events, words, key, ...remarkOnFaults(told, faults) };
   }
   return undefined;
 }

@@ -15,6 +15,7 @@ import { excerptMessages } from '../report/message-excerpts.ts';
 import { renderReport, type ReportInput } from '../report/render-report.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { Workload } from '../workloads/workload.ts';
+import { remarkOnExceptions } from './logged-exceptions.ts';
 import type { RunFolder } from './run-folder.ts';
 
 export interface RunRecords {
@@ -63,6 +64,7 @@ export async function finishCheck(
   const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
   return {
     ...concluded,
+    remarks: [...remarkOnExceptions(folder, allNodes, concluded), ...(concluded.remarks ?? [])],
     ...(first === undefined ? {} : { firstViolationSeconds: first }),
     ...(memory === undefined ? {} : { memory }),
   };

@@ -111,7 +111,7 @@ function crashes({ crashes: all = [] }: Results): string[] {
   if (first === undefined) return [];
   const nodes = [...new Set(all.map(({ node }) => node))].join(', ');
   const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
-  return labelled('Crashes', [head, ...quoteCrash(first).map((line) => `| ${line.slice(0, 160)}`)]);
+  return labelled('Crashes', [head, ...quoteCrash(first).map((line) => `| ${line}`)]);
 }
 
 /** One line for each service, with its last exit. */

@@ -25,7 +25,7 @@ export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement
           { class: 'hint' },
           `At ${format.moment(time)}${isAtStart ? ', while the system started' : ''}.`,
         ),
-        log.length > 0 && h('pre', { class: 'log' }, log.map((line) => format.visible(line)).join('\n')),
+        log.length > 0 && h('pre', { class: 'log' }, log.map(format.logLine).join('\n')),
         button('Show in the timeline', () =>
           timeline.showOperations([], spanOfViolation({ from: time, to: time })),
         ),

@@ -4,6 +4,11 @@ import { describeSteps } from './steps.ts';
 
 export { clip, count, duration, key, moment, plural, visible } from '@seaworthy/porcupine/page';
 
+/** Stack traces are indented with tabs, so those stay. */
+export function logLine(line: string): string {
+  return line.split('\t').map(visible).join('\t');
+}
+
 export function milliseconds(number: number): string {
   return duration(number * 1e6);
 }

@@ -23,6 +23,16 @@ export interface Query {
   readonly text: string;
   /** Set for a key or a value, which must stand by itself. Other text is found anywhere, in either case. */
   readonly isWord: boolean;
+  /** Set if the word counts only where it follows "key". */
+  readonly isNamedKey?: boolean;
+}
+
+/** A key that is a number looks like a term, an index or a value, so the search uses the log's own label if there is one. */
+export function queryForKey(key: string, rows: readonly LogRow[]): Query {
+  const named = { text: key, isWord: true, isNamedKey: true };
+  const isNamedKey =
+    /^\d+$/.test(key) && rows.some(({ kind, text }) => kind === 'line' && findMatch(text, named) >= 0);
+  return { ...named, isNamedKey };
 }
 
 export function hasTimes({ lines }: LogExcerpt): boolean {
@@ -32,10 +42,8 @@ export function hasTimes({ lines }: LogExcerpt): boolean {
 export function rowsOfLog({ node, lines }: LogExcerpt): LogRow[] {
   return lines.map(([stamp, content]): LogRow => {
     const time = stamp ?? 0;
-    if (typeof content === 'string') {
-      const text = content.split('\t').map(format.visible).join('\t');
-      return { kind: 'line', time, until: time, source: node, text };
-    }
+    if (typeof content === 'string')
+      return { kind: 'line', time, until: time, source: node, text: format.logLine(content) };
     const until = content.until === null ? '' : `, up to ${format.moment(content.until)}`;
     const text = `${format.plural(content.bytes, 'byte')} left out${until}`;
     return { kind: 'gap', time, until: content.until ?? 0, source: node, text };
@@ -104,7 +112,9 @@ function findFollowing(rows: readonly LogRow[], matches: ReadonlySet<LogRow>): L
 
 /** Where the query next matches in a text, or -1. */
 export function findMatch(text: string, query: Query, from = 0): number {
-  return query.isWord
-    ? findWord(text, query.text, from)
-    : text.toLowerCase().indexOf(query.text.toLowerCase(), from);
+  if (!query.isWord) return text.toLowerCase().indexOf(query.text.toLowerCase(), from);
+  let at = findWord(text, query.text, from);
+  while (at >= 0 && query.isNamedKey === true && !/key\W{1,6}$/i.test(text.slice(0, at)))
+    at = findWord(text, query.text, at + 1);
+  return at;
 }

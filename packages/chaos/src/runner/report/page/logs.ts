@@ -7,6 +7,7 @@ import {
   findMatch,
   hasTimes,
   mergeRows,
+  queryForKey,
   rowsOfLog,
   searchRows,
   type LogRow,
@@ -25,7 +26,8 @@ export interface Logs {
   /** Whether any log has stamps. */
   readonly hasTimes: boolean;
   showMoment(time: number): void;
-  showWord(word: string): void;
+  /** A button for the violation's key, and one for each of its values. */
+  makeSearchButtons(): HTMLElement[];
 }
 
 /** The nodes' logs for the range of time that the timeline shows; undefined if no node has logged anything. */
@@ -61,9 +63,7 @@ class LogsSection implements Logs {
     this.#search = searchBox('Search the logs', 'Search the logs', typed, typed);
     const names = logExcerpts.map(({ node }) => node);
     this.#nodes = chips('Logs', names, () => this.#find(this.#query));
-    const words = (story?.words ?? []).map((word) =>
-      button(format.clip(format.visible(word), 32), () => this.showWord(word), { class: 'chip' }),
-    );
+    const words = this.makeSearchButtons();
     this.element = section(
       'node-logs',
       'Logs',
@@ -99,11 +99,21 @@ class LogsSection implements Logs {
     this.#reveal({ text: '', isWord: false });
   }
 
-  showWord(word: string): void {
+  makeSearchButtons(): HTMLElement[] {
+    const { words = [], key } = this.#context.model.data.story ?? {};
+    return words.map((text) => {
+      const label = `${text === key ? 'key ' : ''}${format.clip(format.visible(text), 32)}`;
+      const search = (): void =>
+        this.#searchWholeRun(text === key ? queryForKey(key, this.#rows) : { text, isWord: true });
+      return button(label, search, { class: 'chip' });
+    });
+  }
+
+  #searchWholeRun(query: Query): void {
     const { view } = this.#context;
     // What went wrong with a key or value may have been logged long before the violation.
     view.show(view.whole);
-    this.#reveal({ text: word, isWord: true });
+    this.#reveal(query);
   }
 
   #reveal(query: Query): void {
@@ -153,7 +163,9 @@ class LogsSection implements Logs {
       `${format.plural(inside, noun)} from ${range}`,
       ...(outside === 0 ? ['.'] : [`, and ${format.count(outside)} at other times. `, showAll]),
     );
-    const next = rows.findIndex(({ time }) => time >= this.#focus);
+    // Many lines may have the time of an event, and they come before it.
+    const exact = rows.findIndex(({ kind, time }) => kind === 'evidence' && time === this.#focus);
+    const next = exact >= 0 ? exact : rows.findIndex(({ time }) => time >= this.#focus);
     const list = this.#makeList(rows, next < 0 ? rows.length - 1 : next, true);
     this.#timed.replaceChildren(...(rows.length === 0 ? [] : [list]));
     scrollToFocus(list);

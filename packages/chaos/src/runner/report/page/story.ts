@@ -62,9 +62,7 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
       { class: 'story-actions' },
       button('Show this range in the timeline', () => timeline.showOperations([], everything)),
       logs !== undefined && story.words.length > 0 && h('span', { class: 'hint' }, 'Search the logs for'),
-      ...(logs === undefined ? [] : story.words).map((word) =>
-        button(format.clip(format.visible(word), 32), () => logs?.showWord(word), { class: 'chip' }),
-      ),
+      ...(logs?.makeSearchButtons() ?? []),
     ),
   );
 }

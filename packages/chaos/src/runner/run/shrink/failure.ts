@@ -1,6 +1,7 @@
 // What the results of an invalid run tell about its cause.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 
 import { z } from 'zod';
 
@@ -68,7 +69,9 @@ export async function readFailedRun(
   try {
     results = resultsSchema.parse(JSON.parse(await readFile(folder.file('results'), 'utf8')));
   } catch (cause) {
-    throw new ChaosError('bad_run_folder', `${folder.path} has no results: ${messageOf(cause)}`, { cause });
+    const latest = join(folder.path, 'latest');
+    const why = existsSync(latest) ? `name one of its runs, such as ${latest}` : messageOf(cause);
+    throw new ChaosError('bad_run_folder', `${folder.path} has no results: ${why}`, { cause });
   }
   if (results.verdict !== 'invalid')
     throw new ChaosError(

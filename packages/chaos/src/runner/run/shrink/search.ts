@@ -91,7 +91,8 @@ export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: L
   for (const candidate of ladder()) {
     const tally = noRuns();
     let hit = hits.find((one) => trials.tallyOf(one.candidate) === trials.tallyOf(candidate));
-    const isLate = (): boolean => trials.total.milliseconds + meanMs(tally) > aimMs;
+    // A run that fails ends early, so one that passes may take twice the mean.
+    const isLate = (): boolean => trials.total.milliseconds + 2 * meanMs(tally) > aimMs;
     while (trials.runsLeft > 0 && tally.runs < MEASURED_RUNS[isLate() ? 'few' : 'full']) {
       hit = (await trials.run(candidate, tally)) ?? hit;
       if (tally.runs - 2 * tally.failures >= TOO_MANY_PASSES) break;

@@ -1,6 +1,6 @@
 // Finds, in what a program printed before its exit, the error that ended it.
 
-import { anyOf, findLocation, isTrace, pythonTraceBefore } from './stack-frames.ts';
+import { anyOf, findLocation, isInLibrary, isTrace, pythonTraceBefore } from './stack-frames.ts';
 
 /** A report that a runtime prints only as it ends the process. A dump of any length may follow. */
 const CRASH = anyOf([
@@ -57,6 +57,9 @@ const MAX_LINK_LINES = 2;
 const MAX_CHAIN_LINES = 400;
 const MAX_DETAILS = 8;
 const MAX_VALUE_LINES = 200;
+const EXCEPTION_LINES = 3;
+/** A panic of Rust, whose trace has no lines of the program unless it was built with debug information. */
+const NAMES_LOCATION = /panicked at .*:\d/;
 const NODE_LOCATION = /^(?:file:|\/|[A-Z]:\\).*\.[cm]?[jt]s:\d+$/;
 
 /** All numbers are indexes of lines. */
@@ -77,20 +80,38 @@ export function findError(lines: readonly string[]): FoundError | undefined {
     const error = findLast(lines, kind);
     // A later exception shows that the crash was that of a child process.
     if (error === undefined || (kind.isFinal && (findLast(lines, EXCEPTION) ?? 0) > error)) continue;
-    // Redis writes the first lines of its report through its logger.
-    const isForeign = (line: string): boolean => !kind.isFinal && RECORD.test(line);
-    const [frame, ...restOfFrame] = findLocation(lines, error, isForeign);
-    const details = paragraphAfter(lines, error, isForeign);
-    const message = HEADING.test(lines[error] ?? '') ? details[0] : undefined;
-    const chain = chainBefore(lines, error);
-    const firstLocation = chain.slice(0, 1).flatMap((first) => findLocation(lines, first, isForeign));
-    return {
-      core: [error, message, frame, ...chain].filter((at) => at !== undefined),
-      details: [...restOfFrame, ...firstLocation, ...details],
-      end: kind.isFinal ? error : lines.length - 1,
-    };
+    return explain(lines, error, kind);
   }
   return undefined;
+}
+
+/** The indexes of the last exception that has a location, and of that location. The program may have survived it. */
+export function findLastException(lines: readonly string[]): readonly number[] {
+  const error = lines.findLastIndex(
+    (line, at) =>
+      !isTrace(lines, at) &&
+      isSevere(line, at, lines) &&
+      (NAMES_LOCATION.test(line) || findLocation(lines, at, (other) => RECORD.test(other)).length > 0),
+  );
+  return error < 0 ? [] : explain(lines, error, EXCEPTION).core.slice(0, EXCEPTION_LINES);
+}
+
+function explain(lines: readonly string[], error: number, { isFinal }: Kind): FoundError {
+  // Redis writes the first lines of its report through its logger.
+  const isForeign = (line: string): boolean => !isFinal && RECORD.test(line);
+  const details = paragraphAfter(lines, error, isForeign);
+  const message = HEADING.test(lines[error] ?? '') ? details[0] : undefined;
+  const chain = chainBefore(lines, error);
+  const locations = [error, ...chain.slice(0, 1)].map((at) => findLocation(lines, at, isForeign));
+  // The JVM prints the frames that a cause shares with its effect only once, so the program's own may be the effect's.
+  const own = locations.find(([at]) => at !== undefined && !isInLibrary(lines[at] ?? ''));
+  const isLocated = own === undefined && NAMES_LOCATION.test(lines[error] ?? '');
+  const frames = isLocated ? [] : [...(own ?? []), ...locations.flat()];
+  return {
+    core: [error, message, frames[0], ...chain].filter((at) => at !== undefined),
+    details: [...frames, ...details],
+    end: isFinal ? error : lines.length - 1,
+  };
 }
 
 /** Node.js prints a thrown value that is no `Error` after its file and line, without a trace. A field with text tells most. */

@@ -97,6 +97,21 @@ Caused by: java.lang.IllegalStateException: cannot replay
 \tat java.base/java.util.ArrayList.get(ArrayList.java:427)
 >\tat J.load(J.java:3)
 \t... 1 more`,
+  'a cause in the library of Java': `
+>Exception in thread "main" java.lang.RuntimeException: handler failed
+>\tat J.main(J.java:1)
+>Caused by: java.lang.NumberFormatException: For input string: "zz"
+\tat java.base/java.lang.Integer.parseInt(Integer.java:668)
+\t... 1 more`,
+  'a panic of Rust without debug information': `
+>thread 'main' (22880) panicked at r.rs:1:42:
+>assertion failed: term mismatch
+>  left: 1
+ right: 7
+stack backtrace:
+   0: __rustc::rust_begin_unwind
+             at /rustc/598/library/std/src/panicking.rs:689:5
+   4: r::main`,
   'a crash of the JVM': `
 ># A fatal error has been detected by the Java Runtime Environment:
 #

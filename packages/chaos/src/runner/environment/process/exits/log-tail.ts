@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 
-import { findError } from './find-error.ts';
+import { findError, findLastException } from './find-error.ts';
 import { unfoldRecord } from './json-record.ts';
 import { isTrace } from './stack-frames.ts';
 
@@ -13,13 +13,17 @@ const LINE_LENGTH = 500;
 
 /** What a node printed last, for a message or a report: the error that ended it, or else its last lines. */
 export function lastLines(output: string): readonly string[] {
-  const lines = output
+  return withError(linesOf(output), LOG_LINES);
+}
+
+function linesOf(output: string): string[] {
+  return output
     .slice(-SEARCHED_BYTES)
     .split(/\r?\n|\r/)
     .slice(-SEARCHED_LINES)
     .flatMap(unfoldRecord)
-    .slice(-SEARCHED_LINES);
-  return withError(lines.map(clean), LOG_LINES);
+    .slice(-SEARCHED_LINES)
+    .map(clean);
 }
 
 /** At most `count` lines, in their order: the error with its location and details, and then the last other lines. */
@@ -36,6 +40,17 @@ export function withError(lines: readonly string[], count: number): readonly str
 
 /** Empty if the file cannot be read. Synchronous, so that the next start of the node cannot add to the file first. */
 export function readLastLines(path: string, fromByte = 0): readonly string[] {
+  return lastLines(readEnd(path, fromByte));
+}
+
+/** The last exception with a stack trace, and its location, however much the program has printed since. */
+export function readLastException(path: string, fromByte: number): readonly string[] {
+  const lines = linesOf(readEnd(path, fromByte));
+  const quoted = findLastException(lines);
+  return lines.filter((_, at) => quoted.includes(at));
+}
+
+function readEnd(path: string, fromByte: number): string {
   let file: number | undefined;
   try {
     file = openSync(path, 'r');
@@ -43,9 +58,9 @@ export function readLastLines(path: string, fromByte = 0): readonly string[] {
     // A log that was shortened has lost the place.
     const start = Math.max(fromByte > size ? 0 : fromByte, size - SEARCHED_BYTES);
     const buffer = Buffer.alloc(size - start);
-    return lastLines(buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, start)));
+    return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, start));
   } catch {
-    return [];
+    return '';
   } finally {
     if (file !== undefined) closeSync(file);
   }

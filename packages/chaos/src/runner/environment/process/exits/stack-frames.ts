@@ -38,6 +38,10 @@ export function anyOf(patterns: readonly RegExp[]): RegExp {
   return new RegExp(patterns.map(({ source }) => source).join('|'));
 }
 
+export function isInLibrary(frame: string): boolean {
+  return LIBRARY.test(frame);
+}
+
 export function isTrace(lines: readonly string[], at: number): boolean {
   const line = lines[at] ?? '';
   return FRAME.test(line) || FILLER.test(line) || isStatement(lines, at);
@@ -68,7 +72,7 @@ export function findLocation(
 ): number[] {
   const before = pythonTraceBefore(lines, error);
   const frames = before.length > 0 ? before : traceAfter(lines, error, isForeign);
-  const frame = frames.find((at) => !LIBRARY.test(lines[at] ?? '')) ?? frames[0];
+  const frame = frames.find((at) => !isInLibrary(lines[at] ?? '')) ?? frames[0];
   if (frame === undefined) return [];
   if (/\.go:\d/.test(lines[frame] ?? '') && FILLER.test(lines[frame - 1] ?? '')) return [frame, frame - 1];
   return isStatement(lines, frame + 1) ? [frame, frame + 1] : [frame];
