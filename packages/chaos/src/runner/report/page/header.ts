@@ -120,7 +120,7 @@ function tiles(model: Model): HTMLElement {
       never > 0
         ? `${format.count(never)} never recovered`
         : slowest === undefined
-          ? 'no fault was repaired'
+          ? 'none was measured'
           : `after ${slowest.kind}`,
     ),
     tile(

@@ -64,8 +64,11 @@ export function planOf({ faults: played, times }: Candidate, original: FaultPlan
   const [first] = faults;
   if (first === undefined)
     return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
-  if (faults.length > 1 || optionalStepsOf(first) === undefined) return keepFaults(original, faults, times);
-  const longer = { ...first, stopMs: first.startMs + times * (first.stopMs - first.startMs) };
+  if (times === 1 || faults.length > 1 || optionalStepsOf(first) === undefined)
+    return keepFaults(original, faults, times);
+  // A sequence finishes its least number of rounds, which may take far longer than was planned.
+  const { lastedMs } = played[0] as PlayedFault;
+  const longer = { ...first, stopMs: first.startMs + Math.round(times * lastedMs) };
   return keepFaults(
     { ...original, faults: original.faults.map((one) => (one.id === first.id ? longer : one)) },
     [longer],

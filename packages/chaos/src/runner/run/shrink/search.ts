@@ -80,7 +80,8 @@ export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: L
   const last = hits.at(-1) as Hit;
   const simplest = reachedIn(last);
   const once = last.failure.times === 1 && simplest.faults.length > 1 ? [{ ...simplest, times: 1 }] : [];
-  const longer = [2, 4].map((factor) => ({ ...simplest, times: factor * simplest.times }));
+  // A plan that fails once in four runs must be three times as long to fail in most.
+  const longer = [3, 6].map((factor) => ({ ...simplest, times: factor * simplest.times }));
   const earlier = hits.slice(-2, -1).map(reachedIn);
   function* ladder(): Iterable<Candidate> {
     yield* [...once.filter(() => simplest.times > 1), simplest];

@@ -175,6 +175,13 @@ describe('shrinking a failed run', () => {
     expect(plan.faults).toMatchObject([{ action: { without: ['cuts', 'crash-points'] } }]);
   });
 
+  it('prolongs a sequence beyond the time that its rounds took', async () => {
+    const faults = [{ id: 'f1', startMs: 1500, stopMs: 1600, action: { kind: 'sequence-pauses' } }];
+    const again = system(({ faults: [one] }) => one !== undefined && one.stopMs - one.startMs > 3000);
+    const { measured } = await shrinkFaults(await storedRun({}, { ...PLAN, faults }), again);
+    expect(measured).toMatchObject({ runs: 10, failures: 10 });
+  });
+
   it('aims a fault at the leader if it happened to hit the leader', async () => {
     const action = { kind: 'kill', target: { prefer: 'anybody', draw: 0 } };
     const plan = { ...PLAN, faults: PLAN.faults.map((fault) => ({ ...fault, action })) };
