@@ -80,6 +80,15 @@ describe('the history of a run', () => {
     expect(await check(lists, '--model list-append --isolation serializable')).toMatchObject({ code: 1 });
   });
 
+  it('counts the operations that the run has stored in another file', async () => {
+    const having = (succeeded: number): string[] =>
+      recorded('set', {}, STALE).map((line) =>
+        line.replace('"minOperations":0', `"minOperations":5,"succeeded":${succeeded}`),
+      );
+    expect(await check(having(5), '--model set')).toMatchObject({ code: 0 });
+    expect(await check(having(4), '--model set')).toMatchObject({ code: 2 });
+  });
+
   it('is not valid if it is truncated, also with a picture', async () => {
     const lines = recorded('kv', {}, [
       ['put', 'a', 'a'],

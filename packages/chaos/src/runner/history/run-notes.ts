@@ -51,6 +51,8 @@ export interface RunEnd {
   /** The kinds of faults that had to take effect. */
   readonly nemeses: readonly string[];
   readonly minOperations: number;
+  /** The operations that count towards that number, including those of `keys.jsonl`. Missing up to 0.3.0. */
+  readonly succeeded?: number;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
   readonly troubleCodes?: readonly ReasonCode[];

@@ -270,6 +270,7 @@ export class Run {
         events: this.#check.view.events.main,
         nemeses: this.faults.required,
         minOperations,
+        succeeded: this.#check.view.succeeded,
         ...storeTroubles(this.runErrors),
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),

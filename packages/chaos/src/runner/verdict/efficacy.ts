@@ -40,7 +40,8 @@ export function findInconclusiveReasons(
 
 function findLackingOperations(view: RunView, minOperations: number): string[] {
   const reasons: string[] = [];
-  const { succeeded } = view;
+  // The command `check` reads only one of the files with the run's operations.
+  const succeeded = view.end?.succeeded ?? view.succeeded;
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)
     reasons.push(
