@@ -73,6 +73,11 @@ describe('all packages as one, as npm makes it when the repository is installed 
     await chaos.run('run chaos/test.mjs --nodes 1 --nemesis none --time-limit 2 --min-operations 1');
     const broadcast = 'node_modules/seaworthy/dist/chaos/examples/maelstrom/broadcast.mjs';
     await chaos.run(`test -w broadcast --bin ${broadcast} --node-count 2 --time-limit 5 --rate 10`);
+    // This program acknowledges an echo without repeating it.
+    await expect(
+      chaos.run(`test -w echo --bin ${broadcast} --node-count 1 --time-limit 2`),
+    ).rejects.toMatchObject({ code: 1 });
+    expect(await chaos.run('shrink store/latest --shrink-runs 2')).toContain('to: no fault.');
     // Its verdict depends on how busy this machine is.
     await (
       await chaos.start('hostile --time-limit 20s --seed 1 --only long-keys --json', /long-keys[\s\S]*\}\n/)

@@ -19,7 +19,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
         file: STATE_MACHINE,
         find: 'if (succession !== null) return',
         replace:
-          'if (succession?.floor === 1) return this.#answer(true);\n    if (succession !== null) return',
+          'if (succession?.floor === 1) return success(this.revision);\n    if (succession !== null) return',
       },
     ],
   },

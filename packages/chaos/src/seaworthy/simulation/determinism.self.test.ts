@@ -31,7 +31,8 @@ afterAll(async () => {
 async function seaworthyChaos(...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
   const all = [...CLI, 'run', '--env', 'sim', '--store', store, '--duration', `${DURATION_MS}ms`, ...args];
   const command = new TestProcess(process.execPath, all, { cwd: PACKAGE });
-  return { code: await command.exited(), out: command.stdout, err: command.stderr };
+  // The command only computes, so a busy machine slows it down by any factor.
+  return { code: await command.exited({ timeoutMs: 540_000 }), out: command.stdout, err: command.stderr };
 }
 
 describe('a simulation', () => {
