@@ -61,7 +61,7 @@ const flags = (): string[] => [
 describe('Ctrl-C', () => {
   it('ends a run in the middle of a fault, and leaves its record but no process', async () => {
     const running = start(...flags());
-    await running.printed(/\d+\/60 s .*\| n\d paused/);
+    await running.printed(/fault 1 of .*\| n\d paused/);
     running.child.kill('SIGINT');
     expect(await running.exited()).toBe(2);
     expect(running.output).toContain('UNKNOWN');

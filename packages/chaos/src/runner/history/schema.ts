@@ -73,7 +73,7 @@ const runEnd = z.looseObject({
   events: index,
   nemeses: texts,
   minOperations: z.coerce.number(),
-  succeeded: z.coerce.number().optional(),
+  succeeded: index.optional(),
   troubles: texts,
   troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
   wasStopped: z.boolean(),

@@ -258,7 +258,7 @@ export class Run {
     const { relay } = this.#environment;
     this.runErrors.push(...environmentReasons(this.#environment));
     this.#report('run_failed', ...this.#guard.problems);
-    const { misuse } = this.#clients;
+    const { misuse, isLimitedByGenerator } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)
       .map(({ reason }) => messageOf(reason));
@@ -275,8 +275,7 @@ export class Run {
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
         ...(relay && { messages: relay.counts }),
-        ...(relay &&
-          !this.#clients.isLimitedByGenerator && { ratePerSecond: this.#experiment.ratePerSecond }),
+        ...(relay && !isLimitedByGenerator && { ratePerSecond: this.#experiment.ratePerSecond }),
       },
     });
   }
