@@ -43,7 +43,7 @@ export function readLastLines(path: string, fromByte = 0): readonly string[] {
   return lastLines(readEnd(path, fromByte));
 }
 
-/** The last exception with a stack trace, and its location, however much the program has printed since. */
+/** The last exception with a stack trace, and its location, even if the program has gone on since. */
 export function readLastException(path: string, fromByte: number): readonly string[] {
   const lines = linesOf(readEnd(path, fromByte));
   const quoted = findLastException(lines);
