@@ -102,7 +102,7 @@ describe('the manual', () => {
 
   it('has the pages that source and configuration refer to', () => {
     const sources = files.filter((file) => !/\.(?:md|png|xz|gz)$|\/testdata\//.test(file));
-    const mention = /(?<![\w-])docs\/[\w/-]+\.md(?:#[\w-]+)?/g;
+    const mention = /(?<![\w-])(?:docs|packages\/porcupine\/proofs)\/[\w/-]+\.md(?:#[\w-]+)?/g;
     const broken = (file: string): string[] =>
       (read(file).match(mention) ?? []).filter((found) => !exists(found));
     expect(findings(sources, broken)).toEqual([]);

@@ -14,7 +14,7 @@ export interface Passages {
 
 /**
  * Two of which one must enter before the other and must leave after it; `undefined` if there are none. Only then
- * is there no order (see docs/internals/checker-fast-paths.md).
+ * is there no order (see packages/porcupine/proofs/fast-paths.md).
  */
 export function findOvertaking(passages: Passages): readonly [first: number, second: number] | undefined {
   const { enterFrom, enterBy, leaveFrom, leaveBy } = passages;

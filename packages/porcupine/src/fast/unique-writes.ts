@@ -17,7 +17,7 @@ type Outcome = FastOutcome<CellInput, CellOutput>;
 
 /**
  * Registers to which every value is written at most once (Gibbons and Korach 1997), with successful
- * compare-and-sets and unknown outcomes. See docs/internals/checker-fast-paths.md.
+ * compare-and-sets and unknown outcomes. See packages/porcupine/proofs/fast-paths.md.
  *
  * Not for appends, deletes, and refusals that do not tell what they found.
  */

@@ -13,7 +13,7 @@ type Outcome = FastOutcome<CounterInput, CounterOutput>;
 /**
  * Counters to which always the same number is added. What is read tells how many additions came before, so that
  * they are jobs to be done between reads, each with a release and a deadline, for which the earliest deadline
- * first is best (Jackson 1955). See docs/internals/checker-fast-paths.md.
+ * first is best (Jackson 1955). See packages/porcupine/proofs/fast-paths.md.
  */
 export const uniformCounter: FastPath<CounterInput, CounterOutput> = {
   method: 'counter',

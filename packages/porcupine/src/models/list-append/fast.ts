@@ -12,7 +12,7 @@ type Outcome = FastOutcome<ListInput, ListOutput>;
 
 /**
  * Lists to which every value is appended at most once: the longest value read tells the order of the appends
- * (Kingsbury and Alvaro 2020, *Elle*), and the length of any other where it belongs. See docs/internals/checker-fast-paths.md.
+ * (Kingsbury and Alvaro 2020, *Elle*), and the length of any other where it belongs. See packages/porcupine/proofs/fast-paths.md.
  */
 export const listAppends: FastPath<ListInput, ListOutput> = {
   method: 'list-append',

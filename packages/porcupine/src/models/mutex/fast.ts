@@ -11,7 +11,7 @@ type Outcome = FastOutcome<MutexInput, MutexOutput>;
 
 /**
  * Locks whose owners do one thing after the other: each time that one is held is a zone in which no other may
- * be, as the values of a register are (Gibbons and Korach 1997). Not for refusals. See docs/internals/checker-fast-paths.md.
+ * be, as the values of a register are (Gibbons and Korach 1997). Not for refusals. See packages/porcupine/proofs/fast-paths.md.
  */
 export const sequentialOwners: FastPath<MutexInput, MutexOutput> = {
   method: 'mutex',

@@ -13,7 +13,7 @@ type Outcome = FastOutcome<QueueInput, QueueOutput>;
 
 /**
  * Queues to which every value is added at most once (Henzinger, Sezgin and Vafeiadis 2013; Bouajjani, Emmi, Enea
- * and Hamza 2015). See docs/internals/checker-fast-paths.md.
+ * and Hamza 2015). See packages/porcupine/proofs/fast-paths.md.
  */
 export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
   method: 'queue',

@@ -12,7 +12,7 @@ type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
  * Sets to which values are added, each once, and that are read as a whole: each read holds all that the smaller
- * ones do, and tells which values were added in between. See docs/internals/checker-fast-paths.md.
+ * ones do, and tells which values were added in between. See packages/porcupine/proofs/fast-paths.md.
  */
 export const growingSet: FastPath<SetInput, SetOutput> = {
   method: 'set',

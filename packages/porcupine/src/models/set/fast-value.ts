@@ -10,7 +10,7 @@ type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
  * One value that is added to a set once, and removed once at most: all that matters is when it may have come and
- * gone, which is from the latest point to the earliest that those allow who saw it. See docs/internals/checker-fast-paths.md.
+ * gone, which is from the latest point to the earliest that those allow who saw it. See packages/porcupine/proofs/fast-paths.md.
  */
 export const valueOnce: FastPath<SetInput, SetOutput> = {
   method: 'set',
