@@ -1,7 +1,8 @@
 import { SeededRandom } from '@seaworthy/core/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { KeyValueStore } from './key-value-store.ts';
+import { RecordPage } from './record-page.ts';
 import { RecordPages } from './record-pages.ts';
 
 const keyOf = (number: number): Uint8Array => Buffer.from(number.toString(36));
@@ -37,4 +38,24 @@ it('compacts pages as fast as transactions overwrite scattered keys', () => {
   for (let round = 0; round < 60; round++)
     transact(store, 500, () => store.write(keyOf(random.uint32() % 10_000), value, 0));
   expect(records.heldBytes).toBeLessThan(before * 1.7);
+});
+
+it('searches few pages for a small write while none can be compacted, and still finds one later', () => {
+  const value = new Uint8Array(30_000);
+  const { store, records } = setUp(2_400, value);
+  // A store stays in this state while its garbage shares pages with changes that the history needs.
+  vi.spyOn(records, 'isWasteful', 'get').mockReturnValue(true);
+  const writeSmallValues = (count: number): void => {
+    for (let at = 0; at < count; at++) store.write(Buffer.from('small'), new Uint8Array(200), 0);
+  };
+  const examined = vi.spyOn(RecordPage.prototype, 'needed', 'get');
+  writeSmallValues(10);
+  const pagesPerWrite = examined.mock.calls.length / 10;
+  examined.mockRestore();
+  expect(pagesPerWrite).toBeLessThan(30);
+
+  const before = records.heldBytes;
+  transact(store, 70, (at) => store.delete(keyOf(1_200 + 2 * at)));
+  writeSmallValues(200);
+  expect(records.heldBytes).toBeLessThan(before - 50 * value.length);
 });

@@ -10,6 +10,13 @@ const FORGOTTEN_EACH = 64;
 const BYTES_FORGOTTEN_EACH = 256;
 /** One page is compacted per this many bytes written. A tenth of such a page is free at least, so compaction keeps up. */
 const BYTES_COMPACTED_EACH = 16_384;
+/**
+ * The number of pages that may be searched in vain for each change. Garbage that shares a page with recent changes must stay as long as
+ * those are in the history, and meanwhile every small write would otherwise search thousands of pages.
+ */
+const SEARCHED_EACH = 8;
+/** One more page may be searched per this many bytes written, so that the search keeps up with large values. */
+const BYTES_SEARCHED_EACH = 32;
 
 /** How many old changes to forget after a revision with the given `changes` and `bytes`: more than it added, so that no backlog grows. */
 export function changesToForget(changes: number, bytes: number): number {
@@ -26,8 +33,10 @@ export function compactSome(
   bytes: number,
 ): boolean {
   const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
+  const maxMisses = changes * SEARCHED_EACH + Math.ceil(bytes / BYTES_SEARCHED_EACH);
   for (let left = pages; left > 0 && records.isWasteful; left--)
-    if (!records.compact(forgotten, (from, to) => followMove(records, keys, journal, from, to))) return false;
+    if (!records.compact(forgotten, maxMisses, (from, to) => followMove(records, keys, journal, from, to)))
+      return false;
   return records.isWasteful;
 }
 

@@ -167,10 +167,10 @@ export class RecordPages {
   /**
    * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
    * locations stay valid until all are moved. Pages with records newer than `since` are left alone. Returns
-   * whether a page was worth it.
+   * whether a page was worth it. The search gives up after `maxMisses` pages that are not, and the next one continues there.
    */
-  compact(since: number, onMoved: OnMoved): boolean {
-    const number = this.#emptiest(since);
+  compact(since: number, maxMisses: number, onMoved: OnMoved): boolean {
+    const number = this.#emptiest(since, maxMisses);
     if (number === null) return false;
     const page = this.pageOf(number);
     for (const offset of offsetsAfter(page, since, page.filled))
@@ -224,12 +224,13 @@ export class RecordPages {
 
   /**
    * The page with the smallest live share, except the open page and pages with records newer than `since`.
-   * Searches at most `SEARCHED` pages.
+   * Searches at most `SEARCHED` pages, and only `maxMisses` if none of those is worth compacting.
    */
-  #emptiest(since: number): number | null {
+  #emptiest(since: number, maxMisses: number): number | null {
     let emptiest: number | null = null;
     let least = MAX_COMPACTED_SHARE;
-    for (let left = Math.min(SEARCHED, this.#pages.length); left > 0; left--) {
+    for (let seen = 0; seen < Math.min(SEARCHED, this.#pages.length); seen++) {
+      if (emptiest === null && seen >= maxMisses) break;
       this.#searched = (this.#searched + 1) % this.#pages.length;
       const page = this.#pages[this.#searched] as RecordPage | null;
       if (page === null || this.#searched === this.#open || page.needed >= least * page.filled) continue;
