@@ -227,6 +227,8 @@ await inDirectory(undefined, async (directory) => {
     const [clientPort, peerPort] = await freePorts(2);
     const at = ['--listen-clients', `127.0.0.1:${clientPort}`, '--listen-peers', `127.0.0.1:${peerPort}`];
     const server = spawnProgram(process.execPath, [SERVER, '--node-id', 'r1', '--data-dir', restored, ...at]);
+    const isReady = async () => (await fetch(`http://127.0.0.1:${clientPort}/readyz`)).ok;
+    await until('the restored node to be ready', isReady, { retryOnError: true });
     const copy = createClient({
       endpoints: `127.0.0.1:${clientPort}`,
       user: 'app',

@@ -29,14 +29,16 @@ const etcdRevision = (revision) => (revision === undefined ? 0 : revision + 1);
 
 class Connection {
   bytes = 0;
-  /** Whether the server has closed the connection or ended a stream. */
-  isDropped = false;
+  /** How the server has closed the connection or failed a stream, if it has. */
+  failure = null;
   /** Whether the connection can have several watches. */
   isMultiplexed = true;
   #socket;
 
   constructor(socket) {
-    this.#socket = socket.on('error', () => undefined).on('close', () => (this.isDropped = true));
+    this.#socket = socket
+      .on('error', () => undefined)
+      .on('close', () => (this.failure ??= 'the connection was closed'));
   }
 
   count = (data) => (this.bytes += data.length);
@@ -124,7 +126,11 @@ export class Grpc extends Connection {
       ':path': `/etcdserverpb.${method}`,
       'content-type': 'application/grpc',
     };
-    const stream = this.#session.request(headers).on('error', () => (this.isDropped = true));
+    const stream = this.#session.request(headers).on('error', ({ message }) => (this.failure ??= message));
+    const onStatus = ({ 'grpc-status': status = '0', 'grpc-message': message }) => {
+      if (status !== '0') this.failure ??= `status ${status}: ${message}`;
+    };
+    stream.on('response', onStatus).on('trailers', onStatus);
     return this.#stallsStreams ? stream : stream.on('data', this.count);
   }
 
