@@ -3,17 +3,18 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 
-import { defineTest, nemesis, readFaultPlan, shrinkFaults } from '@seaworthy/chaos/runner';
+import { readFaultPlan, shrinkFaults } from '@seaworthy/chaos';
+import { defineSystem, defineTest, nemesis } from '@seaworthy/chaos/runner';
 
 import { ask } from '../0.2.0/support/system.ts';
 
 const server = [process.execPath, fileURLToPath(new URL('../0.2.0/support/server.mjs', import.meta.url))];
 const test = defineTest({
-  system: {
+  system: defineSystem({
     name: 'forgetful',
     ports: { http: 8080 },
     command: ({ host, ports }) => ['sh', '-c', 'rm -f journal; exec "$@"', 'sh', ...server, host, ports.http],
-  },
+  }),
   client: (node) => ({
     invoke: async (operation, signal) => ({ type: 'ok', value: await ask(node, operation, signal) }),
   }),
