@@ -3,7 +3,9 @@ export const MIB = 1 << 20;
 export const inMib = (bytes) => `${Math.round(bytes / MIB)} MiB`;
 
 export function median(values) {
-  return [...values].sort((a, b) => a - b)[values.length >> 1];
+  if (values.length === 0) return undefined;
+  const sorted = [...values].sort((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
 }
 
 export function p99(values) {

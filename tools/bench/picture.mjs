@@ -13,7 +13,7 @@ const FIGURES = [
 ];
 const STYLE = `
   svg { font: 13px system-ui, sans-serif; background: #fff; color: #1c2733 }
-  text { fill: currentColor } .faint { fill: #5c6b7a } .title { font-weight: 600 }
+  text { fill: currentColor } .faint { fill: #5c6b7a } .title { font-weight: 600 } .caption { font-size: 11px }
   .grid { stroke: #dfe5ea } .line { fill: none; stroke-width: 2 }
   .seaworthy { stroke: #0b6bcb; --mark: #0b6bcb } .etcd { stroke: #b4530a; --mark: #b4530a }
   .floor { stroke: #64707c; --mark: #64707c } .floor .line { stroke-dasharray: 5 4 }
@@ -39,7 +39,7 @@ export function growthPicture(growth, caption) {
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}">` +
     `<title>The cost of a put as the cluster, the values and the store grow</title><style>${STYLE}</style>` +
     `${panels.join('')}${legend(PANEL.left, height - 50)}` +
-    `<text class="faint" x="${PANEL.left}" y="${height - 14}">${escape(caption)}</text></svg>\n`
+    `<text class="faint caption" x="${PANEL.left}" y="${height - 14}">${escape(caption)}</text></svg>\n`
   );
 }
 
