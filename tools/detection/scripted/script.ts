@@ -1,4 +1,8 @@
-import type { Environment, Link } from '../../../packages/chaos/src/runner/environment/environment.ts';
+import type {
+  Environment,
+  Link,
+  NodeAddress,
+} from '../../../packages/chaos/src/runner/environment/environment.ts';
 import type { FaultRecord } from '../../../packages/chaos/src/runner/history/event.ts';
 import type { Invocation } from '../../../packages/chaos/src/runner/history/recorder.ts';
 import type { Nemesis, NemesisContext } from '../../../packages/chaos/src/runner/nemesis/nemesis.ts';
@@ -45,17 +49,23 @@ export class ScriptContext {
     }
   }
 
+  async claimsToLead(node: string): Promise<boolean> {
+    const { nodes, system } = this.environment;
+    const { clientUrl } = nodes.find(({ id }) => id === node) as NodeAddress;
+    return (await system.status(clientUrl, this.#context.signal)).role === 'leader';
+  }
+
   /** Records a fault around `inject`, `during` and `heal`. The fault is healed even if `during` throws. */
   async fault(
     kind: string,
     nodes: readonly string[],
-    acts: { inject: () => Promise<void>; during: () => Promise<void>; heal: () => Promise<void> },
+    acts: { inject?: () => Promise<void>; during: () => Promise<void>; heal: () => Promise<void> },
   ): Promise<void> {
     const { recorder } = this.#context;
     const id = `s${++this.#faults}`;
     const description = `${kind} ${nodes.join(', ')}`;
     const fault: FaultRecord = { id, kind, nodes, description, status: 'installed' };
-    await acts.inject();
+    await acts.inject?.();
     recorder.startFault(fault);
     try {
       await acts.during();
@@ -98,30 +108,38 @@ export function script(names: readonly string[], ...acts: readonly ScriptStep[])
   };
 }
 
-/**
- * Isolates the leader and nearly stops its clocks, so that it still believes that it leads when it has a successor. Each of
- * the two is then asked to write a key, which is read at the other.
- */
-export const isolateLeader: ScriptStep = async (stage) => {
+async function reconnect({ environment }: ScriptContext, node: string): Promise<void> {
+  await environment.resetClock(node);
+  await environment.cut([]);
+}
+
+/** Isolates the leader and nearly stops its clocks, so that it still believes that it leads when it has a successor. */
+async function makeStaleLeader(stage: ScriptContext): Promise<string> {
   const { environment, client } = stage;
-  // A leader that has served a read has committed an entry of its term, and needs no other node for that again.
-  const leader = await client.perform(() => stage.leader(), get(KEYS.majority));
+  for (;;) {
+    // A leader that has served a read has committed an entry of its term, and needs no other node for that again.
+    const leader = await client.perform(() => stage.leader(), get(KEYS.majority));
+    await environment.cut(stage.linksOf(leader));
+    await environment.setClock(leader, { offsetMs: 0, rate: 0.01, clocks: 'wall-and-monotonic' });
+    // On a busy machine, the leader can step down before its clocks are slowed.
+    if (await stage.claimsToLead(leader)) return leader;
+    await reconnect(stage, leader);
+  }
+}
+
+/** An isolated leader and its successor are each asked to write a key, which is read at the other. */
+export const isolateLeader: ScriptStep = async (stage) => {
+  const { client } = stage;
+  const leader = await makeStaleLeader(stage);
   const successor = (): Promise<string> => stage.leader(leader);
   await stage.fault('partition-leader', [leader], {
-    inject: async () => {
-      await environment.cut(stage.linksOf(leader));
-      await environment.setClock(leader, { offsetMs: 0, rate: 0.01, clocks: 'wall-and-monotonic' });
-    },
     during: async () => {
       await client.attempt(leader, put(KEYS.minority));
       await client.perform(successor, get(KEYS.minority));
       await client.perform(successor, put(KEYS.majority));
       await client.attempt(leader, get(KEYS.majority));
     },
-    heal: async () => {
-      await environment.resetClock(leader);
-      await environment.cut([]);
-    },
+    heal: () => reconnect(stage, leader),
   });
   await stage.leader();
 };
