@@ -244,7 +244,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#events.hold();
     this.#monitor = monitor;
     if (await isAdvancing(this.#clock)) await this.replay();
-    await monitor.settled();
+    const settled = monitor.settled();
+    // This task directly follows the one in which the program gets the replica, so the node answers no call before it.
+    this.#releaseEventsSoon();
+    await settled;
     if (monitor.failure !== null) this.#fail(monitor.failure);
     const error = this.#failure;
     if (error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code)) {
@@ -252,8 +255,15 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       return { error, kind: this.#machine.kind, initialState };
     }
     this.#monitor = null;
-    this.#clock.defer(() => this.#events.release());
+    // A test's clock may have run the first task too early.
+    this.#releaseEventsSoon();
     return null;
+  }
+
+  #releaseEventsSoon(): void {
+    this.#clock.defer(() => {
+      if (this.#monitor === null) this.#events.release();
+    });
   }
 
   /** Repeats the replay that ended with `error`, once the program has had the time to set itself up. */

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
+import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { freePort, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
@@ -209,6 +210,24 @@ it('tells the events of the replay to a listener that uses the replica', async (
   await using replica = await start('a', { ...jsonList(quiet), level: 2 }, { onEvent });
   await replica.ready(LONG);
   expect(levels).toEqual([2]);
+});
+
+it('tells the events of the replay before any task that could answer a call', async () => {
+  const start = await clusterOf('a');
+  const first = await start('a', { ...jsonList(quiet), level: 2 });
+  await first.propose(1, { ...LONG, level: 2 });
+  await first.stop();
+  const types: string[] = [];
+  let hasReplica = false;
+  // Like a step of a busy node, one of these tasks is always queued.
+  const atFirstTask = new Promise((resolve) => {
+    const task = (): void => (hasReplica ? resolve([...types]) : systemClock.defer(task));
+    task();
+  });
+  const onEvent = ({ type }: ReplicaEvent): void => void types.push(type);
+  const starting = start('a', { ...jsonList(quiet), level: 2 }, { onEvent });
+  await using _ = await starting.finally(() => (hasReplica = true));
+  expect(await atFirstTask).toContain('level');
 });
 
 it('starts on a clock that the test advances only afterwards', async () => {
