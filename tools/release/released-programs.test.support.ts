@@ -1,13 +1,15 @@
 // Runs the programs in `programs/`, each of which ran on the release that its folder names, as a user's project would.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+
+import { FAULTY_TWINS, type FaultyTwin } from './faulty-twins.test.support.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PROGRAMS = fileURLToPath(new URL('programs', import.meta.url));
@@ -23,6 +25,13 @@ interface Program {
   readonly isSlow: boolean;
   /** The commands that it starts. */
   readonly needs: readonly string[];
+}
+
+/** The part of `results.json` that the faulty twins are judged by. */
+interface Results {
+  readonly verdict: string;
+  readonly checks: readonly { readonly name: string; readonly verdict: string }[];
+  readonly application?: unknown;
 }
 
 function listPrograms(): Program[] {
@@ -48,7 +57,27 @@ function isInstalled(command: string): boolean {
   return spawnSync('sh', ['-c', 'command -v "$0"', command]).status === 0;
 }
 
-/** Defines a test for each of the slow programs, or of the quick ones. Every test also demands that its program compiles. */
+function environmentIn(cwd: string): NodeJS.ProcessEnv {
+  return {
+    ...process.env,
+    INIT_CWD: cwd,
+    PATH: [join(MODULES, '.bin'), process.env['PATH']].join(delimiter),
+  };
+}
+
+/** Each twin has a process of its own, because a checker may keep state in its module. */
+function startTwin(project: string, cwd: string, twin: FaultyTwin, topology: string): TestProcess {
+  const options = { cwd, env: { ...environmentIn(cwd), FAULTY_TWIN: JSON.stringify({ ...twin, topology }) } };
+  return twin.isTestFile
+    ? new TestProcess(
+        'seaworthy-chaos',
+        ['run', join(project, 'twins/test.mjs'), '--store', 'store'],
+        options,
+      )
+    : new TestProcess(process.execPath, [join(project, 'twins/verify.mjs')], options);
+}
+
+/** Defines a test for each of the slow programs and faulty twins, or of the quick ones. Every program must also compile. */
 export function testPrograms(kind: 'quick' | 'slow'): void {
   let project: string;
   let diagnostics: string[];
@@ -77,14 +106,25 @@ export function testPrograms(kind: 'quick' | 'slow'): void {
       const cwd = await mkdtemp(join(project, 'run-'));
       if (main !== name) await cp(join(project, name), cwd, { recursive: true });
       const file = main === name ? join(project, script) : basename(script);
-      const env = {
-        ...process.env,
-        INIT_CWD: cwd,
-        PATH: [join(MODULES, '.bin'), process.env['PATH']].join(delimiter),
-      };
-      const program = new TestProcess(process.execPath, [file], { cwd, env });
+      const program = new TestProcess(process.execPath, [file], { cwd, env: environmentIn(cwd) });
       expectHere(await program.exited({ timeoutMs: TIMEOUT_MS }), program.output.slice(-5000)).toBe(0);
     });
+
+  for (const twin of FAULTY_TWINS.filter(({ isSlow }) => isSlow === (kind === 'slow')))
+    for (const topology of ['cluster', 'application'])
+      it.concurrent(`faulty twin of ${twin.name}: ${topology}`, async ({ expect: expectHere }) => {
+        const cwd = await mkdtemp(join(project, 'run-'));
+        const program = startTwin(project, cwd, twin, topology);
+        const code = await program.exited({ timeoutMs: TIMEOUT_MS });
+        const output = program.output.slice(-5000);
+        const file = join(cwd, 'store/latest/results.json');
+        expectHere({ code, hasResults: existsSync(file) }, output).toEqual({ code: 1, hasResults: true });
+        const { verdict, checks, application } = JSON.parse(await readFile(file, 'utf8')) as Results;
+        expectHere(verdict, output).toBe('invalid');
+        // A crash or an outage would make the run invalid too.
+        expectHere(checks.find(({ name }) => name === twin.check)?.verdict, output).toBe('invalid');
+        expectHere(application === undefined ? 'cluster' : 'application', output).toBe(topology);
+      });
 
   it('the declarations of the packages, and the files that programs share, compile', () => {
     expect(diagnostics.filter((message) => !/^\d[^/]*\/(?!support\/)/.test(message))).toEqual([]);

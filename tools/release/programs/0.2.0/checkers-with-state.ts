@@ -1,34 +1,7 @@
-// Both forms of a checker keep what they have seen in variables of the module, so each must see the history once.
-import type { HistoryEvent } from '@seaworthy/chaos';
-import type { Checkers, CompletedOperation } from '@seaworthy/chaos/runner';
-
+// Both forms of a checker keep what they have seen in variables of their module, so each must see the history once.
 import { expectValid } from './support/system.ts';
-
-const sold = new Set<unknown>();
-function noTicketTwice(operations: readonly CompletedOperation[]): string[] {
-  return operations
-    .filter(({ f, type, result }) => f === 'ticket' && type === 'ok' && sold.size === sold.add(result).size)
-    .map(({ result }) => `${JSON.stringify(result)} was sold twice`);
-}
-
-let lastIndex = -1;
-let isInOrder = true;
-const inOrder = {
-  name: 'order',
-  start: () => ({
-    observe({ index }: HistoryEvent) {
-      isInOrder &&= index > lastIndex;
-      lastIndex = index;
-    },
-    finish: () => ({ verdict: isInOrder ? 'valid' : 'invalid', violations: [] }),
-  }),
-} satisfies Checkers;
+import { createWorkload } from './support/tickets-workload.ts';
 
 await expectValid({
-  workload: {
-    name: 'tickets',
-    generator: { f: 'ticket' },
-    final: { f: 'read', key: 'closed' },
-    checker: [noTicketTwice, inOrder],
-  },
+  workload: createWorkload(),
 });

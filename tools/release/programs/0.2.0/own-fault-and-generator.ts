@@ -1,8 +1,9 @@
 // A fault and a generator with state, both of the test's own.
 // Slow.
-import { defineFault, type StatefulGenerator } from '@seaworthy/chaos/runner';
+import { defineFault } from '@seaworthy/chaos/runner';
 
 import { ask, expectValid } from './support/system.ts';
+import { createWorkload } from './support/write-once-workload.ts';
 
 let answers = 0;
 const flood = defineFault({
@@ -15,25 +16,8 @@ const flood = defineFault({
   stop: () => undefined,
 });
 
-const generator: StatefulGenerator = {
-  start() {
-    let count = 0;
-    return { next: () => ({ f: 'write', key: `k${++count}`, value: count }) };
-  },
-};
-
 await expectValid({
-  workload: {
-    name: 'write-once',
-    generator,
-    final: ({ keys }) => keys.map((key) => ({ f: 'read', key })),
-    checker(operations) {
-      const found = new Map(operations.filter(({ final }) => final).map(({ key, result }) => [key, result]));
-      return operations
-        .filter(({ f, type, key, value }) => f === 'write' && type === 'ok' && found.get(key) !== value)
-        .map(({ key }) => `${key} was lost`);
-    },
-  },
+  workload: createWorkload(),
   nemesis: [flood, 'kill'],
   operationTimeoutMs: 2000,
   timeLimit: 14,

@@ -2,6 +2,7 @@
 import type { Json } from '@seaworthy/chaos/runner';
 
 import { ask, expectValid } from '../0.2.0/support/system.ts';
+import { createWorkload } from './support/jobs-workload.ts';
 
 async function test(final: string): Promise<void> {
   const done: Json[] = [];
@@ -15,17 +16,7 @@ async function test(final: string): Promise<void> {
         return { type: 'ok' };
       },
     }),
-    workload: {
-      name: 'jobs',
-      generator: ({ unique }) => ({ f: 'push', value: unique() }),
-      final: { f: final },
-      checker(operations) {
-        const finished = operations.findLast((operation) => operation.final)?.result as Json[];
-        return operations
-          .filter(({ f, type, value }) => f === 'push' && type === 'ok' && !finished.includes(value))
-          .map(({ value }) => `the job ${JSON.stringify(value)} was not done`);
-      },
-    },
+    workload: createWorkload(final),
   });
 }
 

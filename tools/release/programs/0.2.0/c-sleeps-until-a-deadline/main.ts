@@ -5,7 +5,9 @@
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 
-import { defineSystem, defineTest, gen, type TestDefinition } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest, type TestDefinition } from '@seaworthy/chaos/runner';
+
+import { createWorkload } from './workload.ts';
 
 execFileSync('cc', ['-o', 'server', 'server.c']);
 
@@ -25,17 +27,7 @@ function testWith(clock: 'wall' | 'monotonic'): TestDefinition {
         return f === 'read' ? { type: 'ok', value: elements } : { type: 'ok' };
       },
     }),
-    workload: {
-      name: 'numbers',
-      generator: gen.mix([({ unique }) => ({ f: 'add', value: unique() }), { f: 'read' }]),
-      final: { f: 'read' },
-      checker(operations) {
-        const present = operations.filter(({ final }) => final).at(-1)?.result as number[];
-        return operations
-          .filter(({ f, type, value }) => f === 'add' && type === 'ok' && !present.includes(value as number))
-          .map(({ value }) => `${value} was lost.`);
-      },
-    },
+    workload: createWorkload(),
     timeLimit: 20,
     rate: 30,
     seed: 1,

@@ -1,0 +1,15 @@
+import type { Json, Workload } from '@seaworthy/chaos/runner';
+
+export function createWorkload(final: string): Workload {
+  return {
+    name: 'jobs',
+    generator: ({ unique }) => ({ f: 'push', value: unique() }),
+    final: { f: final },
+    checker(operations) {
+      const finished = operations.findLast((operation) => operation.final)?.result as Json[];
+      return operations
+        .filter(({ f, type, value }) => f === 'push' && type === 'ok' && !finished.includes(value))
+        .map(({ value }) => `the job ${JSON.stringify(value)} was not done`);
+    },
+  };
+}
