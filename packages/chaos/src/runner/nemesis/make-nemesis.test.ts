@@ -244,6 +244,22 @@ describe('nemesis()', () => {
     expect(nemesis({ faults: ['clock'], except: ['clock-drift'] }).names).not.toContain('clock-drift');
   });
 
+  it.each([
+    ['power-loss', undefined, 'power-loss-all power-loss-majority sequence-power-losses'],
+    ['power-loss', ['disk'], 'power-loss power-loss-all'],
+    ['power-loss', ['power-loss-all'], ''],
+    ['kill-all', undefined, 'kill-all power-loss-all'],
+    ['pause', undefined, 'pause sequence-pauses'],
+    ['partition-one', undefined, 'partition-one'],
+  ])('excludes with %s, among %j, the faults that do all that it does', (name, faults, excluded) => {
+    const left = nemesis({ faults, except: [name] }).names;
+    expect(
+      nemesis({ faults })
+        .names.filter((one) => !left.includes(one))
+        .join(' '),
+    ).toBe(excluded);
+  });
+
   it('overlaps only faults that occupy different things, the kill innermost', async () => {
     const faults = [
       'partition-one',

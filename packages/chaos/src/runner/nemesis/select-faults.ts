@@ -3,6 +3,7 @@ import { isSwitchedOff } from '../../util/heuristics.ts';
 import type { Environment } from '../environment/environment.ts';
 import { servicesOf } from './services-of.ts';
 import { isCluster, isReplicated, type Application } from '../history/application.ts';
+import type { Effect, Reach } from '../history/effects.ts';
 import { findUnsupported } from './call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
 import type { Fault } from './fault.ts';
@@ -25,11 +26,11 @@ export function selectFaults(
   except: readonly string[],
 ): FaultSelection {
   const excepted = faultsNamed(except);
-  const isAllowed = (fault: Fault): boolean => !excepted.includes(fault);
+  const isAllowed = (fault: Fault): boolean => !excepted.some((one) => one === fault || isPartOf(one, fault));
   if (given === undefined) {
     const listed = FAULTS.filter(
-      ({ fault, isSingle, builtOn }) =>
-        isAllowed(fault) && !isSwitchedOff(fault.name) && (isSingle ?? builtOn?.every(isAllowed)),
+      ({ fault, isSingle, isHarsh }) =>
+        isAllowed(fault) && !isSwitchedOff(fault.name) && (isSingle ?? isHarsh),
     );
     const harsh = listed.filter(
       ({ fault, isSingle }) => isSingle !== true || fault.effects?.includes('moves-clocks'),
@@ -41,14 +42,40 @@ export function selectFaults(
       harsh: harsh.map(({ fault }) => fault),
     };
   }
-  const faults = readFaults(given).filter(isAllowed);
   const names = given.map((each) => (typeof each === 'string' ? each : each.name));
-  const groups = given.map((name) =>
-    FAULTS.filter(({ group }) => group === name)
-      .map(({ fault }) => fault)
-      .filter(isAllowed),
+  const listed = readFaults(given).filter((fault) => !excepted.includes(fault));
+  // What the test names stays, be it a fault or a whole group.
+  const groups = given.map((name) => {
+    const members = listed.filter((fault) => FAULTS.some((one) => one.fault === fault && one.group === name));
+    return members.some(isAllowed) ? members.filter(isAllowed) : members;
+  });
+  const faults = listed.filter(
+    (fault) => isAllowed(fault) || names.includes(fault.name) || groups.flat().includes(fault),
   );
   return { faults, named: faults.filter(({ name }) => names.includes(name)), groups, harsh: [] };
+}
+
+/** By each effect on a process: those that include it. */
+const INCLUDING: Partial<Record<Effect, readonly Effect[]>> = {
+  stops: ['stops', 'restarts', 'shuts-down'],
+  pauses: ['pauses'],
+  'loses-unsynced-data': ['loses-unsynced-data'],
+};
+const WIDTH: Readonly<Record<Reach, number>> = {
+  node: 0,
+  leader: 0,
+  minority: 1,
+  majority: 2,
+  role: 3,
+  all: 3,
+};
+
+/** Whether `whole` does all that `part` does, to at least as many nodes. */
+function isPartOf(part: Fault, whole: Fault): boolean {
+  if (FAULTS.some(({ fault, steps }) => fault === whole && steps?.includes(part))) return true;
+  const { effects = [], reach = 'node' } = part;
+  const isIncluded = (effect: Effect) => INCLUDING[effect]?.some((one) => whole.effects?.includes(one));
+  return effects.length > 0 && effects.every(isIncluded) && WIDTH[whole.reach ?? 'node'] >= WIDTH[reach];
 }
 
 function readFaults(given: readonly (string | ListedFault)[]): Fault[] {

@@ -53,8 +53,10 @@ interface Listing {
   readonly group?: string;
   /** Set for the single faults of a run that names none. They need no special set-up, and form the group `single`. */
   readonly isSingle?: boolean;
-  /** Set for the harsher faults of such a run: the single faults that it combines. It is left out with any of them. */
-  readonly builtOn?: readonly Fault[];
+  /** Set for the harsher faults of such a run. */
+  readonly isHarsh?: boolean;
+  /** Of a sequence: its faults of links and clocks, whose effects do not tell them from others. It is left out with any of them. */
+  readonly steps?: readonly Fault[];
   /** Such a run has it only if it cannot have this harsher fault. */
   readonly fallbackFor?: Fault;
   /** Such a run has it only if the system is an application. */
@@ -81,13 +83,13 @@ export const FAULTS: readonly Listing[] = [
   { fault: memberEmpty, group: 'membership', isSingle: true },
   { fault: partitionBridge, group: 'partition', isSingle: true },
   { fault: partitionFlapping, group: 'partition', isSingle: true },
-  { fault: killAll, builtOn: [kill] },
+  { fault: killAll, isHarsh: true },
   { fault: defaultLatency, group: 'network', isSingle: true },
   { fault: jitter(), group: 'network', isSingle: true },
   { fault: loss(), group: 'network', isSingle: true },
   { fault: narrow(), group: 'network', isSingle: true },
   { fault: powerLoss, group: 'disk' },
-  { fault: powerLossAll, group: 'disk', builtOn: [kill] },
+  { fault: powerLossAll, group: 'disk', isHarsh: true },
   { fault: diskFull, group: 'disk' },
   { fault: diskSlow, group: 'disk' },
   { fault: diskFreeze, group: 'disk' },
@@ -96,26 +98,26 @@ export const FAULTS: readonly Listing[] = [
   { fault: cpuStarve },
   { fault: clockShift },
   { fault: onShare('kill', 'minority') },
-  { fault: onShare('kill', 'majority'), builtOn: [kill], fallbackFor: powerLossMajority },
+  { fault: onShare('kill', 'majority'), isHarsh: true, fallbackFor: powerLossMajority },
   { fault: onShare('pause', 'minority') },
   { fault: onShare('pause', 'majority') },
   { fault: powerLossOn('minority') },
-  { fault: powerLossMajority, builtOn: [kill, powerLoss] },
+  { fault: powerLossMajority, isHarsh: true },
   { fault: clientPartition },
   { fault: clientLatency },
-  { fault: sequenceLagging, group: 'sequence', builtOn: [partitionLeader, kill, defaultLatency] },
-  { fault: sequenceLeaders, group: 'sequence', builtOn: [partitionLeader, defaultLatency] },
-  { fault: sequenceRestarts, group: 'sequence', builtOn: [kill], fallbackFor: sequencePowerLosses },
-  { fault: sequencePowerLosses, group: 'sequence', builtOn: [kill, powerLoss, partitionLeader] },
-  { fault: sequenceMessages, group: 'sequence', builtOn: [partitionOneWay, kill, defaultLatency] },
-  { fault: sequenceClock, group: 'sequence', builtOn: [partitionLeader, clockJump] },
-  { fault: gracefulStop, group: 'deployment', builtOn: [kill] },
-  { fault: rollingRestart, group: 'deployment', builtOn: [kill] },
+  { fault: sequenceLagging, group: 'sequence', isHarsh: true, steps: [partitionLeader, defaultLatency] },
+  { fault: sequenceLeaders, group: 'sequence', isHarsh: true, steps: [partitionLeader, defaultLatency] },
+  { fault: sequenceRestarts, group: 'sequence', isHarsh: true, fallbackFor: sequencePowerLosses },
+  { fault: sequencePowerLosses, group: 'sequence', isHarsh: true, steps: [partitionLeader] },
+  { fault: sequenceMessages, group: 'sequence', isHarsh: true, steps: [partitionOneWay, defaultLatency] },
+  { fault: sequenceClock, group: 'sequence', isHarsh: true, steps: [partitionLeader, clockJump] },
+  { fault: gracefulStop, group: 'deployment', isHarsh: true },
+  { fault: rollingRestart, group: 'deployment', isHarsh: true },
   { fault: duplicate },
-  { fault: sequencePauses, group: 'sequence', builtOn: [pause] },
-  { fault: sequenceDelays, group: 'sequence', builtOn: [defaultLatency] },
-  { fault: newAddress, builtOn: [kill], isOfApplications: true },
-  { fault: connectionReset(), builtOn: [], isOfApplications: true },
+  { fault: sequencePauses, group: 'sequence', isHarsh: true },
+  { fault: sequenceDelays, group: 'sequence', isHarsh: true, steps: [defaultLatency] },
+  { fault: newAddress, isHarsh: true, isOfApplications: true },
+  { fault: connectionReset(), isHarsh: true, isOfApplications: true },
   { fault: dnsFailure() },
 ];
 
