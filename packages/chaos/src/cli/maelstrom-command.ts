@@ -19,7 +19,8 @@ import { findPath } from './files.ts';
 import { DEFAULTS } from './maelstrom-flags.ts';
 import { levelsOfModels } from './maelstrom-models.ts';
 import { faultsOf, flagOf, FLAGS, readSettings, toFlags, type RunSettings } from './options.ts';
-import { planOf, type Series } from './run-command.ts';
+import { planOf } from './run-command.ts';
+import type { Series } from './series.ts';
 
 const SHARE = 'expected total, or a number from 0 to 1';
 const RATE = 'expected operations per second, from 0 to 100000';

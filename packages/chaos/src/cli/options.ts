@@ -161,3 +161,9 @@ export function toFlags(settings: object): string[] {
 
 /** The source of settings from the command line. */
 export const FLAGS = 'command line';
+
+export function omitSettings(settings: RunSettings, names: readonly (keyof RunSettings)[]): RunSettings {
+  return Object.fromEntries(
+    Object.entries(settings).filter(([name]) => !names.some((each) => each === name)),
+  );
+}

@@ -16,8 +16,9 @@ import { findPath, readJsonFile } from './files.ts';
 import { seriesOfMaelstrom } from './maelstrom-command.ts';
 import { addMaelstromTest } from './maelstrom-flags.ts';
 import { FLAGS, readSettings } from './options.ts';
-import { seriesOfRun, shrinkSeries, type Series } from './run-command.ts';
+import { seriesOfRun, shrinkSeries } from './run-command.ts';
 import { addRun } from './run-flags.ts';
+import { SeriesRunner, type Series } from './series.ts';
 
 export interface ShrinkFlags {
   readonly test?: string;
@@ -64,7 +65,10 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   try {
     const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
-    const isFound = await shrinkSeries({ ...series, settings }, folder, { signal: interrupt.signal, output });
+    const isFound = await shrinkSeries(
+      new SeriesRunner({ ...series, settings }, output, interrupt.signal),
+      folder,
+    );
     return isFound ? EXIT.valid : EXIT.unknown;
   } finally {
     interrupt.dispose();

@@ -160,6 +160,7 @@ export const NOTE_KINDS = [
   'services',
   'stall',
   'unseen-work',
+  'stale-leader',
 ] as const;
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
@@ -168,12 +169,12 @@ export interface NoteRecord {
    * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
    * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
    * `services`: those of an application. `stall`: one of them has not resumed after a fault. `unseen-work`: why the runner cannot see
-   * whether they do.
+   * whether they do. `stale-leader`: a node took a write as the leader of an older term.
    */
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
-  /** Set if the runner has inferred a leader from the messages of the nodes. */
+  /** Set if the runner has inferred a leader from the messages of the nodes, or a stall from the answers of a checker. */
   readonly isGuess?: boolean;
   readonly description: string;
   /** Of a crash: the error that the node logged, with its location, or else its last lines. */

@@ -11,6 +11,7 @@ export const REASON_CODES = [
   'truncated',
   'doubtful_start',
   'unsettled',
+  'reused_test',
   'altered_system',
   'flooded',
   'run_failed',

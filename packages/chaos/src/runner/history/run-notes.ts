@@ -27,6 +27,8 @@ export interface RunStart {
   readonly reads: readonly string[];
   /** By function: the result which says that a write changed nothing. Missing in the histories of older releases. */
   readonly refusals?: Readonly<Record<string, Json>>;
+  /** @internal Set unless the generator is that of a built-in workload. Missing up to 0.4.0. */
+  readonly hasOwnGenerator?: boolean;
   readonly nodes: readonly string[];
   /** Set if the system has no way to change its members. */
   readonly hasFixedMembers?: boolean;
@@ -39,6 +41,8 @@ export interface RunStart {
   /** The tool for which the system was written, and the rules in which the runner demands more than that. */
   readonly stricterThan?: { readonly tool: string; readonly rules: readonly Rule[] };
   readonly leadership: 'elected' | 'fixed' | 'none';
+  /** @internal Missing up to 0.4.0. */
+  readonly electionTimeoutMs?: number;
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
   readonly waived: readonly Rule[];

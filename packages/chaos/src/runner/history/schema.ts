@@ -61,6 +61,8 @@ const runStart = z.looseObject({
   nodes: texts,
   leadership: z.enum(['elected', 'fixed', 'none']),
   spared: texts.optional(),
+  hasOwnGenerator: z.boolean().optional(),
+  electionTimeoutMs: z.coerce.number().optional(),
   hasFixedMembers: z.boolean().optional(),
   tolerates: index.optional(),
   availability: z.number().optional(),

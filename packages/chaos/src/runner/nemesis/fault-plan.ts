@@ -11,7 +11,7 @@ export interface ScheduledFault {
   readonly action: { readonly kind: string };
   /** The goal of the run that it serves. */
   readonly goal?: string | undefined;
-  /** Set if the run can be valid although it has no effect, or although the system needs an operator after it. */
+  /** Set if the run can be valid although it has no effect. */
   readonly isOptional?: boolean | undefined;
 }
 
@@ -49,6 +49,8 @@ export interface Plan {
   readonly durationMs?: number;
   /** Set if the gap after a fault may end as soon as the system serves again. */
   readonly isPaced?: boolean;
+  /** Set if it was not drawn for this run. Each of its faults must then be injected, and for its whole length. */
+  readonly isStored?: boolean;
 }
 
 export function toPlay({ isOptional, ...fault }: ScheduledFault): FaultToPlay {

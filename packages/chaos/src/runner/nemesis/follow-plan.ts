@@ -77,7 +77,13 @@ export function followPlan(source: PlanSource): Nemesis {
         beforeFault,
         timeLimitMs = Infinity,
       } = context;
-      const { faults: planned, leftOut, named, isPaced = false } = await planFor(environment);
+      const {
+        faults: planned,
+        leftOut,
+        named,
+        isPaced = false,
+        isStored = false,
+      } = await planFor(environment);
       const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
       if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
         throw new ChaosError(
@@ -86,18 +92,19 @@ export function followPlan(source: PlanSource): Nemesis {
         );
       for (const { kind, reason } of leftOut)
         if (named.includes(kind)) recordSkipped(sink, `unplanned-${kind}`, kind, reason);
-      for (const { id, action } of planned.filter(({ startMs }) => startMs >= timeLimitMs))
+      const endMs = Math.max(timeLimitMs, ...(isStored ? planned.map(({ stopMs }) => stopMs) : []));
+      for (const { id, action } of planned.filter(({ startMs }) => startMs >= endMs))
         recordSkipped(sink, id, action.kind, 'it was planned for after the time limit');
       const inTime = planned
-        .filter(({ startMs }) => startMs < timeLimitMs)
-        .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
+        .filter(({ startMs }) => startMs < endMs)
+        .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, endMs) }));
       await playPlan({
         environment,
         elapsedMs,
         signal,
         run,
         beforeFault,
-        plan: { faults: inTime, named, isPaced },
+        plan: { faults: inTime, named, isPaced, isStored },
         faults,
         sink,
         repeats,

@@ -64,8 +64,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict }: { readonly is
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
   const selection = selectFaults(options.faults, except);
   const { faults, named, groups } = selection;
-  if (options.plan !== undefined)
-    return replay(parseFaultPlan('nemesis.plan', options.plan), faults, isStrict);
+  if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
   const isDefault = options.faults === undefined;
   const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
     isDefault ? suitedTo(environment, faults, run?.application) : faults;
@@ -181,7 +180,8 @@ function namedKinds({ named, groups }: FaultSelection, { leftOut }: FittedPlan):
   return [...named, ...inVain.flat()].map(({ name }) => name);
 }
 
-function replay({ faults: planned }: FaultPlan, given: readonly Fault[], isStrict: boolean): Nemesis {
+/** A plan names its faults, so the system must recover from each by itself. */
+function replay({ faults: planned }: FaultPlan, given: readonly Fault[]): Nemesis {
   const names = [...new Set(planned.map(({ action }) => action.kind))];
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
@@ -191,16 +191,8 @@ function replay({ faults: planned }: FaultPlan, given: readonly Fault[], isStric
     faults,
     repeats: REPEATS,
     reacts: true,
-    isStrict,
-    plan: (_, run) => {
-      const isRuledOut = (kind: string): boolean =>
-        run?.keepsMajority !== undefined &&
-        faults.some((fault) => fault.name === kind && reachesMajority(fault));
-      const allowed = planned
-        .map(toPlay)
-        .filter(({ need, action }) => need === 'required' || !isRuledOut(action.kind));
-      return Promise.resolve({ faults: allowed, leftOut: [], named: names });
-    },
+    isStrict: true,
+    plan: () => Promise.resolve({ faults: planned.map(toPlay), leftOut: [], named: names, isStored: true }),
   });
 }
 

@@ -34,6 +34,8 @@ export interface NemesisContext {
 
 /** The waits for the jobs that an application has accepted. Each describes what is not done after a time without progress. */
 export interface WorkWaits {
+  /** Set if the workload does not declare when a job is done. */
+  readonly isInferred: boolean;
   /** Until some jobs that are accepted from now on are done. */
   awaitNew(timeoutMs: number): Promise<string | undefined>;
   /** Until all are done, if the run has the time for that. */

@@ -2,12 +2,12 @@
 import { pauseFor } from '../../util/pause-for.ts';
 import type { FaultToPlay, Plan } from './fault-plan.ts';
 import { Injector, type InjectorOptions } from './injector.ts';
-import { roundsOf } from './rounds.ts';
+import { findDropped, roundsOf } from './rounds.ts';
 import { dueMsOf, stepsOf } from './steps.ts';
 import { SystemWaits, type WaitOptions } from './system-waits.ts';
 
 export interface PlayerOptions extends InjectorOptions, WaitOptions {
-  readonly plan: Pick<Plan, 'faults' | 'named' | 'isPaced'>;
+  readonly plan: Pick<Plan, 'faults' | 'named' | 'isPaced' | 'isStored'>;
   /** How often a required kind that was refused or left no evidence is tried again after the plan. Default 0. */
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */
@@ -57,7 +57,19 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
       }
   } finally {
     await injector.healAll();
+    reportDropped(options, findDropped(options, injector));
   }
+}
+
+function reportDropped({ run }: PlayerOptions, dropped: readonly FaultToPlay[]): void {
+  const [first] = dropped;
+  if (run === undefined || first === undefined) return;
+  const { reason = 'the faults ended before its time' } = run.view.faults.get(first.id) ?? {};
+  const more = dropped.length > 1 ? `, nor were ${dropped.length - 1} more` : '';
+  run.report(
+    'fault_without_effect',
+    `the plan's fault ${first.id} (${first.action.kind}) was not injected${more}: ${reason}`,
+  );
 }
 
 function overlaps(a: FaultToPlay, b: FaultToPlay): boolean {

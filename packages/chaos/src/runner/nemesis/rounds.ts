@@ -33,6 +33,7 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
       if (fault.need === 'required' && !hasWorked(fault) && injector.mayWork(fault))
         yield again({ ...fault, action: laterTurn(fault.action, targetsOf(environment), repeat) });
     for (const fault of faults.filter(hasWorked)) if (isUnmet(fault)) yield again(fault);
+    for (const fault of findDropped(options, injector)) if (injector.mayWork(fault)) yield again(fault);
   }
   // Operations without faults would prove little.
   const mild = faults.filter((fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true);
@@ -40,6 +41,13 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
     const fault = mild[at % mild.length] as FaultToPlay;
     yield again(fault, elapsedMs() + fault.stopMs - fault.startMs);
   }
+}
+
+/** The faults of a stored plan that have not been injected, in any attempt. */
+export function findDropped({ plan }: PlayerOptions, { ended }: Injector): FaultToPlay[] {
+  const wasInjected = (id: string): boolean =>
+    ended.some((one) => one.id === id || one.id.startsWith(`${id}.`));
+  return plan.isStored === true ? plan.faults.filter(({ id }) => !wasInjected(id)) : [];
 }
 
 /** Faults on the links do not fit nodes that never talk to each other, unless the test names them. Returns the other faults. */

@@ -78,9 +78,12 @@ export class ServiceWaits {
     const { answering } = await pollRoles(environment);
     const silent = idsOf(environment).filter((node) => !answering.includes(node));
     const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
+    const isGuess = stall.of === 'work' && this.#run.work?.isInferred === true;
+    if (isGuess) this.#run.report('not_recovered', `the faults ended early, because ${cause}`);
     sink.note({
       kind: 'stall',
       nodes,
+      ...(isGuess && { isGuess }),
       at: this.#run.view.faults.healedAt,
       description: `${cause}: ${evidence}`,
     });

@@ -5,7 +5,10 @@ import type { RunView } from '../view/run-view.ts';
 import { goalsOf, victimOf, type Goal } from './goals.ts';
 
 /** The goals that no fault has met so far, less those that a system of this shape rules out. */
-export function findUnmetGoals({ run, faults, leaderTerms, application }: RunView): Goal[] {
+export function findUnmetGoals(
+  { run, faults, leaderTerms, application }: RunView,
+  installed: readonly Window[] = faults.installed,
+): Goal[] {
   if (run === undefined) return [];
   const { nodes, spared = [], leadership, hasFixedMembers = false } = run;
   const targets = nodes.filter((node) => !spared.includes(node));
@@ -36,20 +39,24 @@ export function findUnmetGoals({ run, faults, leaderTerms, application }: RunVie
     effect === 'changes-members'
       ? !hasFixedMembers
       : nodes.length > 1 || !['isolates', 'degrades-links'].includes(effect);
-  const { installed } = faults;
   const hasGuess = leaderTerms.some(({ isGuess }) => isGuess);
   return goalsOf(targets, hasGuess ? 'guessed' : leadership, application).filter(
     (goal) => applies(goal) && !installed.some((fault) => meets(goal, fault)),
   );
 }
 
-/** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. */
-export function describeUnmet(goals: readonly Goal[], installed: readonly Window[]): string[] {
+/** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. Steps of faults count too. */
+export function describeUnmet(view: RunView): string[] {
+  const { faults, hits } = view;
+  const installed = [
+    ...faults.installed,
+    ...hits.all.filter(({ id }) => faults.get(id)?.status === 'installed'),
+  ];
   const missed = new Map<string, Set<string>>();
   const untried = new Map<Effect, string>();
-  for (const goal of goals) {
+  for (const goal of findUnmetGoals(view, installed)) {
     const { effect, what } = goal;
-    if (installed.some((fault) => hasEffect(fault, effect)))
+    if ([...installed, ...faults.all].some((fault) => fault.status !== 'skipped' && hasEffect(fault, effect)))
       missed.set(what, (missed.get(what) ?? new Set<string>()).add(victimOf(goal)));
     else if (!untried.has(effect)) untried.set(effect, what);
   }

@@ -22,7 +22,9 @@ export function tellViolation(
   isWhole = true,
 ): Story | undefined {
   if (results.verdict !== 'invalid') return undefined;
-  for (const check of checks) {
+  // A stall comes before the violations that follow from it.
+  const hasStall = history.notes.some(({ kind }) => kind === 'stall');
+  for (const check of [...checks.filter(({ name }) => hasStall && name === 'liveness'), ...checks]) {
     const [violation] = check.verdict === 'invalid' ? check.violations : [];
     if (violation === undefined) continue;
     const moments = momentsOf(check, violation, results, history.notes);
@@ -146,9 +148,12 @@ export function withLastLogLines(story: Story, notes: Notes, logs: readonly LogE
 /** Who led at the beginning, and every change of leader and every exit from then on. */
 function noteEvents(notes: Notes, from: number, to: number): StoryEvent[] {
   const leaderBefore = notes.findLast(({ kind, time }) => kind === 'leader' && time < from);
+  const staleBefore = notes.findLast(({ kind, time, at = time }) => kind === 'stale-leader' && at < from);
   return notes.flatMap((note): StoryEvent[] => {
     const { kind, at, description } = note;
     const time = at ?? note.time;
+    if (kind === 'stale-leader' && time <= to && (time >= from || note === staleBefore))
+      return [{ time, kind: 'finding', text: description, isEvidence: false }];
     if (kind !== 'leader' && kind !== 'crash' && kind !== 'exit') return [];
     if (note !== leaderBefore && (time < from || time > to)) return [];
     return [{ time, kind, text: displayText(description), isEvidence: false }];

@@ -19,6 +19,7 @@ const POLL_MS = { least: 100, most: 1000 };
 
 export interface WorkParts {
   readonly probe: WorkProbe;
+  readonly isInferred: boolean;
   readonly recorder: Recorder;
   readonly view: RunView;
   /** Holds the clients while `step` runs, which begins once their operations have ended. */
@@ -28,7 +29,7 @@ export interface WorkParts {
   /** How long all accepted work is awaited without progress. Undefined if the run does not wait for that. */
   readonly backlogMs: number | undefined;
   /** Called once, with the cause and the remedy, if the runner cannot see which jobs are done. Nothing is awaited from then on. */
-  readonly onUnseen: (why: string, remembered: UnfitChecker['remembered']) => void;
+  readonly onUnseen: (why: string) => void;
   /** Told what the run waits for, and undefined when it goes on. */
   readonly onWaiting: (what: string | undefined) => void;
   readonly signal: AbortSignal;
@@ -46,6 +47,7 @@ type Sight =
   | { readonly error: string };
 
 export class AcceptedWork implements WorkWaits {
+  readonly isInferred: boolean;
   readonly #parts: WorkParts;
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
@@ -56,6 +58,7 @@ export class AcceptedWork implements WorkWaits {
 
   constructor(parts: WorkParts) {
     this.#parts = parts;
+    this.isInferred = parts.isInferred;
     const pairing = new OperationPairing();
     const writes = new Set<number>();
     parts.recorder.subscribe((event) => {
@@ -64,6 +67,16 @@ export class AcceptedWork implements WorkWaits {
       const ended = pairing.add(event);
       if (ended !== undefined && writes.delete(ended.index) && ended.type === 'ok') this.#open.push(ended);
     });
+  }
+
+  /** Whether the runner can see which jobs are done. */
+  get isSeen(): boolean {
+    return this.#isSeen;
+  }
+
+  /** How long the work that the runner could not wait for may go without progress. */
+  get unseenBacklogMs(): number {
+    return this.#isSeen ? 0 : (this.#parts.backlogMs ?? 0);
   }
 
   /** Work that is not seen to get done without faults is not awaited after them either. */
@@ -95,7 +108,10 @@ export class AcceptedWork implements WorkWaits {
   /** Called when the clients have stopped. The final reads would take a job for lost that is still waiting. They judge what is left. */
   async awaitRest(): Promise<void> {
     this.#hasClients = false;
-    await this.awaitAll();
+    const { backlogMs, view } = this.#parts;
+    // A built-in workload repeats its final reads by itself.
+    if (backlogMs === undefined && view.run?.options === undefined) await this.#await('all', 0);
+    else await this.awaitAll();
   }
 
   async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
@@ -107,7 +123,7 @@ export class AcceptedWork implements WorkWaits {
       return this.#parts.signal.aborted ? undefined : undone;
     } catch (error) {
       if (!(error instanceof UnfitChecker)) throw error;
-      return this.#giveUp(`${error.message}; give the workload \`done\``, error.remembered);
+      return this.#giveUp(`${error.message}; give the workload \`done\``);
     } finally {
       this.#parts.onWaiting(undefined);
     }
@@ -175,9 +191,9 @@ export class AcceptedWork implements WorkWaits {
     return batch();
   }
 
-  #giveUp(why: string, remembered: UnfitChecker['remembered'] = []): undefined {
+  #giveUp(why: string): undefined {
     [this.#isSeen, this.#open] = [false, []];
-    this.#parts.onUnseen(why, remembered);
+    this.#parts.onUnseen(why);
     return undefined;
   }
 }

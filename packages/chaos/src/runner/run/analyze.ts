@@ -63,6 +63,7 @@ const experimentRecord = z.looseObject({
   troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
   afterOutage: text.optional(),
   caveats: z.array(text).optional(),
+  aids: z.array(text).optional(),
   command: text.optional(),
   laterNodes: z.array(text).optional(),
   ending: finalState.optional(),

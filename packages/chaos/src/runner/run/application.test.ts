@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { analyzeRun } from '../../index.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
@@ -15,6 +15,7 @@ import type { TestDefinition } from '../test-file/test-definition.ts';
 import { toExperiment } from '../test-file/to-experiment.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { executeExperiment } from './run-experiment.ts';
+import { secondInstanceOf } from './second-instance.ts';
 import { summarize } from './summary.ts';
 
 useVirtualTime();
@@ -147,7 +148,8 @@ const done: Workload['done'] = {
   when: (charged, { value }) => (charged as Json[]).includes(value),
 };
 
-async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}) {
+/** `other`: the workload of the test's second instance, or null if there is none. */
+async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}, other: Workload | null = orders) {
   const shop = new Shop(flaws);
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-application-'));
   onTestFinished(() => rm(store, { recursive: true }));
@@ -161,7 +163,11 @@ async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}) {
     ...fields,
   };
   const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
-  const outcome = await executeExperiment(experiment, { store });
+  const outcome = await executeExperiment(
+    experiment,
+    { store },
+    other ? { second: secondInstanceOf(other) } : {},
+  );
   return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
 }
 
@@ -223,13 +229,12 @@ describe('the default run of an application', () => {
     ['`done`', { ...audited, done }],
     ['the workload set', 'set' as const],
   ])('finds by %s a worker that a later restart would repair', async (_, workload) => {
-    const { results } = await runShop({ stuck: ['worker', 'after an outage'] }, { workload });
+    const { results, summary } = await runShop({ stuck: ['worker', 'after an outage'] }, { workload });
     expect(results.verdict).toBe('invalid');
-    expect(results.reasons).toEqual([
-      expect.stringMatching(
-        /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
-      ),
-    ]);
+    expect(results.reasons[0]).toMatch(
+      /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
+    );
+    expect(summary).toContain('Recovery:   kill never');
   });
 
   it.each<[string, Flaws, Partial<TestDefinition>, RegExp]>([
@@ -242,9 +247,7 @@ describe('the default run of an application', () => {
 
   it('finds a worker that stops only if it loses its queue while it waits for a job', async () => {
     const { results } = await runShop({ stuck: ['worker', 'after an outage without jobs'] });
-    expect(results.reasons).toEqual([
-      expect.stringContaining('worker did not resume after queue was restarted'),
-    ]);
+    expect(results.reasons[0]).toContain('liveness: worker did not resume after queue was restarted');
   });
 
   it('finds that worker within a time limit too, and again in the stored run', async () => {
@@ -292,13 +295,43 @@ describe('the default run of an application', () => {
     );
   });
 
-  it('holds nothing against an application that a checker with state has said early', async () => {
-    const found: string[] = [];
-    const collects = (all: readonly CompletedOperation[]): string[] => (found.push(...uncharged(all)), found);
-    const { results } = await runShop({ slowUpTo: 10 }, { workload: { ...orders, checker: collects } });
-    expect(found).not.toEqual([]);
+  it.each([
+    [true, 'its checker keeps state between calls'],
+    [false, 'there is no second instance of the test to ask'],
+  ])('calls a checker with state once if a second instance is %s', async (hasSecond, why) => {
+    const load = () => {
+      const found: string[] = [];
+      return {
+        ...orders,
+        checker: vi.fn((all: readonly CompletedOperation[]) => (found.push(...uncharged(all)), found)),
+      };
+    };
+    const workload = load();
+    const { results } = await runShop({}, { workload }, hasSecond ? load() : null);
     expect(results.reasons).toEqual([]);
-    expect(results.exposure?.notExercised.join()).toContain('its checker keeps state between calls');
+    expect(workload.checker).toHaveBeenCalledOnce();
+    expect(results.exposure?.notExercised.join()).toContain(why);
+  });
+
+  it.each<[string, Flaws]>([
+    ['retries a lost job after 80 s', { retryMs: 80_000 }],
+    ['is slower than the clients', { jobsPerSecond: 1 }],
+  ])('accepts without a second instance a worker that %s', async (_, flaws) => {
+    const checker = (all: readonly CompletedOperation[]): string[] =>
+      [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
+    expect((await runShop(flaws, { workload: { ...orders, checker } }, null)).results.reasons).toEqual([]);
+  });
+
+  it('takes a stall for no violation if only the second instance sees it', async () => {
+    const misses = (all: readonly CompletedOperation[]): string[] =>
+      all
+        .filter(({ f, type, value }) => f === 'order' && type === 'ok' && Number(value) > 30)
+        .map(() => 'missed.');
+    const { results } = await runShop({}, {}, { ...orders, checker: misses });
+    expect([results.verdict, results.reasons[0]]).toEqual([
+      'unknown',
+      expect.stringContaining('give the workload `done`'),
+    ]);
   });
 
   it.each<[Json | object, string]>([

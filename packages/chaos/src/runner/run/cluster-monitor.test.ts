@@ -3,13 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { untilInVirtualTime, useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { NodeStatus, SystemUnderTest } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
+import { noteOf } from '../history/run-notes.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 
 useVirtualTime();
 
 const never = new AbortController().signal;
 
-function setUp(status: (node: string, signal: AbortSignal) => Promise<NodeStatus>) {
+function setUp(status: (node: string, signal: AbortSignal) => Promise<NodeStatus>, writtenAt = () => -1) {
   const system: SystemUnderTest = {
     name: 'scripted',
     electionTimeoutMs: 100,
@@ -26,6 +27,7 @@ function setUp(status: (node: string, signal: AbortSignal) => Promise<NodeStatus
   const watcher = new ClusterMonitor({
     environment: { system, nodes, readClock },
     recorder,
+    writtenAt,
     intervalMs: 1,
     clockIntervalMs: 1,
   });
@@ -60,6 +62,22 @@ describe('ClusterMonitor', () => {
       { kind: 'leader', node: 'n2', term: 2, description: 'n2 is the leader in term 2' },
     ]);
     expect(new Set(watcher.clocks.map(({ node }) => node))).toEqual(new Set(['n1']));
+  });
+
+  it('notes the leader of an older term only once it has taken a write', async () => {
+    let [writtenAt, polls] = [-1, 0];
+    const { watcher, recorder } = setUp(
+      async (node) => (polls++, { node, role: 'leader', term: node === 'n1' ? 1 : 2 }),
+      () => writtenAt,
+    );
+    const stale = () => recorder.events.map(noteOf).filter((note) => note?.kind === 'stale-leader');
+    watcher.start();
+    await untilInVirtualTime('ten polls', () => polls > 10);
+    expect(stale()).toEqual([]);
+    [writtenAt, polls] = [recorder.now(), 0];
+    await untilInVirtualTime('ten more polls', () => polls > 10);
+    await watcher.stop();
+    expect(stale()).toMatchObject([{ node: 'n1', term: 1, at: writtenAt }]);
   });
 
   it('takes the later of two claimants without terms for the leader', async () => {

@@ -15,6 +15,8 @@ import { formatDuration } from '../../util/temporal.ts';
 export interface ClusterMonitorOptions {
   readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens' | 'relay'>;
   readonly recorder: Recorder;
+  /** When the last write began that a node has taken. */
+  readonly writtenAt?: (node: string) => number;
   /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
   /** Between two readings of a node's clocks. Default 1000. */
@@ -31,6 +33,9 @@ export class ClusterMonitor {
   readonly #poller: RolePoller;
   readonly #end = new AbortController();
   #leader: Leader | undefined;
+  #leaderSince = Infinity;
+  /** By node: the older term in which it was last seen to take a write. */
+  readonly #staleTerms = new Map<string, number>();
   #loops: Promise<unknown> = Promise.resolve();
 
   constructor(options: ClusterMonitorOptions) {
@@ -85,9 +90,23 @@ export class ClusterMonitor {
     const statusMs =
       hasStatus(environment.system, node) || guessesLeader(environment) ? intervalMs : 10 * intervalMs;
     await Promise.all([
-      this.#repeat(statusMs, () => this.#poller.poll([node], this.#end.signal), isThere),
+      this.#repeat(statusMs, () => this.#poll(node), isThere),
       this.#repeat(clockIntervalMs, () => this.#readClock(node), isThere),
     ]);
+  }
+
+  /** A leader that is cut off may keep its role for a while, but not after it has taken a write that began in a later term. */
+  async #poll(address: NodeAddress): Promise<void> {
+    const { recorder, writtenAt } = this.#options;
+    const at = writtenAt?.(address.id) ?? -1;
+    const newer = at > this.#leaderSince ? this.#leader : undefined;
+    const { leader } = await this.#poller.poll([address], this.#end.signal);
+    if (leader === undefined || newer === undefined || this.#end.signal.aborted) return;
+    const { node, term } = leader;
+    if (term >= newer.term || this.#staleTerms.get(node) === term) return;
+    this.#staleTerms.set(node, term);
+    const description = `${node} took a write as the leader of term ${term}, after ${newer.node} had become that of term ${newer.term}`;
+    recorder.note({ kind: 'stale-leader', node, term, at, description });
   }
 
   async #repeat(intervalMs: number, act: () => Promise<unknown>, continues = () => true): Promise<void> {
@@ -108,6 +127,7 @@ export class ClusterMonitor {
     if (known?.term === leader.term && claims.indexOf(leader.node) <= claims.indexOf(known.node)) return;
     this.#leader = leader;
     const { environment, recorder } = this.#options;
+    this.#leaderSince = recorder.now();
     const facts = guessesLeader(environment)
       ? {
           description: `${leader.node} is probably the leader, by its messages`,

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
@@ -7,6 +7,8 @@ import type { Link } from '../environment/environment.ts';
 import { defineFault } from '../nemesis/define-fault.ts';
 import type { ScheduledFault } from '../nemesis/fault-plan.ts';
 import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { killAll } from '../nemesis/faults/several-processes.ts';
+import { followPlan } from '../nemesis/follow-plan.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import { workloads } from '../workloads/workloads.ts';
 import type { Experiment } from './experiment.ts';
@@ -397,13 +399,56 @@ it('judges a system that waits for an operator by the milder faults, unless the 
 
 it('expects a system that has come back from a kill of all nodes to recover from later outages too', async () => {
   const fails: Traits = { refuses: ({ outages }) => outages >= 2 };
-  const outage = (id: string, startMs: number): ScheduledFault => {
-    return { id, startMs, stopMs: startMs + 3000, action: { kind: 'kill-all' }, isOptional: true };
-  };
-  const faults = [outage('f1', 5000), outage('f2', 15_000)];
-  const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
-  const { results } = await run(fails, { nemesis: nemesis({ plan }) });
+  const faults = [5000, 15_000].map((startMs) => ({
+    id: `f${startMs}`,
+    startMs,
+    stopMs: startMs + 3000,
+    action: { kind: 'kill-all' },
+    need: 'optional' as const,
+  }));
+  const plan = async () => ({ faults, leftOut: [], named: [] });
+  const drawn = followPlan({ names: ['kill-all'], faults: [killAll], repeats: 0, reacts: true, plan });
+  const { results } = await run(fails, { nemesis: drawn });
   expect([results.verdict, results.reasons[0]]).toEqual(['invalid', expect.stringMatching(/^liveness: /)]);
+});
+
+describe('a stored plan', () => {
+  const play = async (traits: Traits, kinds: readonly string[], fields: Partial<Experiment> = {}) => {
+    const faults = kinds.map((kind, at): ScheduledFault => {
+      const action = { kind, target: { prefer: 'anybody', draw: 0 } };
+      return {
+        id: `f${at + 1}`,
+        startMs: 5000 * (at + 1),
+        stopMs: 5000 * (at + 1) + 3000,
+        action,
+        isOptional: kind !== 'kill',
+      };
+    });
+    const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
+    return (await run(traits, { nemesis: nemesis({ plan }), ...fields })).results;
+  };
+
+  it('is not repeated without the outage from which the system does not recover', async () => {
+    const { verdict, survival } = await play({ refuses: ({ outages }) => outages > 0 }, ['kill-all']);
+    expect([verdict, survival?.length]).toEqual(['invalid', 1]);
+  });
+
+  it('keeps its faults under a waiver and a shorter time limit', async () => {
+    const { reasons, faults } = await play({}, ['kill', 'kill-all'], {
+      waive: ['durability'],
+      timeLimitSeconds: 7,
+      isOpenEnded: false,
+    });
+    expect([reasons, faults.installed]).toEqual([[], 2]);
+  });
+
+  it('is not valid without one of its faults', async () => {
+    const { verdict, reasons } = await play({}, ['kill', 'disk-full']);
+    expect([verdict, reasons]).toEqual([
+      'unknown',
+      [expect.stringContaining('f2 (disk-full) was not injected')],
+    ]);
+  });
 });
 
 it('remarks on an outage while one node is down, which is invalid if the test tolerates that failure', async () => {

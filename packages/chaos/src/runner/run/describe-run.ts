@@ -2,7 +2,7 @@ import { definedOf } from '../../util/defined-of.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { RunStart } from '../history/run-notes.ts';
 import { DEFAULT_READS } from '../history/writes.ts';
-import { builtInOptions } from '../workloads/built-in.ts';
+import { builtInOptions, hasOwnGenerator } from '../workloads/built-in.ts';
 import type { Workload } from '../workloads/workload.ts';
 import type { Experiment } from './experiment.ts';
 
@@ -22,11 +22,13 @@ export function describeRun(
     ...(options === undefined ? {} : { options }),
     reads,
     refusals,
+    ...(hasOwnGenerator(workload) && { hasOwnGenerator: true }),
     nodes,
     ...(environment.system.members === undefined && { hasFixedMembers: true }),
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
     ...definedOf({ tolerates, availability, stricterThan }),
     leadership: environment.system.leadership ?? 'elected',
+    electionTimeoutMs: environment.system.electionTimeoutMs,
     recoveryMs,
     waived: [...new Set(waive)],
   };

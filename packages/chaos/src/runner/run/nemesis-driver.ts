@@ -132,7 +132,8 @@ export class NemesisDriver {
       await untilView(() => !this.#lacksOperations(), Infinity, end);
     }
     clearTimeout(timer);
-    return this.#problems;
+    // A run that was stopped owes no further faults.
+    return this.#problems.filter(({ code }) => code !== 'fault_without_effect' || !end.aborted);
   }
 
   get #elapsedMs(): number {
@@ -176,6 +177,7 @@ export class NemesisDriver {
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
       work: work && {
+        isInferred: work.isInferred,
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
         awaitAll: () => this.#awaitWork(() => work.awaitAll()),
       },

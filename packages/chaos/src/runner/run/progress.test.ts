@@ -20,6 +20,16 @@ function setUp(isTerminal = false) {
 }
 
 describe('Progress', () => {
+  it('prints a crash with its error at once, unless the system is still starting', () => {
+    const { progress, recorder, written, advance } = setUp();
+    const crash = { kind: 'crash', node: 'n1', description: 'n1 exited', log: ['panic: no log'] } as const;
+    recorder.note(crash);
+    progress.phase('main');
+    advance(7);
+    recorder.note(crash);
+    expect(written).toEqual(['Crash: n1 exited, 7.0 s into the run.\n  | panic: no log\n']);
+  });
+
   it('tells time, operations, rate, leader and faults', () => {
     const { progress, recorder, advance } = setUp();
     expect(progress.line()).toContain('set-up');

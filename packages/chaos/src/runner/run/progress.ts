@@ -2,11 +2,13 @@ import type { Leader } from '../environment/role-poller.ts';
 import { displayText } from '../history/display-text.ts';
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
+import { noteOf } from '../history/run-notes.ts';
 import type { ScheduledFault } from '../nemesis/fault-plan.ts';
+import { describeCrash, quoteCrash } from '../verdict/rules/crashes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { formatMegabytes } from './memory-monitor.ts';
 
-/** From this time limit on, a run shows the runner's memory, and tells of a violation at once. */
+/** From this time limit on, a run shows the runner's memory. */
 export const LONG_RUN_SECONDS = 600;
 
 /** Without a terminal, a plan gets a line for each fault, and a further one after this long. */
@@ -55,6 +57,7 @@ export class Progress {
     this.#options = options;
     this.timeLimitSeconds = options.timeLimitSeconds;
     options.recorder.subscribe((event) => this.#follow(event));
+    options.recorder.subscribe((event) => this.#announce(event));
   }
 
   start(): void {
@@ -131,6 +134,14 @@ export class Progress {
       ...(this.#options.leader === undefined ? [] : [leads]),
       faults.join('; ') || (this.#heldFor === undefined ? 'no fault' : `waiting for ${this.#heldFor}`),
     ].join(' | ');
+  }
+
+  #announce(event: HistoryEvent): void {
+    const { kind, node = '', description = '', log = [], at: time = event.time } = noteOf(event) ?? {};
+    if (kind === 'stall') this.print(`Stall: ${description}.`);
+    if (kind !== 'crash' || time < (this.#mainStart ?? Infinity)) return;
+    const crash = { node, description, log, time, isAtStart: false };
+    this.print([`Crash: ${describeCrash(crash)}.`, ...quoteCrash(crash)].join('\n  | '));
   }
 
   #follow({ process, f, value, time }: HistoryEvent): void {

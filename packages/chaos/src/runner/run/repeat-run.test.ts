@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { workloads } from '../workloads/workloads.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 
 useVirtualTime();
@@ -9,11 +10,14 @@ useVirtualTime();
 /** The service `prepare` finishes during the workload unless the run waits for it. `wipes` says whether that destroys the data. */
 async function runWithLateSetUp(
   wipes: (isAwaited: boolean) => boolean,
+  isDated = true,
 ): Promise<[verdict: string, runs: number]> {
   const runs: { readonly store: MemoryStore; readonly isAwaited: boolean }[] = [];
   const current = () => runs.at(-1) ?? expect.unreachable();
   const { results } = await runInMemory({
-    workload: 'set',
+    workload: isDated
+      ? 'set'
+      : { ...workloads.set(), rules: [], checker: () => (wipes(current().isAwaited) ? ['lost.'] : []) },
     makeEnvironment: async ({ awaited = [] }) => {
       runs.push({ store: new MemoryStore('set'), isAwaited: awaited.includes('prepare') });
       return Object.assign(new ScriptedEnvironment(), { lateSetUps: current().isAwaited ? [] : ['prepare'] });
@@ -28,4 +32,8 @@ it('repeats a run that a late set-up may have failed, and waits for that service
   expect(await runWithLateSetUp((isAwaited) => !isAwaited)).toEqual(['valid', 2]);
   expect(await runWithLateSetUp(() => true)).toEqual(['invalid', 2]);
   expect(await runWithLateSetUp(() => false)).toEqual(['valid', 1]);
+});
+
+it('does not let that repetition excuse a violation that may be due to a fault', async () => {
+  expect(await runWithLateSetUp((isAwaited) => !isAwaited, false)).toEqual(['unknown', 2]);
 });

@@ -1,11 +1,12 @@
-// A default run asks more of a system than its test did, and guesses how it starts. Where that, and not the system, has made the run fail, the test is
-// repeated on a new cluster with a restriction, and the repetition gives the verdict.
-import type { Aid, Environment } from '../environment/environment.ts';
-import { hasReason } from '../history/reason.ts';
-import { CONVERGENCE_MS } from '../workloads/options.ts';
-import { findBreakingAids } from './aid-trials.ts';
-import type { Experiment } from './experiment.ts';
+// A default run asks more of a system than its test did, and guesses how it starts. On direct evidence that this has made the run
+// fail, the test is repeated on a new cluster with a restriction, and the repetition gives the verdict.
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { Aid } from '../environment/environment.ts';
+import { hasReason, type Reason } from '../history/reason.ts';
+import { hasWrongAnswer } from '../verdict/all-checks.ts';
+import { fatalErrorsOf, quoteAidError } from './aid-errors.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
+import { RunFolder } from './run-folder.ts';
 
 /** What a run does otherwise than its experiment says. */
 export interface Restrictions {
@@ -14,123 +15,131 @@ export interface Restrictions {
   /** The aids with which the system does not work. */
   readonly withheld: readonly Aid[];
   /** The services that turned out to prepare the system. */
-  readonly awaited?: readonly string[];
-  /** Set if the system needs time to settle before the first final operation. */
-  readonly settles?: boolean;
+  readonly awaited: readonly string[];
   /** How these were found. */
   readonly remarks: readonly string[];
-  /** Set for a run that only serves to find them. It gets no report, and is never the latest. */
-  readonly isTrial?: boolean;
+  /** Set if the run is to fail before its first fault unless the system serves. */
+  readonly mustServe?: boolean;
+  /** Set if this instance of the test has seen the writes of an earlier run. */
+  readonly isReused?: boolean;
+  /** A violation of an earlier run that nothing explains, so that this one cannot be valid. */
+  readonly unexplained?: Reason;
 }
 
-/** How a run has ended. */
-export type Attempt = {
-  readonly aids: readonly Aid[];
-  readonly lateSetUps: readonly string[];
-  readonly directory: string | undefined;
-} & ({ readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown });
+/** What is known of a run, also of one without a verdict. */
+export interface AttemptFacts {
+  directory?: string;
+  /** The aids that the nodes had although the test did not ask for them. */
+  aids: readonly Aid[];
+  lateSetUps: readonly string[];
+  hasServed: boolean;
+}
 
-export type RunOnce = (
-  experiment: Experiment,
-  options: RunOptions,
-  limits: Restrictions,
-) => Promise<RunOutcome>;
+export type Attempt = Readonly<AttemptFacts> &
+  ({ readonly outcome: RunOutcome } | { readonly outcome?: undefined; readonly error: unknown });
+
+const AIDS: Readonly<Record<Aid, { readonly name: string; readonly faults: string }>> = {
+  disk: { name: "the runner's disk (a separate filesystem for the data)", faults: 'power losses' },
+  clock: { name: "the runner's clock (libfaketime, or a module for Node.js)", faults: 'clock faults' },
+};
+const QUOTE_LENGTH = 400;
 
 /** Each repetition adds a restriction, so there are few. */
 export async function runAndRepeat(
-  experiment: Experiment,
-  options: RunOptions,
-  runOnce: RunOnce,
+  attempt: (restrictions: Restrictions) => Promise<Attempt>,
+  { output, signal }: Pick<RunOptions, 'output' | 'signal'>,
 ): Promise<RunOutcome> {
-  for (let restrictions: Restrictions = { withheld: [], remarks: [] }; ;) {
-    const last = await attempt(runOnce, experiment, options, restrictions);
-    const isAborted = (): boolean => options.signal?.aborted === true;
-    const found = isAborted()
-      ? undefined
-      : await findRestriction(last, restrictions, experiment, options, runOnce);
-    if (found === undefined || isAborted()) {
-      if (last.outcome === undefined) throw last.error;
-      return last.outcome;
+  const follow = async (last: Attempt, before: Restrictions): Promise<Attempt> => {
+    const isReused = before.isReused === true || last.hasServed;
+    for (const next of repetitionsOf(last, { ...before, isReused, mustServe: false })) {
+      if (signal?.aborted === true) break;
+      output?.write(`${announce(next, before)}\n`);
+      const again = await attempt(next);
+      if (again.hasServed || next.mustServe !== true) return await follow(again, next);
+      if (again.directory !== undefined) await new RunFolder(again.directory).remove();
+      if (last.directory !== undefined) await new RunFolder(last.directory).becomeLatest();
     }
-    const { remark, ...added } = found;
-    options.output?.write(`${remark}\n`);
-    const remarks =
-      added.afterOutage === undefined ? [...restrictions.remarks, remark] : restrictions.remarks;
-    restrictions = { ...restrictions, ...added, remarks };
-  }
-}
-
-/** What the next run must do otherwise, and why. Undefined if the last run stands. */
-async function findRestriction(
-  last: Attempt,
-  { withheld, awaited = [], settles = false, afterOutage }: Restrictions,
-  experiment: Experiment,
-  options: RunOptions,
-  runOnce: RunOnce,
-): Promise<(Partial<Restrictions> & { readonly remark: string }) | undefined> {
-  const late = last.lateSetUps.filter((service) => !awaited.includes(service));
-  if (late.length > 0 && last.outcome?.results.verdict !== 'valid') {
-    const remark = `In a first run (${last.directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
-    return { awaited: [...awaited, ...late], remark };
-  }
-  if (!settles && hasReason(last.outcome?.results.causes, 'unsettled')) {
-    const remark = `In a first run (${last.directory}), the system was still at work during the final operations, so this run waits before them. To spare the first run, set the workload's convergenceMs.`;
-    return { settles: true, remark };
-  }
-  const found =
-    experiment.nemesis?.isDefault === true
-      ? await findBreakingAids(experiment, options, last, (trial, trialOptions, without) =>
-          attempt(runOnce, trial, trialOptions, {
-            withheld: [...withheld, ...without],
-            awaited,
-            settles,
-            remarks: [],
-            isTrial: true,
-          }),
-        )
-      : undefined;
-  if (found !== undefined) return { withheld: [...withheld, ...found.aids], remark: found.remark };
-  const outage =
-    afterOutage === undefined && last.outcome !== undefined ? describeOutage(last.outcome) : undefined;
-  return outage === undefined ? undefined : { afterOutage: outage, remark: outage };
-}
-
-async function attempt(
-  runOnce: RunOnce,
-  experiment: Experiment,
-  options: RunOptions,
-  restrictions: Restrictions,
-): Promise<Attempt> {
-  const { withheld, awaited = [] } = restrictions;
-  const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
-  let environment: Environment | undefined;
-  let directory: string | undefined;
-  const makeEnvironment: Experiment['makeEnvironment'] = async (given) => {
-    const less = withheld.length > 0 && { withheld, facilities: given.facilities?.filter(isGiven) ?? [] };
-    directory = given.directory;
-    return (environment = await experiment.makeEnvironment({
-      ...given,
-      ...less,
-      ...(awaited.length > 0 && { awaited }),
-    }));
+    return last;
   };
-  const { workload: given } = experiment;
-  const waits = restrictions.settles === true && typeof given === 'object';
-  const workload = waits ? { ...given, convergenceMs: CONVERGENCE_MS } : given;
-  const end = await runOnce({ ...experiment, workload, makeEnvironment }, options, restrictions).then(
-    (outcome) => ({ outcome }),
-    (error: unknown) => ({ error }),
-  );
-  const had = { disk: environment?.disks?.wereMade, clock: environment?.hasReplacedClocks };
-  const aids = (['disk', 'clock'] as const).filter((aid) => had[aid] === true && isGiven(aid));
-  return { ...end, directory, aids, lateSetUps: environment?.lateSetUps ?? [] };
+  const none = { withheld: [], awaited: [], remarks: [] };
+  const standing = await follow(await attempt(none), none);
+  if (standing.outcome === undefined) throw standing.error;
+  return standing.outcome;
+}
+
+function announce(
+  { mustServe, withheld, afterOutage, remarks }: Restrictions,
+  before: Restrictions,
+): string | undefined {
+  if (mustServe === true)
+    return `The system has not served. Starting it without the runner's ${withheld.join(' and ')}.`;
+  return afterOutage === before.afterOutage ? remarks.at(-1) : afterOutage;
+}
+
+/** The runs that may replace the last one, to be tried in this order. Empty if it stands. */
+function repetitionsOf(last: Attempt, before: Restrictions): Restrictions[] {
+  const { outcome, directory } = last;
+  if (outcome?.results.verdict === 'valid') return [];
+  const late = last.lateSetUps.filter((service) => !before.awaited.includes(service));
+  if (late.length > 0) {
+    const remark = `In a first run (${directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
+    const awaited = [...before.awaited, ...late];
+    return [
+      {
+        ...before,
+        ...(outcome && violationAfterFault(outcome)),
+        awaited,
+        remarks: [...before.remarks, remark],
+      },
+    ];
+  }
+  const withoutAids = repetitionsWithoutAids(last, before);
+  if (withoutAids.length > 0 || outcome === undefined || before.afterOutage !== undefined) return withoutAids;
+  const afterOutage = describeOutage(outcome);
+  return afterOutage === undefined ? [] : [{ ...before, afterOutage }];
+}
+
+function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictions[] {
+  const { aids, hasServed, outcome } = last;
+  const error = last.outcome === undefined ? last.error : undefined;
+  const isMistake = error instanceof ChaosError && ['bad_arguments', 'bad_test'].includes(error.code);
+  if (aids.length === 0 || isMistake || (hasServed && outcome === undefined)) return [];
+  const without = (some: readonly Aid[], evidence: string): Restrictions => {
+    const list = (field: 'name' | 'faults'): string => some.map((aid) => AIDS[aid][field]).join(' and ');
+    const quote = evidence
+      .replaceAll(`${last.directory}/`, '')
+      .replaceAll(/\s+/g, ' ')
+      .slice(0, QUOTE_LENGTH);
+    const remark = `The system does not work with ${list('name')}. This run goes without that, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
+    return { ...before, withheld: [...before.withheld, ...some], remarks: [...before.remarks, remark] };
+  };
+  const errors = outcome === undefined ? [messageOf(error)] : fatalErrorsOf(outcome, hasServed);
+  for (const aid of aids) {
+    const quote = quoteAidError(aid, errors);
+    if (quote !== undefined) return [without([aid], quote)];
+  }
+  if (hasServed || (outcome !== undefined && hasWrongAnswer(outcome.results))) return [];
+  const failure =
+    outcome?.results.causes?.find(({ code }) => code !== 'undecided')?.message ?? messageOf(error);
+  const choices = aids.length === 1 ? [aids] : [...aids.map((aid) => [aid]), aids];
+  return choices.map((some) => ({ ...without(some, failure), mustServe: true }));
+}
+
+/** A late set-up destroys the first writes. It does not explain a violation that may have begun with a fault. */
+function violationAfterFault({ results, folder }: RunOutcome): Pick<Restrictions, 'unexplained'> {
+  const { firstViolationSeconds = Infinity, faults, causes } = results;
+  const violation = causes?.find(({ code }) => code === 'violation');
+  if (violation === undefined || !faults.windows.some(({ from }) => from < firstViolationSeconds * 1e9))
+    return {};
+  const message = `a first run (${folder.path}) had a violation that may be due to the set-up, so set setUpServices: ${violation.message}`;
+  return { unexplained: { code: 'undecided', message } };
 }
 
 /** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */
 function describeOutage({ results, folder }: RunOutcome): string | undefined {
-  const { verdict, causes, crashes = [], faults } = results;
+  const { causes, crashes = [], faults } = results;
   const outage = causes?.find(({ code }) => code === 'needs_operator');
-  if (outage === undefined || verdict === 'invalid') return undefined;
+  if (outage === undefined || hasReason(causes, 'violation')) return undefined;
   const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
   return `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`;
 }

@@ -6,28 +6,30 @@ import { randomBytes } from 'node:crypto';
 import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { storeTroubles } from '../compat/stored/troubles.ts';
-import { INTERRUPTED } from '../history/reason.ts';
+import { INTERRUPTED, type Reason } from '../history/reason.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { extraWorkloadsOf, startTimeoutOf } from '../compat/experiment-fields.ts';
-import type { Environment } from '../environment/environment.ts';
+import type { Aid, Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
 import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
 import { VERSION } from '../../version.ts';
+import { builtInOptions } from '../workloads/built-in.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import { CallGuard } from './call-guard.ts';
 import { finishCheck, storeResults, type SystemChecks } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
-import { allowForGlobals } from './global-state.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import { planGroups, type SystemGroup } from './plan-groups.ts';
 import type { Output } from './progress.ts';
 import { recordOfWorkload } from './recorded-workload.ts';
-import { runAndRepeat, type Restrictions } from './repeat-run.ts';
+import { runAndRepeat, type Attempt, type AttemptFacts, type Restrictions } from './repeat-run.ts';
+import type { RunObserver } from './run-dependencies.ts';
 import { RunFolder } from './run-folder.ts';
-import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS, type RunObserver } from './run.ts';
+import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
+import type { SecondInstance } from './second-instance.ts';
 import { stampLogs } from './stamp-logs.ts';
 
 export interface RunOptions {
@@ -57,13 +59,20 @@ export interface RunOutcome {
   readonly history: readonly HistoryEvent[];
 }
 
-/** What a particular system adds to a run. Without `checkLogs`, the logs are checked as its definition says. */
+/** What a particular system, or the command line, adds to a run. Without `checkLogs`, the logs are checked as its definition says. */
 export interface RunExtensions extends SystemChecks {
   readonly observer?: RunObserver;
+  readonly second?: SecondInstance | undefined;
   readonly planGroup?: (experiment: Experiment) => SystemGroup | undefined;
 }
 
 const CALL_TIMEOUT_MS = 60_000;
+
+const REUSED_TEST: Reason = {
+  code: 'reused_test',
+  message:
+    'a violation may be due to what the test has kept from the first run; run its file with seaworthy-chaos, or spare it that run',
+};
 
 /** The general runner behind the public `runExperiment`, which documents it. */
 export async function executeExperiment(
@@ -83,17 +92,31 @@ export async function executeExperiment(
   checkRunOptions(options);
   checkExperiment(experiment);
   return await runAndRepeat(
-    experiment,
+    (restrictions) => attemptExperiment(experiment, options, restrictions, extensions),
     options,
-    allowForGlobals((...run) => runOnce(...run, extensions)),
+  );
+}
+
+/** One run on one cluster. Its error is part of the result. */
+export async function attemptExperiment(
+  experiment: Experiment,
+  options: RunOptions,
+  restrictions: Restrictions,
+  extensions: RunExtensions,
+): Promise<Attempt> {
+  const facts: AttemptFacts = { aids: [], lateSetUps: [], hasServed: false };
+  return await runOnce(experiment, options, restrictions, extensions, facts).then(
+    (outcome) => ({ ...facts, outcome }),
+    (error: unknown) => ({ ...facts, error }),
   );
 }
 
 async function runOnce(
   experiment: Experiment,
   options: RunOptions,
-  { afterOutage, remarks, isTrial = false }: Restrictions,
-  { observer, planGroup, checkLogs, runCheckers }: RunExtensions,
+  { afterOutage, remarks, withheld, awaited, mustServe = false, isReused = false, unexplained }: Restrictions,
+  { observer, second, planGroup, checkLogs, runCheckers }: RunExtensions,
+  facts: AttemptFacts,
 ): Promise<RunOutcome> {
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
@@ -111,6 +134,7 @@ async function runOnce(
   const { output, signal, stopAtFirstViolation = false } = options;
   let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
   const startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
+  const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
   const environmentOptions = {
     startTimeoutMs,
     signal,
@@ -119,7 +143,9 @@ async function runOnce(
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
     keepData: options.keepData ?? false,
-    facilities: experiment.nemesis?.facilities ?? [],
+    facilities: experiment.nemesis?.facilities?.filter(isGiven) ?? [],
+    ...(withheld.length > 0 && { withheld }),
+    ...(awaited.length > 0 && { awaited }),
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
@@ -145,17 +171,22 @@ async function runOnce(
       output,
       signal,
       observer,
+      second,
+      mustServe,
       check,
       stopAtFirstViolation,
       needsOperator: afterOutage !== undefined,
       minOperations: minOperationsOf(experiment, systemGroup),
     },
   );
+  facts.directory = folder.path;
+  if (unexplained !== undefined) run.runErrors.push(unexplained);
+  if (isReused && builtInOptions(groups[0].workload) === undefined) run.runErrors.push(REUSED_TEST);
   onWaiting = (what) => run.awaits(what);
   const stopStamping = stampLogs(made, run.recorder, folder);
   let record: ExperimentRecord;
   try {
-    if (!isTrial) await folder.becomeLatest();
+    await folder.becomeLatest();
     record = {
       ...describe({ ...experiment, nodes }, systemGroup, environment, toIso(instant)),
       ...recordOfWorkload(workload),
@@ -166,13 +197,18 @@ async function runOnce(
   } finally {
     // Some environments write their log files only as they stop, which says nothing about the times of the lines.
     stopStamping();
+    facts.hasServed = run.hasServed;
+    if (experiment.nemesis?.isDefault === true) facts.aids = aidsOf(made).filter(isGiven);
     await run.tearDown();
+    facts.lateSetUps = made.lateSetUps ?? [];
   }
   const { runErrors, finalState: ending, minOperations, stoppedAtSeconds } = run;
   const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const logCheck = checkLogs ?? made.system.checkLogs;
-  const caveats = [...remarks, ...(environment.caveats ?? []).map(({ text }) => text)];
+  const caveats = [...remarks, ...run.remarks, ...(environment.caveats ?? []).map(({ text }) => text)];
+  // A Node.js program has the module for its clock under any faults.
+  const aids = facts.aids.filter((aid) => aid !== 'clock' || made.system.runtime !== 'node');
   const final: ExperimentRecord = {
     ...record,
     ...(logCheck === undefined && { areLogsUnchecked: true }),
@@ -185,6 +221,7 @@ async function runOnce(
     ...(ending === undefined ? {} : { ending }),
     ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...(aids.length === 0 ? {} : { aids }),
     memory: run.memory.use,
   };
   await folder.writeJson('experiment', final);
@@ -195,7 +232,7 @@ async function runOnce(
   const { clocks } = run.monitor;
   const records = { experiment: final, workload, check, history, clocks };
   const results = await finishCheck(folder, records, { checkLogs: logCheck, runCheckers });
-  if (!isTrial) await storeResults(folder, records, results);
+  await storeResults(folder, records, results);
   if (run.stopFailure !== undefined) {
     output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
     throw run.stopFailure.error;
@@ -208,6 +245,11 @@ async function runOnce(
       return (events ??= [...history]);
     },
   };
+}
+
+function aidsOf({ disks, hasReplacedClocks }: Environment): Aid[] {
+  const has = { disk: disks?.wereMade, clock: hasReplacedClocks };
+  return (['disk', 'clock'] as const).filter((aid) => has[aid] === true);
 }
 
 /** A run is inconclusive with fewer successful operations than this share of those planned. */

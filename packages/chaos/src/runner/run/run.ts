@@ -20,7 +20,6 @@ import type { AcceptedWork } from './accepted-work.ts';
 import { awaitNodes } from './await-nodes.ts';
 import { awaitSystem } from './await-system.ts';
 import { callFinalChecks } from './call-final-checks.ts';
-import type { CallGuard } from './call-guard.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import { CrashMonitor } from './crash-monitor.ts';
@@ -31,10 +30,9 @@ import { formCluster } from './form-cluster.ts';
 import { LiveCheck } from './live-check.ts';
 import { MemoryMonitor } from './memory-monitor.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
-import type { Groups } from './plan-groups.ts';
-import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
+import { Progress, type Output } from './progress.ts';
 import { recordTopology } from './record-topology.ts';
-import type { RunFolder } from './run-folder.ts';
+import type { RunDependencies } from './run-dependencies.ts';
 import { settleAndRead } from './settle.ts';
 import { untilView } from './until-view.ts';
 import { watchApplication } from './watch-application.ts';
@@ -49,30 +47,6 @@ const CHECK_INTERVAL_MS = 250;
 /** After a late recovery the clients go on for this long, so that they see what the faults have left. */
 const AFTER_RECOVERY_MS = 1000;
 
-/** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
-export type RunObserver = (
-  environment: Environment,
-  recorder: Recorder,
-  folder: RunFolder,
-) => () => Promise<void>;
-
-export interface RunDependencies {
-  readonly observer: RunObserver | undefined;
-  readonly environment: Environment;
-  readonly groups: Groups;
-  readonly guard: CallGuard;
-  readonly check: HistoryCheck;
-  readonly stopAtFirstViolation: boolean;
-  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
-  readonly needsOperator: boolean;
-  /** How many operations must succeed, unless the generator decides how many there are. */
-  readonly minOperations: number;
-  readonly folder: RunFolder;
-  readonly callTimeoutMs: number;
-  readonly output: Output | undefined;
-  readonly signal: AbortSignal | undefined;
-}
-
 /**
  * Runs one test. It starts the nodes, lets clients work while the nemesis injects faults, waits until the healed system
  * takes writes again, and performs the final reads. Checkers receive events as they are recorded. Call `tearDown` even
@@ -84,6 +58,7 @@ export class Run {
   readonly memory = new MemoryMonitor();
   /** Problems of the run itself, which make it inconclusive. */
   readonly runErrors: Reason[] = [];
+  readonly remarks: string[] = [];
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
@@ -91,18 +66,15 @@ export class Run {
   stopFailure: { readonly error: unknown } | undefined;
   readonly faults: NemesisDriver;
   readonly #experiment: Experiment;
+  readonly #parts: RunDependencies;
   readonly #workload: Workload;
-  readonly #minOperations: number;
   readonly #environment: Environment;
-  readonly #guard: CallGuard;
-  readonly #callTimeoutMs: number;
   readonly #startTimeoutMs: number;
   readonly #progress: Progress;
   readonly #network: ClientNetwork;
   readonly #clients: WorkloadRunner;
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
-  readonly #stopsAtViolation: boolean;
   /** Aborted by the caller, or by a mistake of a client or a checker. */
   readonly #interrupted: AbortSignal;
   /** Aborted by an interruption, or when the rest of the run could not change its verdict. */
@@ -111,23 +83,17 @@ export class Run {
   readonly #abandoned = new AbortController();
   #isViolated = false;
   readonly #over = new AbortController();
-  readonly #folder: RunFolder;
-  readonly #observer: RunObserver | undefined;
   readonly #neverUp = new Set<string>();
   #accepted: AcceptedWork | undefined;
   #isPerformed = false;
   #stopObserver = (): Promise<void> => Promise.resolve();
 
   constructor(experiment: Experiment, parts: RunDependencies) {
-    const { guard, folder, groups } = parts;
+    const { folder, groups } = parts;
     const { timeLimitSeconds, seed, operationTimeoutMs = OPERATION_TIMEOUT_MS } = experiment;
     this.#experiment = experiment;
-    this.#guard = guard;
-    this.#callTimeoutMs = parts.callTimeoutMs;
+    this.#parts = parts;
     this.#startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
-    this.#folder = folder;
-    this.#observer = parts.observer;
-    this.#minOperations = parts.minOperations;
     this.#workload = groups[0].workload;
     const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
@@ -138,8 +104,11 @@ export class Run {
     this.#environment = environment;
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
-    this.#stopsAtViolation = parts.stopAtFirstViolation;
-    this.monitor = new ClusterMonitor({ environment, recorder: this.recorder });
+    this.monitor = new ClusterMonitor({
+      environment,
+      recorder: this.recorder,
+      writtenAt: (node) => parts.check.view.service.through(node, 'write').takenAt,
+    });
     this.#progress = new Progress({
       output: parts.output ?? SILENT,
       recorder: this.recorder,
@@ -166,8 +135,11 @@ export class Run {
       minOperations: () => this.minOperations,
       clients: this.#clients,
     });
-    // The runner has waited for a stalled service for longer than the rest of the run would.
-    this.recorder.subscribe((event) => noteOf(event)?.kind === 'stall' && this.#stop());
+    this.recorder.subscribe((event) => {
+      const { kind, isGuess = false } = noteOf(event) ?? {};
+      // The runner has waited for longer than the rest of the run would. Only the final reads can confirm a guess.
+      if (kind === 'stall' && !isGuess) this.#stop();
+    });
     const stop = new AbortController();
     for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
       if (signal?.aborted === true) stop.abort(signal.reason);
@@ -183,7 +155,15 @@ export class Run {
 
   /** How many operations must succeed. The rate does not tell that if the generator has ended or waited. */
   get minOperations(): number {
-    return this.#clients.isLimitedByGenerator ? (this.#experiment.minOperations ?? 1) : this.#minOperations;
+    return this.#clients.isLimitedByGenerator
+      ? (this.#experiment.minOperations ?? 1)
+      : this.#parts.minOperations;
+  }
+
+  /** Whether all nodes have come up, and a write was answered, or a read if the workload has no writes. */
+  get hasServed(): boolean {
+    const { service, succeeded } = this.#check.view;
+    return this.#neverUp.size === 0 && (service.hasWrites ? service.hasAnsweredWrite : succeeded > 0);
   }
 
   /** Shows what the run waits for. */
@@ -224,9 +204,9 @@ export class Run {
       () => this.#network.close(),
       () => this.#stopObserver(),
       () => this.#stopEnvironment(),
-      async () => this.#guard.close(),
+      async () => this.#parts.guard.close(),
       async () =>
-        this.#report('run_failed', ...(await callFinalChecks(this.#experiment, this.#callTimeoutMs))),
+        this.#report('run_failed', ...(await callFinalChecks(this.#experiment, this.#parts.callTimeoutMs))),
       async () => this.#noteEnd(),
       () => this.recorder.end(),
     ];
@@ -257,7 +237,7 @@ export class Run {
   #noteEnd(): void {
     const { relay } = this.#environment;
     this.runErrors.push(...environmentReasons(this.#environment));
-    this.#report('run_failed', ...this.#guard.problems);
+    this.#report('run_failed', ...this.#parts.guard.problems);
     const { misuse, isLimitedByGenerator } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)
@@ -303,14 +283,14 @@ export class Run {
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);
     this.monitor.start();
-    if (this.#observer !== undefined)
-      this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
+    if (this.#parts.observer !== undefined)
+      this.#stopObserver = this.#parts.observer(environment, this.recorder, this.#parts.folder);
     const absent = await awaitSystem(environment, {
       monitor: this.monitor,
       progress: this.#progress,
       timeoutMs: this.#startTimeoutMs,
       interrupted: this.#interrupted,
-      misuse: this.#guard.misuse,
+      misuse: this.#parts.guard.misuse,
     });
     if (absent === undefined) return;
     for (const { node, why } of absent) {
@@ -326,7 +306,12 @@ export class Run {
 
   /** Resolves when the faults are over. */
   async #injectFaults(signal: AbortSignal): Promise<void> {
+    if (this.#parts.mustServe) {
+      await untilView(() => this.#check.view.service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal);
+      if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve');
+    }
     this.#accepted = await watchApplication({
+      second: this.#parts.second,
       environment: this.#environment,
       workload: this.#workload,
       clients: this.#clients,
@@ -395,14 +380,17 @@ export class Run {
   #checkSoFar(): void {
     const now = this.recorder.now();
     this.memory.sample(now);
-    const isAsked = this.#stopsAtViolation || this.#experiment.timeLimitSeconds >= LONG_RUN_SECONDS;
-    if (!isAsked || this.#isViolated) return this.#liveCheck.flush();
+    const { stopAtFirstViolation: stops, output } = this.#parts;
+    if ((!stops && output === undefined) || this.#isViolated) return this.#liveCheck.flush();
     if (!this.#liveCheck.isViolated()) return;
-    if (this.#stopsAtViolation) this.stoppedAtSeconds = Math.round(now / 1e6) / 1e3;
-    const next = this.#stopsAtViolation ? 'repairing all faults and stopping' : 'the run goes on';
-    this.#progress.print(`A violation was found; ${next}.`);
     this.#isViolated = true;
-    if (this.#stopsAtViolation) this.#decided.abort();
+    const isOver = stops || this.#decided.signal.aborted;
+    this.#progress.print(
+      `A violation was found; ${isOver ? 'repairing all faults and stopping' : 'the run goes on'}.`,
+    );
+    if (!stops) return;
+    this.stoppedAtSeconds = Math.round(now / 1e6) / 1e3;
+    this.#decided.abort();
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
@@ -432,7 +420,10 @@ export class Run {
       ...parts,
       check: this.#check,
       compared,
+      work: this.#accepted,
       onWaiting,
+      print: (line) => this.#progress.print(line),
+      remark: (sentence) => void this.remarks.push(sentence),
       report: this.#report.bind(this),
     });
     if (!(await this.#clients.drain(this.#decided.signal)))

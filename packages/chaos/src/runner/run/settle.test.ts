@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { analyzeRun } from '../../index.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
@@ -24,7 +24,12 @@ function allAreCharged(all: readonly CompletedOperation[]): string[] {
 }
 
 /** A shop that charges each order after `delayOf` milliseconds. `drain` and `export` forget what they return. */
-async function runShop(delayOf: Delay, f = 'read', checker: Checkers = [(all) => allAreCharged(all)]) {
+async function runShop(
+  delayOf: Delay,
+  f = 'read',
+  checker: Checkers = [(all) => allAreCharged(all)],
+  fields: Partial<Workload> = {},
+) {
   const orders = new Map<number, number>();
   const client = clientOf((_, operation) => {
     if (operation.f === 'order') {
@@ -40,6 +45,7 @@ async function runShop(delayOf: Delay, f = 'read', checker: Checkers = [(all) =>
     generator: ({ unique }) => ({ f: 'order', value: unique() }),
     final: { f },
     checker,
+    ...fields,
   };
   const outcome = await runInMemory({
     workload,
@@ -57,15 +63,34 @@ async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly 
 
 const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
 
-it.each(['read', 'audit', 'drain', 'export'])(
-  'waits for the last jobs if the final operation is %s',
-  async (f) => {
-    expect(await reasonsOf(() => 10_000, f)).toEqual([]);
-    const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
-    expect(results.reasons).toEqual([]);
-    expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
-  },
-);
+it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operation is %s', async (f) => {
+  expect(await reasonsOf(() => 10_000, f)).toEqual([]);
+  const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
+  expect(results.reasons).toEqual([]);
+  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
+});
+
+it('needs convergenceMs for a drain whose results cannot be joined', async () => {
+  const late: Delay = (order) => (order > 30 ? 10_000 : 0);
+  const { results } = await runShop(late, 'export');
+  expect([results.verdict, results.causes?.[0]?.code]).toEqual(['unknown', 'unsettled']);
+  expect(await reasonsOf(late, 'export', undefined, { convergenceMs: 15_000 })).toEqual([]);
+});
+
+it.each(['read', 'audit', 'drain'])('calls a checker once if a further %s shows nothing new', async (f) => {
+  const checker = vi.fn(allAreCharged);
+  expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
+  expect(checker).toHaveBeenCalledOnce();
+});
+
+it('keeps the reads that a checker with state has judged as the final ones', async () => {
+  const answers = [['1 was charged twice.'], ['2 is not charged.']];
+  const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
+  expect(results.reasons).toEqual(['orders: 1 was charged twice.']);
+  expect(results.remarks?.join()).toContain('convergenceMs');
+  const finals = history.filter((event) => event.type === 'ok' && event.final === true);
+  expect(finals.map(({ value }) => value)).toEqual([[]]);
+});
 
 it('waits longer while a backlog shrinks', async () => {
   expect(await reasonsOf((order) => 1000 * order)).toEqual([]);

@@ -1,6 +1,7 @@
 // An application may still work off its jobs when the clients have stopped. The built-in workloads repeat their final reads
-// until nothing is missing. For a test's own checker the runner does that here. A checker may keep state outside its calls,
-// so it is called only once if it accepts the first final reads.
+// until nothing is missing. For a test's own checker the runner waits, and performs them again if that rejects them.
+import { isDeepStrictEqual } from 'node:util';
+
 import { pauseFor } from '../../util/pause-for.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../history/event.ts';
@@ -11,12 +12,17 @@ import { canonical } from '../view/comparison.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { EarlyCheck } from './early-check.ts';
+import type { AcceptedWork } from './accepted-work.ts';
+import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
 import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
 
 const PAUSE_MS = 500;
 /** The share by which a wait that may be needless is allowed to prolong a run. */
 const WAIT_SHARE = 0.25;
+/** A changed answer with as many violations, such as a total in one sentence, prolongs the wait up to this factor. */
+const MOST_PROLONGATION = 10;
+
+type Events = readonly HistoryEvent[];
 
 interface SettleParts {
   readonly workload: Workload;
@@ -24,7 +30,10 @@ interface SettleParts {
   readonly recorder: Recorder;
   readonly check: HistoryCheck;
   readonly compared: ComparedNodes | undefined;
+  readonly work: AcceptedWork | undefined;
   readonly onWaiting: () => void;
+  readonly print: (line: string) => void;
+  readonly remark: (sentence: string) => void;
   readonly report: (code: ReasonCode, message: string) => void;
   readonly signal: AbortSignal;
 }
@@ -41,14 +50,15 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
 
 /** Returns how many of the last final operations did not succeed. */
 async function readWhenSettled(parts: SettleParts): Promise<number> {
-  const { workload, clients, recorder, check } = parts;
+  const { workload, clients, recorder, check, work } = parts;
   const { convergenceMs = CONVERGENCE_MS } = workload;
   // Waiting makes no history linearizable.
   const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
   const finals = mayHelp ? clients.listedFinals : 'none';
   if (finals === 'none') return await performFinals(parts);
+  const expectsWork = workload.convergenceMs !== undefined || check.view.application !== undefined;
   const mayWait =
-    workload.convergenceMs !== undefined ||
+    expectsWork ||
     convergenceMs <= (WAIT_SHARE * recorder.now()) / 1e6 ||
     // A model would refuse the joined answers of a drain.
     checkersOf(workload).some(({ model }) => model !== undefined);
@@ -57,58 +67,138 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
     await wait(parts, convergenceMs);
     return await performFinals(parts);
   }
-  const early = new EarlyCheck(check, recorder, parts.signal);
-  return await (finals === 'reads' ? repeatReads : repeatWrites)(parts, early, convergenceMs);
+  const before = [...recorder.events];
+  let unread = 0;
+  await recorder.revise(async (held) => {
+    if (work?.isSeen !== true) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
+    const rounds = new Rounds(parts, before, held);
+    const patienceMs = Math.max(convergenceMs, work?.unseenBacklogMs ?? 0);
+    const first = await rounds.performFirst(finals === 'reads' ? patienceMs : 0);
+    if (rounds.isOpen)
+      await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, patienceMs);
+    unread = rounds.unread;
+    return rounds.revision;
+  });
+  return unread;
 }
 
-/** Ends once the checkers accept the final reads, or have found no fewer violations for `convergenceMs`. */
-async function repeatReads(parts: SettleParts, early: EarlyCheck, convergenceMs: number): Promise<number> {
-  const { recorder, signal } = parts;
-  let [fewest, end] = [Infinity, performance.now() + convergenceMs];
-  const round = { unread: 0, isLast: false };
-  while (!round.isLast)
-    await recorder.revise(async (held) => {
-      round.unread = await performFinals(parts);
-      const violations = round.unread > 0 ? Infinity : await early.countViolations(held);
-      if (violations < fewest) [fewest, end] = [violations, performance.now() + convergenceMs];
-      if (violations > 0) await wait(parts, PAUSE_MS);
-      round.isLast = violations === 0 || performance.now() >= end || signal.aborted;
-      return round.isLast ? undefined : supersede;
-    });
-  return round.unread;
+/** The rounds of final operations. The one that the checkers have judged last stays final in the history. */
+class Rounds {
+  unread = 0;
+  revision = supersede;
+  /** Undefined if the checkers cannot be asked again. */
+  answer: CheckerAnswer | undefined;
+  readonly #parts: SettleParts;
+  readonly #before: Events;
+  readonly #held: Events;
+  #judged: Events = [];
+
+  constructor(parts: SettleParts, before: Events, held: Events) {
+    this.#parts = parts;
+    this.#before = before;
+    this.#held = held;
+  }
+
+  /** Whether a later round could change the answer. */
+  get isOpen(): boolean {
+    return (this.answer?.count ?? 0) > 0 && !this.#parts.signal.aborted;
+  }
+
+  /** Performs and judges a round. One that does not succeed is repeated for `retryMs`. */
+  async performFirst(retryMs: number): Promise<Events> {
+    const { check, signal, print } = this.#parts;
+    const end = performance.now() + retryMs;
+    let round: Events;
+    do {
+      const from = this.#held.length;
+      this.unread = await performFinals(this.#parts);
+      round = this.#held.slice(from);
+    } while (this.unread > 0 && performance.now() < end && !signal.aborted);
+    this.#keep(round, []);
+    if (this.unread === 0 && !signal.aborted)
+      this.answer = await askCheckers(check.withoutModel(), this.#judged);
+    if (this.isOpen)
+      print(
+        `Violation, unless the system is still at work: ${this.answer?.sentences[0] ?? 'see the checker'}`,
+      );
+    return round;
+  }
+
+  /** Undefined if the round does not succeed. */
+  async perform(): Promise<Events | undefined> {
+    const from = this.#held.length;
+    const unread = await performFinals(this.#parts);
+    return unread > 0 || this.#parts.signal.aborted ? undefined : this.#held.slice(from);
+  }
+
+  /** Checkers that do not repeat their answer keep state, and could have forgotten a violation. That answer then stands. */
+  async judge(round: Events, taken: readonly OperationEvent[] = []): Promise<void> {
+    const { check, remark } = this.#parts;
+    const start = () => check.withoutModel().map((one) => one.another());
+    if (!isDeepStrictEqual(await askCheckers(start(), [...this.#before, ...this.#judged]), this.answer)) {
+      this.answer = undefined;
+      return remark(
+        "The final operations gave other results later, but the checker keeps state, so its answer stands. If the system needs that time, raise the workload's convergenceMs.",
+      );
+    }
+    this.#keep(round, taken);
+    check.replace(start());
+    this.answer = await askCheckers(check.withoutModel(), [...this.#before, ...this.#judged]);
+  }
+
+  #keep(round: Events, taken: readonly OperationEvent[]): void {
+    const kept = new Set(round);
+    this.revision = (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
+    this.#judged = this.#held.map(this.revision);
+  }
+}
+
+/** Ends once the checkers accept the final reads, or after `patienceMs` without progress. Equal results are judged once. */
+async function repeatReads(
+  parts: SettleParts,
+  rounds: Rounds,
+  first: Events,
+  patienceMs: number,
+): Promise<void> {
+  const latest = performance.now() + MOST_PROLONGATION * patienceMs;
+  let end = performance.now() + patienceMs;
+  let best = rounds.answer as CheckerAnswer;
+  let results = resultsOf(first);
+  while (rounds.isOpen && performance.now() < end) {
+    await wait(parts, PAUSE_MS);
+    const round = await rounds.perform();
+    if (round === undefined || resultsOf(round) === results) continue;
+    results = resultsOf(round);
+    await rounds.judge(round);
+    const { answer = best } = rounds;
+    const isChanged = answer.count === best.count && !isDeepStrictEqual(answer, best) && end < latest;
+    if (answer.count < best.count || isChanged) [best, end] = [answer, performance.now() + patienceMs];
+  }
 }
 
 /**
- * For final operations that are not known to be reads, and so may take away what they return, as a drain does. If the checkers
- * reject them, an immediate repetition shows whether they do, and a last one follows after `convergenceMs`.
+ * For final operations that are not known to be reads, and so may take away what they return, as a drain does. An immediate
+ * repetition shows whether they do, and a last one follows after `patienceMs`.
  */
-async function repeatWrites(parts: SettleParts, early: EarlyCheck, convergenceMs: number): Promise<number> {
-  const { recorder, signal } = parts;
-  let unread = 0;
-  // A list of pending jobs that a quick worker empties would look like a drain.
-  await wait(parts, 2 * PAUSE_MS);
-  await recorder.revise(async (held) => {
-    unread = await performFinals(parts);
-    if (unread > 0 || (await early.countViolations(held)) === 0) return undefined;
-    const repeat = async (): Promise<readonly HistoryEvent[]> => {
-      const from = held.length;
-      unread = await performFinals(parts);
-      return held.slice(from);
-    };
-    const [first, second] = [held.slice(), await repeat()];
-    await wait(parts, convergenceMs);
-    const last = await repeat();
-    const counted = signal.aborted ? 'first' : chooseRounds(first, second, last);
-    if (counted === 'none')
-      parts.report(
-        'unsettled',
-        'the final operations took data away while the system was still at work; set convergenceMs',
-      );
-    const kept = new Set(counted === 'first' ? first : last);
-    const taken = counted === 'joined' ? [...first, ...second].filter(isAnswer) : [];
-    return (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
-  });
-  return unread;
+async function repeatWrites(
+  parts: SettleParts,
+  rounds: Rounds,
+  first: Events,
+  patienceMs: number,
+): Promise<void> {
+  const { answer } = rounds;
+  const second = await rounds.perform();
+  await wait(parts, patienceMs);
+  const last = await rounds.perform();
+  if (second === undefined || last === undefined || resultsOf(last) === resultsOf(first)) return;
+  const counted = chooseRounds(first, second, last);
+  if (counted === 'first') return;
+  await rounds.judge(last, counted === 'joined' ? [...first, ...second].filter(isAnswer) : []);
+  if (counted === 'none' && rounds.isOpen && !isDeepStrictEqual(rounds.answer, answer))
+    parts.report(
+      'unsettled',
+      "the final operations took data away while the system was still at work; set the workload's convergenceMs",
+    );
 }
 
 function performFinals({ clients, compared, signal }: SettleParts): Promise<number> {
@@ -131,11 +221,18 @@ function isAnswer(event: HistoryEvent): event is OperationEvent {
   return event.type === 'ok' && event.final === true && !isCheckedApart(event);
 }
 
+/** The results of a round, whichever process got each. */
+function resultsOf(round: Events): string {
+  const results = round.filter(isAnswer).map(({ f, key, value }) => JSON.stringify([f, key, value]));
+  return results.sort().join();
+}
+
 /** Which of three rounds of final operations have what one round at the time of the last would have returned. */
-function chooseRounds(...rounds: (readonly HistoryEvent[])[]): 'first' | 'last' | 'joined' | 'none' {
+function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none' {
   const answers = rounds.map((round) => round.filter(isAnswer).map(({ value }) => value));
   const [first = '', second = '', last = ''] = answers.map(canonical);
   if (first === second) return 'last';
+  if (second === last && answers[2]?.flat().length === 0) return 'first';
   if (answers.flat().every((value) => Array.isArray(value ?? []))) {
     const [before = [], after = []] = answers.map((values) =>
       values.flatMap((value) => value ?? []).map(canonical),

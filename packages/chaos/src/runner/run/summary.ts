@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 
-import { describeCounts, workloadChecks } from '../verdict/all-checks.ts';
+import { describeCounts, hasWrongAnswer, workloadChecks } from '../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../verdict/describe-findings.ts';
 import { describeFigures } from '../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
@@ -42,10 +42,24 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...memory(experiment, results),
     `Seed:       ${experiment.seed}`,
     ...(experiment.command === undefined ? [] : [`Run again:  ${experiment.command}`]),
+    ...withoutAids(experiment, results),
     ...shrinkCommand(experiment, results, report),
     `Report:     ${report}`,
     '',
   ].join('\n');
+}
+
+/** The group `single` needs neither aid. */
+function withoutAids({ aids, command }: ExperimentRecord, { causes = [] }: Results): string[] {
+  const mayBeCause = causes.some(({ code }) =>
+    ['violation', 'too_few_operations', 'not_recovered'].includes(code),
+  );
+  if (aids === undefined || !mayBeCause) return [];
+  const isOurs = command?.startsWith('seaworthy-chaos run') === true;
+  return labelled('Aids', [
+    `the nodes had the runner's ${aids.join(' and ')}; to run without that, and without the harsher faults:`,
+    isOurs ? `${command} --nemesis single` : "give the test `nemesis: ['single']`",
+  ]);
 }
 
 /** A run that a program has started does not know its test file. */
@@ -180,12 +194,16 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
   ];
 }
 
-function survival({ survival: classes = [] }: Results): string[] {
+function survival(results: Results): string[] {
+  const { survival: classes = [] } = results;
+  const hasPassed =
+    !hasWrongAnswer(results) &&
+    workloadChecks(results).every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
   const width = Math.max(...classes.map(({ name }) => name.length));
   const lines = classes.map(({ name, data, ok, operations }) => {
     const share =
       operations === 0 ? 'no operations' : `${Math.floor((100 * ok) / operations)} % of operations ok`;
-    return `${name.padEnd(width)}  data ${data}, ${share}`;
+    return `${name.padEnd(width)}  data ${data === 'undecided' && hasPassed ? 'safe as far as it was read' : data}, ${share}`;
   });
   return labelled('Under', lines);
 }
@@ -257,7 +275,9 @@ function recoveries(results: Results): string[] {
   if (all.length === 0) return [];
   const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
     `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;
-  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}`];
+  // A worker or a single node may be stuck while writes are taken.
+  const meaning = results.verdict === 'valid' ? '' : ' (a time tells only when writes resumed)';
+  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}${meaning}`];
   const sorted = all.toSorted(
     (a, b) => (a.milliseconds ?? Number.MAX_VALUE) - (b.milliseconds ?? Number.MAX_VALUE),
   );
@@ -265,5 +285,7 @@ function recoveries(results: Results): string[] {
     (typeof all)[number],
     (typeof all)[number],
   ];
-  return [`Recovery:   ${describe({ ...median, kind: 'median' })}; slowest after ${describe(slowest)}`];
+  return [
+    `Recovery:   ${describe({ ...median, kind: 'median' })}; slowest after ${describe(slowest)}${meaning}`,
+  ];
 }

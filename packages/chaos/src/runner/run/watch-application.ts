@@ -9,7 +9,8 @@ import type { Workload } from '../workloads/workload.ts';
 import { AcceptedWork } from './accepted-work.ts';
 import type { Experiment } from './experiment.ts';
 import type { Progress } from './progress.ts';
-import { probeOf } from './work-probes.ts';
+import type { SecondInstance } from './second-instance.ts';
+import { needsChecker, probeOf } from './work-probes.ts';
 import type { WorkloadRunner } from './workload-runner.ts';
 
 /** Services connect to each other only once they have work. */
@@ -23,6 +24,7 @@ interface WatchParts {
   readonly clients: WorkloadRunner;
   readonly recorder: Recorder;
   readonly check: HistoryCheck;
+  readonly second: SecondInstance | undefined;
   readonly progress: Progress;
   readonly experiment: Pick<Experiment, 'nemesis' | 'isOpenEnded'>;
   readonly signal: AbortSignal;
@@ -47,7 +49,7 @@ export async function watchApplication(parts: WatchParts): Promise<AcceptedWork 
 
 function followWork(parts: WatchParts): AcceptedWork | undefined {
   const { workload, clients, recorder, check, progress, signal } = parts;
-  const probe = probeOf(workload, recorder);
+  const probe = probeOf(workload, recorder, parts.second);
   if (probe === undefined) return undefined;
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
   // A run with a time limit has no time for the backlog, and lost work is never done.
@@ -55,18 +57,18 @@ function followWork(parts: WatchParts): AcceptedWork | undefined {
   return new AcceptedWork({
     backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
     probe,
+    isInferred: needsChecker(workload),
     recorder,
     view: check.view,
     signal,
     convergenceMs: workload.convergenceMs ?? CONVERGENCE_MS,
     alone: (step) => clients.readAlone(step, signal),
     onWaiting: (what) => progress.holdsFaultsFor(what),
-    onUnseen: (why, remembered) => {
+    onUnseen: (why) => {
       recorder.note({
         kind: 'unseen-work',
         description: `whether accepted work gets done after each fault, as ${why}`,
       });
-      for (const [at, report] of remembered.entries()) check.withoutModel()[at]?.discount(report);
     },
   });
 }

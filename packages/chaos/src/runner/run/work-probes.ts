@@ -1,7 +1,8 @@
 // The ways to see whether the jobs that an application has accepted are done: as the workload's `done` says, by its own checker
 // and final reads, or by the growth of a counter.
+import { isDeepStrictEqual } from 'node:util';
+
 import { ChaosError, messageOf } from '../../errors.ts';
-import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { isOperation } from '../generators/generator.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
@@ -9,11 +10,11 @@ import type { HistoryEvent, OperationEvent } from '../history/event.ts';
 import type { Json, Operation } from '../history/operation.ts';
 import type { Recorder } from '../history/recorder.ts';
 import { DEFAULT_READS, isReadOnlyTransaction } from '../history/writes.ts';
-import type { CheckReport } from '../verdict/results.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
-import { startFinal } from '../workloads/start-final.ts';
+import { listFinal } from '../workloads/start-final.ts';
 import type { Done, Workload } from '../workloads/workload.ts';
-import { checkEarly, countOf } from './early-check.ts';
+import type { CheckerAnswer } from './checker-answer.ts';
+import type { SecondInstance } from './second-instance.ts';
 
 /** A write that the application has acknowledged. */
 export type Job = CompletedOperation;
@@ -34,27 +35,29 @@ export type WorkProbe = (
 ) => Promise<(jobs: readonly Job[]) => Promise<Undone>>;
 
 /** The workload's checker cannot tell, or can no longer tell, which jobs are done. The message says why. */
-export class UnfitChecker extends Error {
-  /** Of checkers that keep state between calls: their last reports, which they will repeat at the end. */
-  readonly remembered: readonly CheckReport[];
+export class UnfitChecker extends Error {}
 
-  constructor(message: string, remembered: readonly CheckReport[] = []) {
-    super(message);
-    this.remembered = remembered;
-  }
+/** Whether nothing but the workload's own checker can tell that a job is done. */
+export function needsChecker(workload: Workload): boolean {
+  return workload.done === undefined && builtInOptions(workload) === undefined;
 }
 
-/** A slower checker would hold the run up, and stall its clients. */
-const MOST_CHECK_MS = 5000;
-
 /** Undefined for a built-in workload whose writes are done when they are acknowledged. */
-export function probeOf(workload: Workload, recorder: Recorder): WorkProbe | undefined {
+export function probeOf(
+  workload: Workload,
+  recorder: Recorder,
+  second: SecondInstance | undefined,
+): WorkProbe | undefined {
   if (workload.done !== undefined) return byDone(workload.done, workload.name);
   const options = builtInOptions(workload);
-  if (options === undefined) return byChecker(workload, recorder);
+  if (options === undefined) return byChecker(workload, recorder, second);
   if (workload.convergenceMs === undefined || options['consistency'] === 'linearizable') return undefined;
   if (workload.name === 'counter') return byCounter();
-  return () => Promise.reject(new UnfitChecker(`no read of the workload ${workload.name} shows a job`));
+  return unfit(`no read of the workload ${workload.name} shows a job`);
+}
+
+function unfit(why: string): WorkProbe {
+  return () => Promise.reject(new UnfitChecker(why));
 }
 
 /**
@@ -129,14 +132,14 @@ function byDone({ ask, when }: Done, name: string): WorkProbe {
  * The checker gets the history so far, with the reads as its final ones. A job counts as undone if the checker objects to its
  * acknowledgement, and not to an unknown outcome in its place, so that other violations do not count.
  */
-function byChecker(workload: Workload, recorder: Recorder): WorkProbe {
-  const checkers = checkersOf(workload).filter(({ model }) => model === undefined);
-  const check = statelessCheck(checkers);
+function byChecker(workload: Workload, recorder: Recorder, second: SecondInstance | undefined): WorkProbe {
+  if (checkersOf(workload).every(({ model }) => model !== undefined)) return unfit('its checker has a model');
+  if (second === undefined) return unfit('there is no second instance of the test to ask');
+  const check = statelessCheck(second);
   return async (open, read) => {
-    if (checkers.length === 0) throw new UnfitChecker('its checker has a model');
     if (!recorder.isComplete) throw new UnfitChecker('the history is too long to check it again and again');
     const history = [...recorder.events];
-    const reads = finalReadsOf(workload, history);
+    const reads = await finalReadsOf(workload, history, second);
     const { index, time } = history.at(-1) as HistoryEvent;
     for (const [at, operation] of reads.entries()) {
       const { f, key = '', value = null } = operation;
@@ -144,53 +147,43 @@ function byChecker(workload: Workload, recorder: Recorder): WorkProbe {
       history.push({ ...head, index: index + 2 * at + 1, type: 'invoke', value });
       history.push({ ...head, index: index + 2 * at + 2, type: 'ok', value: await read(operation) });
     }
-    const checkWith = (jobs: readonly Job[]): Promise<CheckReport[]> =>
+    const checkWith = (jobs: readonly Job[]): Promise<CheckerAnswer> =>
       check(withUnknown(history, open, new Set(jobs)));
-    let withNone: Promise<CheckReport[]> | undefined;
+    let withNone: Promise<CheckerAnswer> | undefined;
     return async (jobs) => {
       const found = await checkWith(jobs);
-      if (countOf(found) === 0) return { count: 0 };
+      if (found.count === 0) return { count: 0 };
       const others = await (withNone ??= checkWith([]));
-      const known = sentencesOf(others);
-      const example = sentencesOf(found).find((sentence) => !known.includes(sentence));
-      return { count: Math.max(0, countOf(found) - countOf(others)), example: example?.replace(/\.$/, '') };
+      const example = found.sentences.find((sentence) => !others.sentences.includes(sentence));
+      return { count: Math.max(0, found.count - others.count), example: example?.replace(/\.$/, '') };
     };
   };
 }
 
-/** Checks the first history twice, and the first that has violations, since a checker with state would judge them otherwise. */
+/** After each history the first one is checked again, which is short. A checker with state would judge it otherwise. */
 function statelessCheck(
-  checkers: readonly Checker<ReportedResult>[],
-): (history: readonly HistoryEvent[]) => Promise<CheckReport[]> {
-  const repeated = new Set<boolean>();
+  second: SecondInstance,
+): (history: readonly HistoryEvent[]) => Promise<CheckerAnswer> {
+  let first: { readonly history: readonly HistoryEvent[]; readonly answer: CheckerAnswer } | undefined;
+  const check: SecondInstance['check'] = (history) => second.check(history).catch(() => undefined);
   return async (history) => {
-    const begin = performance.now();
-    const reports = await checkEarly(checkers, history);
-    if (reports.length === 0) throw new UnfitChecker('its checker fails before the end of the run');
-    if (performance.now() - begin > MOST_CHECK_MS) throw new UnfitChecker('its checker is too slow');
-    const isViolated = countOf(reports) > 0;
-    if (repeated.has(isViolated)) return reports;
-    repeated.add(isViolated);
-    const again = await checkEarly(checkers, history);
-    if (countOf(again) === countOf(reports)) return reports;
-    throw new UnfitChecker('its checker keeps state between calls', again);
+    const answer = await check(history);
+    if (answer === undefined)
+      throw new UnfitChecker('its checker fails, or is too slow, before the end of the run');
+    first ??= { history, answer };
+    if (isDeepStrictEqual(await check(first.history), first.answer)) return answer;
+    throw new UnfitChecker('its checker keeps state between calls');
   };
 }
 
-function sentencesOf(reports: readonly CheckReport[]): string[] {
-  return reports.flatMap(({ violations }) => violations.map(({ sentence }) => sentence));
-}
-
-function finalReadsOf(workload: Workload, history: readonly HistoryEvent[]): readonly Operation[] {
-  const { final = [], reads = DEFAULT_READS } = workload;
+async function finalReadsOf(
+  { final = [], reads = DEFAULT_READS }: Workload,
+  history: readonly HistoryEvent[],
+  second: SecondInstance,
+): Promise<readonly Operation[]> {
   const keys = new Set(history.flatMap((event) => (event.process === 'nemesis' ? [] : event.key || [])));
-  let listed: readonly Operation[] | undefined;
-  try {
-    const given = typeof final === 'function' ? final({ keys: [...keys] }) : final;
-    listed = startFinal(given, { seed: 0, processes: [0], keys: undefined }).list();
-  } catch {
-    // The final operations fail again at the end of the run, which reports it.
-  }
+  const listed =
+    typeof final === 'function' ? await second.listFinal([...keys]).catch(() => undefined) : listFinal(final);
   if (listed?.length && listed.every((one) => reads.includes(one.f) || isReadOnlyTransaction(one)))
     return listed;
   throw new UnfitChecker('its final operations are no list of reads');

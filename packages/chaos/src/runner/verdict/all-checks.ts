@@ -14,6 +14,14 @@ export function allChecks({ hasRaftLogs = true }: ExperimentRecord, results: Res
   ];
 }
 
+/** The rules that judge whether a system serves. All other checks judge what it answers. */
+export const SERVICE_RULES: readonly string[] = ['liveness', 'availability', 'crashes'];
+
+export function hasWrongAnswer({ checks = [], rules = [], keys, invariants }: Results): boolean {
+  const ofData = [...checks, ...rules.filter(({ name }) => !SERVICE_RULES.includes(name)), keys, invariants];
+  return ofData.some((report) => report?.verdict === 'invalid');
+}
+
 /** The check of the invariants. Of a system that need not log anything, only a violation counts. */
 export function invariantChecks(
   { invariants }: Pick<Results, 'invariants'>,

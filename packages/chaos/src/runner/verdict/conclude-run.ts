@@ -4,7 +4,7 @@
 import type { CheckerViolation } from '../checkers/checker.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
-import { toLinearizability } from './all-checks.ts';
+import { SERVICE_RULES, toLinearizability } from './all-checks.ts';
 import { describeViolation } from './describe-findings.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
@@ -15,10 +15,11 @@ import { remarkOnOutages } from './rules/availability.ts';
 import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
+import { remarkOnRefusals } from './rules/liveness.ts';
 import { remarkOnRate, remarkOnStricterRules } from './rules/stricter-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnCrashes, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
-import { countElections, summarizeFaults } from './timeline.ts';
+import { countElections, listRecoveries, remarkOnStaleLeaders, summarizeFaults } from './timeline.ts';
 
 /** What is known of a run besides its history. */
 export interface RunFacts {
@@ -58,9 +59,13 @@ export function concludeRun(findings: RunFindings): Results {
   };
   for (const { fields } of further) Object.assign(facts, fields);
   const needsOperator = hasReason(runErrors, 'needs_operator');
-  const rules = judgeRules(view, ofWorkload, needsOperator);
+  const rules = judgeRules(view, ofWorkload, needsOperator, checks.some(isInvalid));
   const ruled = rules.map(withName);
-  const reports = [...checks.map(withName), ...ruled, ...further.flatMap((one) => one.reports)];
+  const own = checks.map(withName);
+  const stalledAt = view.notes.find(({ kind }) => kind === 'stall')?.at;
+  // A stall comes before the violations that follow from it.
+  const stalls = ruled.filter(({ name }) => name === 'liveness' && stalledAt !== undefined);
+  const reports = [...new Set([...stalls, ...own, ...ruled, ...further.flatMap((one) => one.reports)])];
   const located = locateViolations(
     history,
     reports.flatMap(({ violations }) => violations),
@@ -70,29 +75,34 @@ export function concludeRun(findings: RunFindings): Results {
   const later = crashes.filter(({ isAtStart }) => !isAtStart);
   for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
     if (later[at] !== undefined) located.set(violation, locateMoment(later[at].time, view.faults.all));
-  const stalledAt = view.notes.find(({ kind }) => kind === 'stall')?.at;
-  const [stall] = ruled.findLast(({ name }) => name === 'liveness')?.violations ?? [];
+  const [stall] = stalls[0]?.violations ?? [];
   // Its sentence names the fault.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const { verdict, causes } = conclude(
     reports,
+    own,
     located,
     findUnknownReasons(findings, facts.elections, reports, endedEarly),
   );
-  const ofService = ruled.filter(({ name }) => ['liveness', 'availability', 'crashes'].includes(name));
+  const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
   const ofData = reports
     .filter((report) => !ofService.includes(report))
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
-  const isSafe = verdict === 'valid' && lost === 0;
+  const isChecked =
+    view.phases.has('last look') &&
+    reports.every((one) => one.verdict === 'valid' || ofService.includes(one));
+  const isSafe = (verdict === 'valid' || isChecked) && lost === 0;
   const [first] = [...located.values()].sort((a, b) => a.time - b.time);
   return {
     verdict,
     reasons: causes.map(({ message }) => message),
     causes,
     remarks: [
+      ...remarkOnStaleLeaders(view),
       ...remarkOnOutages(view),
+      ...remarkOnRefusals(view),
       ...(findings.caveats ?? []),
       ...(lost > 0 && run?.waived.includes('durability') === true
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
@@ -120,15 +130,7 @@ export function concludeRun(findings: RunFindings): Results {
     }),
     linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),
     ...facts,
-    // A run that ends early does not wait for the recovery from its last faults.
-    recoveries: view.faults.all
-      .filter(({ status, to }) => status !== 'skipped' && to !== null)
-      .map(({ id, kind }) => ({
-        faultId: id,
-        kind,
-        milliseconds: view.faults.impacts.get(id)?.recoveryMs ?? null,
-      }))
-      .filter(({ milliseconds }) => !endedEarly || milliseconds !== null),
+    recoveries: listRecoveries(view, endedEarly),
     clocks,
   };
 }
@@ -172,22 +174,32 @@ function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean)
 
 const NO_MODEL = { model: 'none', verdict: 'valid', violations: [] } as const;
 
-/** Invalid beats unknown beats valid. */
+function isInvalid({ verdict }: CheckReport): boolean {
+  return verdict === 'invalid';
+}
+
+/** Invalid beats unknown beats valid. `own`: those of the reports that the workload's checkers gave. */
 function conclude(
   reports: readonly CheckReport[],
+  own: readonly CheckReport[],
   located: ReadonlyMap<CheckerViolation, Location>,
   unknownReasons: readonly Reason[],
 ): { verdict: Verdict; causes: Reason[] } {
-  const invalid = reports.filter(({ verdict }) => verdict === 'invalid');
+  const invalid = reports.filter(isInvalid);
   const violations = invalid
     .flatMap((report) => report.violations)
     .map((one): Reason => ({
       code: 'violation',
       message: one.sentence + describeLocation(located.get(one)),
     }));
-  // Old data, a late set-up or an early drain looks like a violation, and casts doubt on nothing else.
-  const excuses = unknownReasons.filter(({ code }) => code === 'doubtful_start' || code === 'unsettled');
-  const others = unknownReasons.filter((reason) => !excuses.includes(reason));
+  // These look like a violation, and cast doubt on nothing else. Only a doubtful start can mislead a rule.
+  const doubts = unknownReasons.filter(({ code }) =>
+    ['doubtful_start', 'unsettled', 'reused_test'].includes(code),
+  );
+  const excuses = doubts.filter(
+    ({ code }) => code === 'doubtful_start' || invalid.every((one) => own.includes(one)),
+  );
+  const others = unknownReasons.filter((reason) => !doubts.includes(reason));
   if (invalid.length > 0)
     return {
       verdict: excuses.length > 0 ? 'unknown' : 'invalid',

@@ -43,14 +43,12 @@ const SANDBOX = createContext({ act: undefined });
 /** One check by a test's checker. Every method fails with `bad_test` if the checker throws, hangs or answers nonsense. */
 export class GuardedCheck {
   readonly #checker: Checker<ReportedResult>;
-  #check: Check<ReportedResult>;
+  readonly #check: Check<ReportedResult>;
   readonly #callTimeoutMs: number;
   readonly #timeLimitMs: number;
   #milliseconds = 0;
   #wasViolated = false;
-  #isFinished = false;
-  #decision: CheckReport | undefined;
-  #remembered: CheckerResult | undefined;
+  #result: Promise<CheckReport> | undefined;
 
   constructor(
     checker: Checker<ReportedResult>,
@@ -66,25 +64,16 @@ export class GuardedCheck {
     return this.#checker.model !== undefined;
   }
 
-  /** Replaces a check that was finished too early by a new one, which has seen `history`. */
-  restart(history: readonly HistoryEvent[]): void {
-    this.#check = this.#start();
-    this.#isFinished = this.#wasViolated = false;
-    this.observe(history);
-  }
-
-  /** Makes this the result of {@link finish}, without a further call of the checker. */
-  decide(report: CheckReport): void {
-    this.#decision = report;
-  }
-
-  /** The checker keeps state, and will repeat what it has said of an unfinished history. That is left out of its results. */
-  discount(remembered: CheckerResult): void {
-    this.#remembered = remembered;
+  /** A new check by the same checker, for another history. */
+  another(): GuardedCheck {
+    return new GuardedCheck(this.#checker, {
+      timeLimitMs: this.#timeLimitMs,
+      callTimeoutMs: this.#callTimeoutMs,
+    });
   }
 
   observe(events: readonly HistoryEvent[]): void {
-    if (this.#isFinished) return;
+    if (this.#result !== undefined) return;
     const observe: (event: HistoryEvent) => unknown = this.#check.observe.bind(this.#check);
     this.#call('observe()', () => {
       for (const event of events) {
@@ -97,7 +86,7 @@ export class GuardedCheck {
   }
 
   isViolated(): boolean {
-    if (this.#isFinished) return this.#wasViolated;
+    if (this.#result !== undefined) return this.#wasViolated;
     const answer: unknown = this.#call('isViolated()', () => this.#check.isViolated?.() ?? false);
     if (answer instanceof Promise) answer.catch(() => undefined);
     if (typeof answer !== 'boolean')
@@ -105,9 +94,12 @@ export class GuardedCheck {
     return (this.#wasViolated ||= answer);
   }
 
-  async finish(): Promise<CheckReport> {
-    if (this.#decision !== undefined) return this.#decision;
-    this.#isFinished = true;
+  /** The checker is asked once. Further calls give the same report, or the same error. */
+  finish(): Promise<CheckReport> {
+    return (this.#result ??= this.#finish());
+  }
+
+  async #finish(): Promise<CheckReport> {
     const timeoutMs = Math.min(this.#timeLimitMs + this.#callTimeoutMs, MAX_TIMER_MS);
     const pending = this.#call('finish()', () => this.#check.finish(), timeoutMs);
     const start = performance.now();
@@ -135,7 +127,7 @@ export class GuardedCheck {
   }
 
   #report(returned: unknown): CheckReport {
-    const { violations, ...result } = without(this.#validate(returned), this.#remembered);
+    const { violations, ...result } = this.#validate(returned);
     const { name, model } = this.#checker;
     const omitted = violations.length - MAX_VIOLATIONS;
     return {
@@ -181,23 +173,6 @@ export class GuardedCheck {
     if (cause instanceof ChaosError && cause.code === 'bad_test') return cause;
     return new ChaosError('bad_test', `the checker ${this.#checker.name}: ${what}`, { cause });
   }
-}
-
-/** The number of violations, of which a result may list only the first. */
-export function countViolations({ verdict, counts, violations }: CheckerResult): number {
-  return verdict === 'invalid' ? Math.max(1, counts?.['violations'] ?? violations.length) : 0;
-}
-
-function without(result: CheckerResult, known: CheckerResult | undefined): CheckerResult {
-  if (known?.verdict !== 'invalid' || result.verdict !== 'invalid') return result;
-  const count = countViolations(result) - countViolations(known);
-  if (count <= 0) return { verdict: 'valid', violations: [] };
-  const violations = [...result.violations];
-  for (const { sentence } of known.violations) {
-    const at = violations.findIndex((one) => one.sentence === sentence);
-    if (at >= 0) violations.splice(at, 1);
-  }
-  return { ...result, violations, counts: { ...result.counts, violations: count } };
 }
 
 function show(value: unknown): string {

@@ -19,7 +19,7 @@ const ENOUGH_BESIDE = 500;
  */
 export class HistoryCheck {
   readonly view = new RunView();
-  readonly #checks: readonly GuardedCheck[];
+  #checks: readonly GuardedCheck[];
   readonly #besideChecks: readonly GuardedCheck[];
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
   #batch: HistoryEvent[] = [];
@@ -62,6 +62,12 @@ export class HistoryCheck {
   withoutModel(): readonly GuardedCheck[] {
     this.flush();
     return this.#checks.filter(({ hasModel }) => !hasModel);
+  }
+
+  /** Replaces the checks of {@link withoutModel} by those of the final operations that the history keeps. */
+  replace(checks: readonly GuardedCheck[]): void {
+    const former = this.withoutModel();
+    this.#checks = this.#checks.map((check) => checks[former.indexOf(check)] ?? check);
   }
 
   isViolated(): boolean {

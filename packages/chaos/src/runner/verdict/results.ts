@@ -208,6 +208,8 @@ export interface ExperimentRecord {
   readonly afterOutage?: string;
   /** What the environment has guessed, or has run otherwise than the user described it. */
   readonly caveats?: readonly string[];
+  /** @internal What the nodes had only for the default faults: `disk`, `clock`. */
+  readonly aids?: readonly string[];
   /** The shell command that runs it again, where that is known. */
   readonly command?: string;
   /** Nodes that were added during the run. */

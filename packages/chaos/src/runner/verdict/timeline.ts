@@ -1,3 +1,4 @@
+import { formatDuration } from '../../util/temporal.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { RunView } from '../view/run-view.ts';
 import type { LogFindings } from './invariants.ts';
@@ -12,6 +13,24 @@ export function summarizeFaults({ faults: { all } }: RunView): Results['faults']
     indeterminate: count('indeterminate'),
     windows: all,
   };
+}
+
+/** A run that ends early does not wait for the recovery from its last faults. A stall is no recovery, although writes are taken. */
+export function listRecoveries({ faults, notes }: RunView, endedEarly: boolean): Results['recoveries'] {
+  const healed = faults.all.filter(({ status, to }) => status !== 'skipped' && to !== null);
+  const stalled = notes.some(({ kind }) => kind === 'stall') ? healed.at(-1) : undefined;
+  return healed.flatMap(({ id: faultId, kind, to }) => {
+    const hasStalled = (to ?? 0) >= (stalled?.from ?? Infinity);
+    const milliseconds = hasStalled ? null : (faults.impacts.get(faultId)?.recoveryMs ?? null);
+    return milliseconds === null && endedEarly && !hasStalled ? [] : [{ faultId, kind, milliseconds }];
+  });
+}
+
+export function remarkOnStaleLeaders({ notes }: RunView): string[] {
+  const [first, ...others] = notes.filter(({ kind }) => kind === 'stale-leader');
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : ` The report shows ${others.length} more such leaders.`;
+  return [`${first.description}, ${formatDuration((first.at ?? first.time) / 1e6)} into the run.${more}`];
 }
 
 /** The leaders in their order. One that is elected again stands once, since that is no failover. */

@@ -79,14 +79,19 @@ export class FaultWindows {
     this.#windows.set(fault.id, keepsReason ? { ...ended, reason } : ended);
   }
 
-  /** A pause may hold up every client in an operation that began before it, so that counts too. */
-  add(invocation: OperationEvent, { type, time }: OperationEvent, showsRecovery: boolean): void {
+  /** A pause may hold up every client in an operation that began before it, so that counts too. `refusingSince`: of refusals that show the recovery. */
+  add(
+    invocation: OperationEvent,
+    { type, time }: OperationEvent,
+    showsRecovery: boolean,
+    refusingSince = 0,
+  ): void {
     for (const [impact, end] of this.#open)
       if (end === null || invocation.index < end.index) {
         impact.operations++;
         if (type === 'ok') impact.ok++;
       } else if (showsRecovery) {
-        impact.recoveryMs ??= (time - end.time) / 1e6;
+        impact.recoveryMs ??= ((refusingSince > end.time ? refusingSince : time) - end.time) / 1e6;
         if (time - end.time > LONGEST_OPERATION_NS) this.#open.delete(impact);
       }
   }

@@ -22,9 +22,13 @@ const isolated = (node: string): Topology['cut'] =>
 /** Each step lasts its seconds within one fault, and has a write through n1 each second that ends as `outcomes` do in turn. */
 function judge(
   steps: readonly (readonly [seconds: number, topology: Partial<Topology>])[],
-  { outcomes = [FAILED] as readonly Completion[], fault = faultOf({ nodes: NODES, effects: SEQUENCE }) } = {},
+  {
+    outcomes = [FAILED] as readonly Completion[],
+    fault = faultOf({ nodes: NODES, effects: SEQUENCE }),
+    electionTimeoutMs = 0,
+  } = {},
 ) {
-  const { view, run, at } = recordedView({ tolerates: 1, refusals: { swap: false } });
+  const { view, run, at } = recordedView({ tolerates: 1, refusals: { swap: false }, electionTimeoutMs });
   let second = 0;
   const write = (outcome: Completion): void => {
     at(second).invoke(0, { f: 'swap', key: '', value: 1 }, 'n1');
@@ -157,4 +161,10 @@ it('judges an outage while it lasts', () => {
     return judgeAvailability(view, run)?.verdict;
   };
   expect([verdictAt(11), verdictAt(13)]).toEqual(['valid', 'invalid']);
+});
+
+it('does not remark on a time without writes that an election may take', () => {
+  const isRemarked = (electionTimeoutMs: number): boolean =>
+    judge([[6, { cut: isolated('n3') }]], { electionTimeoutMs }).isRemarked;
+  expect([isRemarked(1000), isRemarked(2000)]).toEqual([true, false]);
 });

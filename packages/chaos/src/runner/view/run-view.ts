@@ -1,7 +1,6 @@
 // The one fold of a history. Every wait, rule and figure reads it, during a run and in `analyze` alike. It holds no
 // completed operation, so its size does not grow with their number.
 import { phaseOf } from '../compat/stored/phases.ts';
-import { refusalsOf } from '../compat/stored/refusals.ts';
 import type { Application } from '../history/application.ts';
 import {
   isCheckedApart,
@@ -12,10 +11,12 @@ import {
   type OperationEvent,
 } from '../history/event.ts';
 import type { Phase, RunEnd, RunStart } from '../history/run-notes.ts';
-import { DEFAULT_READS, isPoll, isWrite, Refusals } from '../history/writes.ts';
+import { DEFAULT_READS, isPoll, isWrite } from '../history/writes.ts';
 import { Comparison } from './comparison.ts';
 import { FaultWindows } from './fault-windows.ts';
+import { Hits } from './hits.ts';
 import { Outages } from './outages.ts';
+import { Refusals } from './refusals.ts';
 import { Service } from './service.ts';
 
 export interface Counts {
@@ -43,6 +44,7 @@ const MAX_ERRORS = 200;
 /** What a history has shown so far. Times are nanoseconds since the start of the run. */
 export class RunView {
   readonly faults = new FaultWindows();
+  readonly hits = new Hits();
   readonly service = new Service();
   readonly outages = new Outages();
   readonly comparison = new Comparison();
@@ -66,10 +68,10 @@ export class RunView {
   /** Missing for a cluster. */
   application: Application | undefined;
   hasFinal = false;
+  refusals = new Refusals(undefined);
   readonly #counts: Counters = new Map();
   readonly #errors = new Map<string, Map<string, number>>();
   readonly #open = new Map<number, OperationEvent>();
-  #refusals = new Refusals(refusalsOf(undefined));
   #finalNodes: readonly string[] | undefined;
 
   observe(event: HistoryEvent): void {
@@ -158,11 +160,12 @@ export class RunView {
     else if (note.topology === undefined) this.notes.push({ ...note, time });
     if (note === undefined || note.topology !== undefined)
       this.outages.change(time, this.run?.nodes ?? [], this.faults.active, note?.topology);
+    if (note?.topology !== undefined) this.hits.change(time, note.topology, this.faults.active);
     this.application ??= note?.application;
     const phase = phaseOf(event);
     if (phase === undefined) return;
     const { run = this.run, end = this.end, nodes = this.#finalNodes } = note ?? {};
-    if (run !== this.run) this.#refusals = new Refusals(refusalsOf(run));
+    if (run !== this.run) this.refusals = new Refusals(run);
     [this.run, this.end, this.#finalNodes] = [run, end, nodes];
     if ([...this.phases.keys()].at(-1) === 'main')
       this.mainPhase = { nanoseconds: time - (this.phases.get('main') ?? 0), invocations: this.invocations };
@@ -179,13 +182,17 @@ export class RunView {
     this.hasFinal ||= final;
     const kind = this.isWrite(invocation) ? 'write' : 'read';
     const outcome =
-      type !== 'ok' ? 'failed' : kind === 'read' ? 'taken' : this.#refusals.outcomeOf(invocation, completion);
+      kind === 'write'
+        ? this.refusals.outcomeOf(invocation, completion, this.faults.hasBegun, () => this.pendingWrites())
+        : type === 'ok'
+          ? 'taken'
+          : 'failed';
     if (this.phases.has('main')) this.service.sample(invocation, kind, outcome, this.faults.hasBegun);
     this.service.add(invocation, completion, kind, outcome);
     if (kind === 'write' && !final) this.outages.add(invocation, completion.time, outcome);
     // A workload that only reads has nothing else to show a recovery by.
     const hasRecovered = outcome === 'taken' && (kind === 'write' || !this.service.hasWrites);
-    this.faults.add(invocation, completion, hasRecovered);
+    this.faults.add(invocation, completion, hasRecovered, this.refusals.since(invocation.node));
   }
 
   #countError(f: string, error: string): void {

@@ -56,6 +56,10 @@ export class Service {
   #routedAt = -1;
   #hasAnswered = false;
 
+  get hasAnsweredWrite(): boolean {
+    return Math.max(this.endedAt.taken, this.endedAt.refused) >= 0;
+  }
+
   add(
     invocation: OperationEvent,
     { time, error, final }: OperationEvent,

@@ -3,7 +3,7 @@ import type { Workload } from './workload.ts';
 /** Registered, since a test file may have its own copy of this package. */
 const MARK = Symbol.for('@seaworthy/chaos.builtInChecks');
 
-interface Mark extends Pick<Workload, 'name' | 'options' | 'final'> {
+interface Mark extends Pick<Workload, 'name' | 'options' | 'final' | 'generator'> {
   readonly checks: readonly unknown[];
 }
 
@@ -32,6 +32,10 @@ export function builtInOptions(workload: Workload): Workload['options'] {
   const mark = markOf(workload);
   const isSame = mark?.checks.length === checks.length && mark.checks.every((one, at) => one === checks[at]);
   return isSame && mark.name === workload.name ? mark.options : undefined;
+}
+
+export function hasOwnGenerator(workload: Workload): boolean {
+  return markOf(workload)?.generator !== workload.generator;
 }
 
 /** The final operations that were made together with the workload's checkers. */

@@ -14,12 +14,17 @@ export interface FinalSource extends Required<OperationSource> {
   list(): readonly Operation[] | undefined;
 }
 
+/** The final operations, unless a generator gives them. */
+export function listFinal(given: OperationGenerator): readonly Operation[] | undefined {
+  if (isOperation(given) && !isStateful(given)) return [given];
+  return Array.isArray(given) && given.every(isOperation) ? given : undefined;
+}
+
 /** Starts the final operations. This happens before the main phase, so that they can observe it. */
 export function startFinal(final: FinalOperations, setting: GeneratorSetting): FinalSource {
   const start = (given: OperationGenerator): FinalSource => {
-    const generator = isOperation(given) && !isStateful(given) ? [given] : given;
-    const list = Array.isArray(generator) && generator.every(isOperation) ? generator : undefined;
-    return { ...startGenerator(generator, setting), list: () => list };
+    const list = listFinal(given);
+    return { ...startGenerator(list ?? given, setting), list: () => list };
   };
   if (typeof final !== 'function') return start(final);
   const keys = new Set<string>();

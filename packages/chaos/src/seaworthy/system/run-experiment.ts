@@ -1,8 +1,19 @@
 import type { Experiment } from '../../runner/run/experiment.ts';
-import { executeExperiment, type RunOptions, type RunOutcome } from '../../runner/run/run-experiment.ts';
+import {
+  executeExperiment,
+  type RunExtensions,
+  type RunOptions,
+  type RunOutcome,
+} from '../../runner/run/run-experiment.ts';
 import { planOrderedKeys } from '../ordered-keys/plan-group.ts';
 import { recordLiveFeed } from './live-recording.ts';
 import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';
+
+export const SEAWORTHY_EXTENSIONS: RunExtensions = {
+  observer: recordLiveFeed,
+  planGroup: planOrderedKeys,
+  ...SEAWORTHY_CHECKS,
+};
 
 /**
  * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
@@ -10,9 +21,5 @@ import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';
  * environment failed, or a client returned what cannot be recorded.
  */
 export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
-  return await executeExperiment(experiment, options, {
-    observer: recordLiveFeed,
-    planGroup: planOrderedKeys,
-    ...SEAWORTHY_CHECKS,
-  });
+  return await executeExperiment(experiment, options, SEAWORTHY_EXTENSIONS);
 }

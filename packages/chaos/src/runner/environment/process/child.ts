@@ -8,7 +8,10 @@ import { createInterface } from 'node:readline';
 import { awaitWithin } from '../../../util/deadline.ts';
 
 /** `env` is the whole environment. By default the three standard streams are pipes. */
-export interface ChildOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'stdio' | 'signal'> {
+export interface ChildOptions extends Pick<
+  SpawnOptions,
+  'cwd' | 'env' | 'stdio' | 'signal' | 'serialization'
+> {
   /**
    * By default the process gets a session of its own, except on Windows. Ctrl-C in a terminal then reaches only
    * the runner, which still needs its children to undo the faults.

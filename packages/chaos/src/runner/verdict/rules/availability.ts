@@ -9,6 +9,8 @@ import type { RunView } from '../../view/run-view.ts';
 
 /** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
 const NOTABLE_MS = 5000;
+/** An election with a split vote takes up to this many election timeouts. */
+const ELECTION_TIMEOUTS = 4;
 
 /** Undefined if the test promises no availability. The share of operations is known only at the end of a whole run. */
 export function judgeAvailability(view: RunView, run: RunStart): CheckerResult | undefined {
@@ -28,13 +30,16 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
 
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
 export function remarkOnOutages(view: RunView): string[] {
-  const { nodes = [], recoveryMs = Infinity, tolerates } = view.run ?? {};
+  const { nodes = [], recoveryMs = Infinity, tolerates, leadership, electionTimeoutMs = 0 } = view.run ?? {};
+  const electionMs = leadership === 'fixed' ? 0 : ELECTION_TIMEOUTS * electionTimeoutMs;
+  const isNoElection = (part: Period): boolean =>
+    lengthOf(part) >= Math.max(electionMs, part.isUnrecovered ? 0 : NOTABLE_MS);
   const isOfMinority = (part: Period): boolean =>
     isDueTo(view, part, Math.floor((nodes.length - 1) / 2)) && hasReplicas(view, part);
   const notableIn = (outage: Outage): Period[] =>
     joined(outage).some((whole) => whole.hasMajority && lengthOf(whole) >= recoveryMs)
       ? joined(outage)
-      : outage.filter((part) => isOfMinority(part) && (part.isUnrecovered || lengthOf(part) >= NOTABLE_MS));
+      : outage.filter((part) => isOfMinority(part) && isNoElection(part));
   const allowed = view.outages.until(view.last.time).filter((one) => violationsIn(view, one).length === 0);
   const outages = longestFirst(allowed.flatMap(notableIn).filter(hasEnoughFailures));
   const totalMs = outages.reduce((all, one) => all + lengthOf(one), 0);

@@ -2,7 +2,7 @@ import type { CheckerResult } from '../../checkers/checker.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { isPartition } from '../../nemesis/partition-evidence.ts';
-import { describeUnmet, findUnmetGoals } from '../../nemesis/unmet-goals.ts';
+import { describeUnmet } from '../../nemesis/unmet-goals.ts';
 import { countFailovers } from '../timeline.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { CheckReport, Exposure } from '../results.ts';
@@ -49,7 +49,7 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     const packets = installed.flatMap(({ measured }) => measured?.['packets'] ?? []);
     if (packets.length > 0 && packets.every((count) => count === 0))
       exposure.notExercised.push('no degraded link carried a message');
-    exposure.notExercised.push(...describeUnmet(findUnmetGoals(view), installed));
+    exposure.notExercised.push(...describeUnmet(view));
     for (const { kind, description } of view.notes)
       if (kind === 'unseen-work') exposure.notExercised.push(description);
   }

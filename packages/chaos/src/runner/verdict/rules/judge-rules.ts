@@ -7,14 +7,19 @@ import { judgeCrashes, judgeProtocol } from './crashes.ts';
 import { judgeExposure } from './exposure.ts';
 import { judgeLiveness } from './liveness.ts';
 
-/** Undefined if the rule does not apply to the run. `awaitsOperator`: the system has not come back from its latest outage. */
-type Judge = (view: RunView, run: RunStart, awaitsOperator: boolean) => CheckerResult | undefined;
+/** Undefined if the rule does not apply to the run. */
+type Judge = (
+  view: RunView,
+  run: RunStart,
+  awaitsOperator: boolean,
+  isRejected: boolean,
+) => CheckerResult | undefined;
 
 /** The rules that hold for every workload. */
 const RULES: Partial<Record<Rule | 'availability', Judge>> = {
   convergence: (view) =>
     view.comparison.nodes.asked.length > 0 ? view.comparison.result(view.readers()) : undefined,
-  liveness: judgeLiveness,
+  liveness: (view, _, __, isRejected) => judgeLiveness(view, isRejected),
   availability: judgeAvailability,
   protocol: judgeProtocol,
   crashes: judgeCrashes,
@@ -23,18 +28,20 @@ const RULES: Partial<Record<Rule | 'availability', Judge>> = {
 
 /**
  * The reports of the rules that the test does not waive. `ofWorkload`: those of the workload's own part in them. A history of an
- * older release does not describe its run, and lacks the operations that the rules need.
+ * older release does not describe its run, and lacks the operations that the rules need. `awaitsOperator`: the system has not come
+ * back from its latest outage. `isRejected`: a checker of the workload has found a violation.
  */
 export function judgeRules(
   view: RunView,
   ofWorkload: readonly CheckReport[],
   awaitsOperator: boolean,
+  isRejected = false,
 ): CheckReport[] {
   const { run } = view;
   if (run === undefined) return [];
   const general = Object.entries(RULES).flatMap(([name, judge]) => {
     const isReplaced = name === 'exposure' && ofWorkload.some((report) => report.name === name);
-    const result = isReplaced ? undefined : judge(view, run, awaitsOperator);
+    const result = isReplaced ? undefined : judge(view, run, awaitsOperator, isRejected);
     return result === undefined ? [] : [{ name, ...result }];
   });
   return [...ofWorkload, ...general].filter(({ name }) => !run.waived.some((rule) => rule === name));

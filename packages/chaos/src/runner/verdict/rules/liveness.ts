@@ -20,15 +20,22 @@ export function hasRecovered(view: RunView): boolean {
   const isUnproved = [...service.subjects(awaited, []).values()].some((one) => lacksQuietSuccess(view, one));
   return (
     service.writes.takenAt >= faults.healedAt &&
+    onlyRefusal(view)?.isGuess !== false &&
     !streaks.some((one) => isStuck(view, one)) &&
     !(pending.length > 0 && isUnproved)
   );
 }
 
-/** Undefined for a run that ended early, and so has not waited for the recovery. */
-export function judgeLiveness(view: RunView): CheckerResult | undefined {
+/** Undefined for a run that ended early, and so has not waited for the recovery. A guessed stall needs a history that `isRejected`. */
+export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult | undefined {
   const { service, phases, comparison } = view;
   const stall = view.notes.find(({ kind }) => kind === 'stall');
+  if (stall?.isGuess === true && !isRejected)
+    return {
+      verdict: 'unknown',
+      violations: [],
+      reason: `${stall.description}; to make that a violation, give the workload \`done\``,
+    };
   if (stall !== undefined) return { verdict: 'invalid', violations: [{ sentence: `${stall.description}.` }] };
   if (!phases.has('final reads')) return undefined;
   // A workload that never wrote has no such promise to test, or is inconclusive already.
@@ -67,8 +74,24 @@ export function judgeLiveness(view: RunView): CheckerResult | undefined {
 function findUnknownReason(view: RunView, writers: readonly Streak[]): string | undefined {
   if (view.service.writes.takenAt < view.faults.healedAt || writers.some((one) => isInDoubt(view, one)))
     return 'too few writes were tried after the last fault to show a recovery; let the generator write until the run ends';
+  const refusal = onlyRefusal(view);
+  if (refusal?.isGuess === false)
+    return `every ${refusal.f} after the last fault was refused, which shows no recovery; let the generator give writes that can succeed, or waive liveness`;
   const [f, streak] = [...view.service.byFunction].find(([, one]) => isRefusing(view, one)) ?? [];
   return streak && `no ${f} succeeded ${describe(view, streak)}; if that is to be expected, waive liveness`;
+}
+
+/** Set if the system has given refusals since the last fault, and has taken no write. */
+function onlyRefusal({ refusals, faults }: RunView): RunView['refusals']['latest'] {
+  return refusals.changedAt < faults.healedAt ? refusals.latest : undefined;
+}
+
+export function remarkOnRefusals(view: RunView): string[] {
+  const { f, value, isGuess = false } = onlyRefusal(view) ?? {};
+  if (!isGuess) return [];
+  return [
+    `After the last fault, ${f} answered only ${JSON.stringify(value)}, which may mean that it changed nothing. Name the result that does in the workload's \`refusals\`.`,
+  ];
 }
 
 function lacksQuietSuccess({ phases }: RunView, { takenAt }: Streak): boolean {

@@ -50,7 +50,8 @@ export function readLastException(path: string, fromByte: number): readonly stri
   return lines.filter((_, at) => quoted.includes(at));
 }
 
-function readEnd(path: string, fromByte: number): string {
+/** The end of a log; empty if it cannot be read. */
+export function readEnd(path: string, fromByte: number): string {
   let file: number | undefined;
   try {
     file = openSync(path, 'r');

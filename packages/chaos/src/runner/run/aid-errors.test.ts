@@ -1,7 +1,8 @@
-import { readdir, realpath } from 'node:fs/promises';
+import { mkdtemp, readdir, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { ChaosError } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
@@ -25,23 +26,9 @@ class Server extends ScriptedEnvironment {
   override leader = 'n1';
   readonly store = new MemoryStore('set');
   aids: readonly Aid[] = [];
-  /** Counts the runs and trials of a test, from 0. */
+  /** Counts the runs of a test, from 0. */
   number = 0;
   restarts = 0;
-  shutdowns = 0;
-  longestDownMs = 0;
-  #killedAtMs = 0;
-
-  override async kill(node: string): Promise<void> {
-    await super.kill(node);
-    this.#killedAtMs = performance.now();
-  }
-
-  async shutDown(node: string): Promise<{ wasKilled: boolean }> {
-    await this.kill(node);
-    this.shutdowns++;
-    return { wasKilled: false };
-  }
 
   /** They allow no fault. */
   get disks(): Disks {
@@ -61,7 +48,6 @@ class Server extends ScriptedEnvironment {
   override async restart(node: string): Promise<void> {
     await super.restart(node);
     this.restarts++;
-    this.longestDownMs = Math.max(this.longestDownMs, performance.now() - this.#killedAtMs);
   }
 
   has(aid: Aid): boolean {
@@ -111,20 +97,20 @@ async function run(
 
 const LOST = { type: 'ok' } as const;
 const REFUSED = { type: 'fail' } as const;
+const CROSS_DEVICE = { type: 'fail', error: 'EXDEV: cross-device link not permitted' } as const;
 
-it('adds no trial to a healthy run', async () => {
+it('does not repeat a healthy run', async () => {
   const { results, servers } = await run(() => undefined);
   expect([results.verdict, servers.length]).toEqual(['valid', 1]);
 });
 
 it.each<[string, Flaw]>([
   ['refuses writes', (_, { f }) => (f === 'add' ? REFUSED : undefined)],
-  ['loses writes', (_, { f }) => (f === 'add' ? LOST : undefined)],
   ['hangs', (_, __, signal) => pauseFor(3_600_000, signal).then(() => ({ type: 'info' }))],
-  ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
-  ['loses its data in a restart', ({ restarts, store }) => void (restarts > 0 && store.forget())],
-  ['stops serving after a graceful stop', ({ shutdowns }) => (shutdowns > 0 ? REFUSED : undefined)],
-  ['stops serving late', ({ store }) => (store.count >= 250 ? REFUSED : undefined)],
+  [
+    'fails late with EXDEV',
+    ({ store }, { f }) => (store.count >= 250 && f === 'add' ? CROSS_DEVICE : undefined),
+  ],
 ])('goes without the disk for a system that %s only with it', async (_, flaw) => {
   const { results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
@@ -133,19 +119,45 @@ it.each<[string, Flaw]>([
   expect(servers.at(-1)?.aids).toEqual(['clock']);
 });
 
-it('keeps a node away for long enough that it has to catch up', async () => {
-  const nodes = ['n1', 'n2', 'n3'];
-  const setUp = (server: Server): void => {
-    server.nodes = nodes.map(addressOf);
-    server.system = { ...server.system, leadership: 'none' };
-    server.unavailable.add('partition').add('one-way-partition');
-  };
-  const flaw: Flaw = (server) => (server.has('disk') && server.longestDownMs > 1500 ? REFUSED : undefined);
-  const { results, servers } = await run(flaw, { nodes }, setUp);
-  expect([results.reasons, servers.at(-1)?.aids]).toEqual([[], ['clock']]);
+it.each<[string, Flaw]>([
+  ['loses writes', (_, { f }) => (f === 'add' ? LOST : undefined)],
+  ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
+  ['loses its data in a restart', ({ restarts, store }) => void (restarts > 0 && store.forget())],
+  [
+    'loses writes, and later fails with EXDEV',
+    (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
+  ],
+])('keeps the verdict on a system that %s with the disk, and says how to run without it', async (_, flaw) => {
+  const { experiment, results, servers } = await run((server, ...rest) =>
+    server.has('disk') ? flaw(server, ...rest) : undefined,
+  );
+  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+  expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toContain(
+    'seaworthy-chaos run a.mjs --nemesis single',
+  );
 });
 
-it('says what it went without, and keeps the first run but no trial', async () => {
+it.each([
+  [
+    'valid',
+    'Exception in thread T:\nTraceback:\n  File "a.py", line 1\nOSError: [Errno 18] Invalid cross-device link\n',
+  ],
+  ['valid', 'Exception in thread T:\nTraceback:\n    time.sleep(1)\nOSError: [Errno 22] Invalid argument\n'],
+  ['invalid', 'Error: EXDEV: cross-device link not permitted\n    at a.js:1:1\ncopied instead\n'],
+])('is %s if the first run loses writes and logs %j', async (verdict, log) => {
+  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-log-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, '0'), log);
+  const setUp = (server: Server): void => void (server.logFile = () => join(folder, String(server.number)));
+  const { results } = await run(
+    ({ number }, { f }) => (number === 0 && f === 'add' ? LOST : undefined),
+    {},
+    setUp,
+  );
+  expect(results.verdict).toBe(verdict);
+});
+
+it('says what it went without, and keeps the first run but no start that failed', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(
     /VALID.*\n {2}! The system does not work with the runner's clock.*clock faults are untested.*first run/,
@@ -173,9 +185,9 @@ it('goes without an aid that prevents the start, and reports a start that fails 
 
 const losesInAJump: Flaw = ({ skewed, store }) => void (skewed.size > 0 && store.forget());
 
-it('keeps a bug that needs a jump of the clock, after one trial', async () => {
+it('keeps a bug that needs a jump of the clock', async () => {
   const { results, servers } = await run(losesInAJump);
-  expect([results.verdict, servers.length]).toEqual(['invalid', 2]);
+  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
 });
 
 it('finds that bug also in a system that does not work with the disk', async () => {
@@ -184,22 +196,10 @@ it('finds that bug also in a system that does not work with the disk', async () 
   );
   expect(results.verdict).toBe('invalid');
   expect(results.remarks?.[0]).toContain("runner's disk");
-  expect(servers.length).toBeGreaterThan(2);
+  expect(servers.length).toBe(2);
 });
 
-it.each<[string, (number: number) => boolean]>([
-  ['in every run', () => true],
-  ['only in the first run', (number) => number === 0],
-  ['only in the first two runs', (number) => number < 2],
-  ['in every second run', (number) => number % 2 === 0],
-  ['in the first run and every second trial', (number) => number === 0 || number % 2 === 1],
-])('keeps a bug that shows %s, whatever the aids', async (_, shows) => {
-  const { results } = await run(({ number }, { f }) => (shows(number) && f === 'add' ? LOST : undefined));
-  expect(results.verdict).toBe('invalid');
-  expect(results.remarks?.join()).not.toContain('does not work');
-});
-
-it('keeps a loss that no trial repeats, although an aid stops the system too', async () => {
+it('keeps a wrong answer, although an aid stops the system too', async () => {
   const { results } = await run((server, { f, value }) => {
     if (server.number === 0 && f === 'read') return { type: 'ok', value: [value ?? -1] };
     return server.has('disk') && f === 'add' ? REFUSED : undefined;
@@ -213,61 +213,25 @@ it('leaves the aids of named faults alone', async () => {
   expect([results.verdict === 'valid', servers.length]).toEqual([false, 1]);
 });
 
-/** Runs a test whose client keeps the acknowledged values in a variable that outlives a run. `describe` words the lost ones. */
-async function runWithGlobal(
-  flaw: Flaw,
-  describe = (lost: readonly Json[]): string[] => lost.map((value) => `${JSON.stringify(value)} was lost.`),
-): Promise<RunOutcome> {
-  const acknowledged = new Set<Json>();
+it.each([
+  [true, 'unknown', 'reused_test'],
+  [false, 'valid', undefined],
+])('repeats a test in its one instance (keeps state: %s), which is %s', async (keeps, verdict, code) => {
+  const acknowledged: Json[] = [];
   const workload: Workload = {
     name: 'tags',
     generator: ({ unique }) => ({ f: 'add', value: unique() }),
     final: { f: 'read' },
-    checker(operations) {
-      const present = new Set(operations.findLast(({ final }) => final)?.result as Json[]);
-      return describe([...acknowledged].filter((value) => !present.has(value)));
-    },
+    checker: (all) =>
+      (all.findLast(({ final }) => final)?.result as Json[]).length < acknowledged.length
+        ? ['some were lost.']
+        : [],
   };
-  const remembering: Flaw = (server, operation, signal) => {
-    // Each run lacks a value that the others have.
-    const outcome = operation.value === server.number + 1 ? REFUSED : flaw(server, operation, signal);
-    if (operation.f === 'add' && outcome !== REFUSED) acknowledged.add(operation.value ?? null);
-    return outcome;
+  const flaw: Flaw = (server, { f, value = null }) => {
+    if (f !== 'add') return undefined;
+    if (server.has('disk') && server.store.count >= 20) return CROSS_DEVICE;
+    return void (keeps && acknowledged.push(value));
   };
-  return await run(remembering, { workload });
-}
-
-const stopsOnDisk: Flaw = (server) => (server.has('disk') && server.store.count >= 20 ? REFUSED : undefined);
-const losesOnDisk: Flaw = (server, { f }) => (server.has('disk') && f === 'add' ? LOST : undefined);
-const alsoLoses: Flaw = (server, operation, signal) =>
-  stopsOnDisk(server, operation, signal) ?? (Number(operation.value) % 50 === 25 ? LOST : undefined);
-
-it.each([
-  ['stops', stopsOnDisk],
-  ['loses writes', losesOnDisk],
-])('goes without the disk on which a system %s, although its test has a global', async (_, flaw) => {
-  const { results } = await runWithGlobal(flaw);
-  expect([results.verdict, results.remarks?.[0]]).toEqual([
-    'valid',
-    expect.stringContaining("runner's disk"),
-  ]);
-});
-
-it.each([
-  ['without the disk too', alsoLoses],
-  ['only in a jump of the clock', losesInAJump],
-])('keeps the bug of a system that loses writes %s, although its test has a global', async (_, flaw) => {
-  const { results } = await runWithGlobal(flaw);
-  expect(results.checks?.[0]?.verdict).toBe('invalid');
-});
-
-it.each<[string, (lost: readonly Json[]) => string[]]>([
-  ['a total', (lost) => (lost.length > 0 ? [`${lost.length} were lost.`] : [])],
-  ['only the first', (lost) => lost.slice(0, 1).map((value) => `${JSON.stringify(value)} was lost.`)],
-])('is undecided if the checker reports %s of the losses in a global', async (_, describe) => {
-  const { results } = await runWithGlobal(stopsOnDisk, describe);
-  expect([results.verdict, results.reasons.join()]).toEqual([
-    'unknown',
-    expect.stringContaining('earlier runs'),
-  ]);
+  const { results } = await run(flaw, { workload });
+  expect([results.verdict, results.causes?.[0]?.code]).toEqual([verdict, code]);
 });

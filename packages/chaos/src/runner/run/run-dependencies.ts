@@ -1,0 +1,35 @@
+import type { Environment } from '../environment/environment.ts';
+import type { Recorder } from '../history/recorder.ts';
+import type { HistoryCheck } from '../verdict/history-check.ts';
+import type { CallGuard } from './call-guard.ts';
+import type { Groups } from './plan-groups.ts';
+import type { Output } from './progress.ts';
+import type { RunFolder } from './run-folder.ts';
+import type { SecondInstance } from './second-instance.ts';
+
+/** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
+export type RunObserver = (
+  environment: Environment,
+  recorder: Recorder,
+  folder: RunFolder,
+) => () => Promise<void>;
+
+export interface RunDependencies {
+  readonly observer: RunObserver | undefined;
+  readonly second: SecondInstance | undefined;
+  /** Set if the run is to fail before its first fault unless the system serves. */
+  readonly mustServe: boolean;
+  readonly environment: Environment;
+  readonly groups: Groups;
+  readonly guard: CallGuard;
+  readonly check: HistoryCheck;
+  readonly stopAtFirstViolation: boolean;
+  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
+  readonly needsOperator: boolean;
+  /** How many operations must succeed, unless the generator decides how many there are. */
+  readonly minOperations: number;
+  readonly folder: RunFolder;
+  readonly callTimeoutMs: number;
+  readonly output: Output | undefined;
+  readonly signal: AbortSignal | undefined;
+}

@@ -1,0 +1,77 @@
+// Tells the writes that the system took from those that it refused. A refusal may need no quorum, so it must not hide the writes
+// that fail beside it. But a shop that is sold out refuses all, so a node that has given nothing else for a while serves.
+import { refusalsOf } from '../compat/stored/refusals.ts';
+import type { OperationEvent } from '../history/event.ts';
+import type { Json } from '../history/operation.ts';
+import type { RunStart } from '../history/run-notes.ts';
+import type { WriteOutcome } from '../history/writes.ts';
+
+/** That while, as a share of the time for a recovery. A write hangs after half of it. */
+const SERVING_SHARE = 1 / 6;
+
+export class Refusals {
+  /** When the last write began that was not refused. */
+  changedAt = -1;
+  /** The latest refusal since then. */
+  latest: { readonly f: string; readonly value: Json; readonly isGuess: boolean } | undefined;
+  readonly #declared: ReadonlyMap<string, Json>;
+  readonly #servingNs: number;
+  /** `false` once a function has answered `true`, and `null` once it has answered a call without argument with a value. */
+  #guessed: Map<string, Json> | undefined = new Map();
+  /** By node that has answered: when a write first failed through it after that. */
+  readonly #failedAt = new Map<string | undefined, number>();
+  readonly #since = new Map<string | undefined, number>();
+
+  constructor(run: RunStart | undefined) {
+    this.#declared = new Map(Object.entries(refusalsOf(run)));
+    // A built-in generator always has writes that a healthy system takes.
+    this.#servingNs = run?.hasOwnGenerator === true ? SERVING_SHARE * run.recoveryMs * 1e6 : Infinity;
+  }
+
+  /** Since when the node has given nothing but refusals. */
+  since(node: string | undefined): number | undefined {
+    return this.#since.get(node);
+  }
+
+  /** `pending`: the other writes under way. */
+  outcomeOf(
+    invocation: OperationEvent,
+    completion: OperationEvent,
+    hadFault: boolean,
+    pending: () => readonly OperationEvent[],
+  ): WriteOutcome {
+    const { node } = invocation;
+    const { type, time, f, value, final = false } = completion;
+    if (type !== 'ok') {
+      this.#since.delete(node);
+      if (this.#failedAt.get(node) === Infinity) this.#failedAt.set(node, time);
+      return 'failed';
+    }
+    const isRefusal = this.#isRefusal(invocation, completion);
+    if (final) return isRefusal ? 'refused' : 'taken';
+    const failedAt = this.#failedAt.get(node) ?? Infinity;
+    this.#failedAt.set(node, failedAt);
+    // Where a node fails some writes and goes on even without a fault, the guess alone would make an outage.
+    if (!hadFault && failedAt < invocation.time && this.#servingNs < Infinity) this.#guessed = undefined;
+    if (!isRefusal) {
+      [this.changedAt, this.latest] = [Math.max(this.changedAt, invocation.time), undefined];
+      this.#since.clear();
+      return 'taken';
+    }
+    this.latest = { f, value, isGuess: this.#guessed?.has(f) === true };
+    const since = this.#since.get(node) ?? time;
+    this.#since.set(node, since);
+    const hangs = (other: OperationEvent): boolean =>
+      other.node === node && time - other.time > this.#servingNs / 2;
+    return time - since >= this.#servingNs && !pending().some(hangs) ? 'taken' : 'refused';
+  }
+
+  #isRefusal(invocation: OperationEvent, { f, value, answer }: OperationEvent): boolean {
+    if (answer?.did === 'txn') return !answer.succeeded;
+    if (this.#declared.has(f)) return value === this.#declared.get(f);
+    if (this.#guessed?.has(f) === true) return value === this.#guessed.get(f);
+    if (value === true) this.#guessed?.set(f, false);
+    else if (invocation.value === null && value !== null && value !== false) this.#guessed?.set(f, null);
+    return false;
+  }
+}
