@@ -52,7 +52,7 @@ function* withState(ofResults: string, state: unknown): Generator<void, string, 
   return `${ofResults}, state ${(yield* jsonChecksumInPieces(state)) >>> 0}`;
 }
 
-function textOf(digest: unknown): string {
+export function textOf(digest: unknown): string {
   if (typeof digest === 'number') return String(digest);
   if (typeof digest === 'string') return digest.length > MAX_CHARACTERS ? hashOf(digest) : digest;
   if (digest instanceof Uint8Array)

@@ -5,7 +5,7 @@ import { whyNotJson } from './strict-json.ts';
 import type { AnyStateMachine } from './types.ts';
 
 /** Checks a state machine in its initial state, and tells its kind by its snapshot. Throws `invalid_state_machine`. */
-export function checkMachine(given: unknown): MachineKind {
+export function checkMachine(given: unknown): { readonly kind: MachineKind; readonly isStreamed: boolean } {
   if (typeof given !== 'object' || given === null || isPromise(given))
     throw invalidMachine(
       `stateMachine must be an object with apply(), snapshot() and restore(), or a synchronous function that returns one; got ${describe(given)}`,
@@ -26,7 +26,7 @@ export function checkMachine(given: unknown): MachineKind {
     );
 
   const snapshot = snapshotOf(given as AnyStateMachine);
-  if (isBytes(snapshot)) return 'binary';
+  if (isBytes(snapshot)) return { kind: 'binary', isStreamed: !(snapshot instanceof Uint8Array) };
   if (typeof snapshot === 'string')
     throw invalidMachine(
       'snapshot() returned a string. If apply() takes a batch of entries, return bytes: Buffer.from(text). If it takes one JSON command, return the state itself without JSON.stringify, or { text }',
@@ -42,7 +42,7 @@ export function checkMachine(given: unknown): MachineKind {
     throw invalidMachine(
       'restore() is async, but snapshot() returns JSON. If restore() reads chunks, return bytes from snapshot(); if it takes the JSON value, make it synchronous',
     );
-  return 'json';
+  return { kind: 'json', isStreamed: false };
 }
 
 /** Calls `snapshot()`, which must neither throw nor return a promise. */

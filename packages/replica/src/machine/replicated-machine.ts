@@ -36,6 +36,8 @@ export class ReplicatedMachine<
 > implements StateMachine<Outcome> {
   readonly user: Machine;
   readonly kind: MachineKind;
+  /** Whether its snapshot comes in parts. */
+  readonly isStreamed: boolean;
   /** The newest level that this release knows. */
   readonly newestLevel: number;
   /** Called when the level has risen, by an entry or by a snapshot. */
@@ -58,14 +60,11 @@ export class ReplicatedMachine<
   #isRestoring = false;
   #isChanged = false;
 
-  /**
-   * With `hold`, the node must ask {@link gate} before it applies. `kind` is given for a machine that was checked before.
-   * Throws `invalid_state_machine`.
-   */
-  constructor(given: Machine | (() => Machine), hold: StateHold | null = null, kind?: MachineKind) {
+  /** With `hold`, the node must ask {@link gate} before it applies. Throws `invalid_state_machine`. */
+  constructor(given: Machine | (() => Machine), hold: StateHold | null = null) {
     this.#hold = hold;
     this.user = typeof given === 'function' ? make(given) : given;
-    this.kind = kind ?? checkMachine(this.user);
+    ({ kind: this.kind, isStreamed: this.isStreamed } = checkMachine(this.user));
     this.newestLevel = this.user.level ?? 1;
     this.#adapter =
       this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);
@@ -87,6 +86,11 @@ export class ReplicatedMachine<
    */
   get resultsChecksum(): ResultsChecksum | null {
     return this.newestLevel === this.#state.level ? this.#state.results : null;
+  }
+
+  /** That checksum, also during an upgrade. */
+  get ownResults(): number {
+    return this.#state.results.value;
   }
 
   /** Whether the user's state may be half replaced. */

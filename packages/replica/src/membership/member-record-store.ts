@@ -13,6 +13,7 @@ import {
   decodeRecord,
   encodeRecord,
   newRecord,
+  type AppliedDigest,
   type ApplyBound,
   type MemberIdentity,
   type MemberRecord,
@@ -30,6 +31,8 @@ export interface Note {
 
 /** Keeps the {@link MemberRecord} of a data directory. */
 export class MemberRecordStore {
+  /** Asked at each write, so that the digest is as new as the marks, and costs no write of its own. */
+  captureDigest: ((isLast: boolean) => AppliedDigest | undefined) | undefined;
   readonly #note: Note;
   #record: MemberRecord;
   #nextWrite: Promise<void> | null = null;
@@ -77,6 +80,16 @@ export class MemberRecordStore {
 
   async saveApplyBound(applyBound: ApplyBound | undefined): Promise<void> {
     await this.#save({ applyBound });
+  }
+
+  get digest(): AppliedDigest | undefined {
+    return this.#record.digest;
+  }
+
+  /** Call once the node has stopped. Never rejects: without the digest, the next start only takes longer. */
+  async saveLastDigest(): Promise<void> {
+    const digest = this.captureDigest?.(true) ?? this.digest;
+    if (digest !== this.digest) await this.#save({ digest }).catch(() => undefined);
   }
 
   /** Binds the directory to a cluster, permanently. */
@@ -137,6 +150,7 @@ export class MemberRecordStore {
     this.#record = { ...this.#record, ...changes };
     this.#nextWrite ??= Promise.resolve().then(() => {
       this.#nextWrite = null;
+      this.#record = { ...this.#record, digest: this.captureDigest?.(false) ?? this.digest };
       return this.#note.write(encodeRecord(this.#record));
     });
     await this.#nextWrite;

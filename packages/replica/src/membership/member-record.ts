@@ -43,6 +43,11 @@ export interface ApplyBound {
   readonly housekeeping?: number | undefined;
 }
 
+/** The digest of a replica's state when it had applied the log up to this position. */
+export interface AppliedDigest extends LogPosition {
+  readonly value: string;
+}
+
 /** The metadata that a data directory stores beside log and snapshots. */
 export interface MemberRecord {
   /** The directory id: random, and permanent from the first start on. */
@@ -56,6 +61,8 @@ export interface MemberRecord {
   readonly marks?: CommitMarks | undefined;
   /** Releases that would not keep this promise drop the field when they start. */
   readonly applyBound?: ApplyBound | undefined;
+  /** Only of a replica that verifies its replay. */
+  readonly digest?: AppliedDigest | undefined;
 }
 
 export const RANDOM_ID = /^[0-9a-f]{32}$/;
@@ -88,6 +95,7 @@ const schema: z.ZodType<MemberRecord> = z.object({
   applyBound: z
     .object({ commit: positionSchema, last: positionSchema, housekeeping: count.optional() })
     .optional(),
+  digest: positionSchema.and(z.object({ value: z.string() })).optional(),
 });
 
 export function newRecord(life: string): MemberRecord {

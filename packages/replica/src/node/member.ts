@@ -15,7 +15,7 @@ import {
 import { commonLevel } from '../membership/common-level.ts';
 import { MembershipError } from '../membership/errors.ts';
 import { MemberRecordStore } from '../membership/member-record-store.ts';
-import type { MemberIdentity } from '../membership/member-record.ts';
+import type { AppliedDigest, MemberIdentity } from '../membership/member-record.ts';
 import { Membership } from '../membership/membership.ts';
 import { Departure } from '../membership/orchestration/departure.ts';
 import { RejoinMonitor } from '../membership/orchestration/rejoin-monitor.ts';
@@ -63,6 +63,8 @@ export interface MemberProgram<Result> {
   readonly applyGate?: NodeOptions<Result>['applyGate'];
   readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
+  /** The digest to store with the marks; undefined keeps the stored one. `isLast`: the node has stopped. */
+  readonly captureDigest?: MemberRecordStore['captureDigest'];
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
   /** Adds the program's own handshake facts and peer requests. */
@@ -96,6 +98,8 @@ export class Member<Result> {
   readonly #program: MemberProgram<Result>;
   readonly #members: ReadonlyMap<NodeId, Address>;
   #storage: OpenStorage | null = null;
+  #record: MemberRecordStore | null = null;
+  #storedDigest: AppliedDigest | undefined;
   #transport: Transport | null = null;
   #certificates: Certificates | null = null;
   #peerAddress: () => Address;
@@ -140,7 +144,13 @@ export class Member<Result> {
 
   /** An entry that was known to be committed before this start. */
   get committed(): LogPosition | undefined {
-    return this.#membership?.restartGuard.restored ?? this.#membership?.rollbackGuard.marks.committed;
+    const marked = this.#membership?.restartGuard.restored ?? this.#membership?.rollbackGuard.marks.committed;
+    return (this.#storedDigest?.index ?? 0) > (marked?.index ?? 0) ? this.#storedDigest : marked;
+  }
+
+  /** The last digest before this start, if the log reaches as far. */
+  get storedDigest(): AppliedDigest | undefined {
+    return this.#storedDigest;
   }
 
   /** Null before the directory is open. */
@@ -180,6 +190,8 @@ export class Member<Result> {
     this.#storage = storage;
     const log = this.#program.openLog?.(storage) ?? new PreloadedLogStore(storage.logStore);
     const record = storage.note === undefined ? null : await MemberRecordStore.open(storage.note, random);
+    this.#record = record;
+    if (record !== null) record.captureDigest = this.#program.captureDigest;
     const membership = record === null ? null : this.#createMembership(record);
     const transport = await this.#createTransport(membership, storage);
     this.#transport = transport;
@@ -236,6 +248,7 @@ export class Member<Result> {
       // A node closes its transport itself.
       await (this.#node === null ? this.#transport?.close() : this.#node.stop());
       await this.#membership?.restartGuard.close();
+      await this.#record?.saveLastDigest();
     } finally {
       await this.#storage?.close();
     }
@@ -251,6 +264,8 @@ export class Member<Result> {
       (snapshot) => log.preload(snapshot, committed.index),
       storage.snapshotStore,
     );
+    const { digest } = this.#record ?? {};
+    if ((digest?.index ?? 0) <= (stored.logState?.lastIndex ?? 0)) this.#storedDigest = digest;
     if (this.#options.waitToBeAdded && membership.memberIdentity === null) {
       await membership.start();
       await this.#takePart(ports, this.#options.id, []);

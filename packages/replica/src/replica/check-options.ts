@@ -53,6 +53,7 @@ const RULES: Readonly<Record<keyof Options, Rule>> = {
     z.union([aFunction, anObject]),
     'an object with apply, snapshot and restore, or a function that makes one',
   ],
+  replay: [z.enum(['before', 'after']), "'before' or 'after'"],
   onEvent: [aFunction, 'a function'],
   clusterId: [z.string().regex(/^[\x21-\x7e]{1,100}$/), '1 to 100 visible ASCII characters'],
   listen: [z.string().refine((text) => parseAddress(text) !== undefined), 'host:port'],

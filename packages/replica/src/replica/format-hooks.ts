@@ -1,6 +1,7 @@
 import type { PeerFacts } from '@seaworthy/core';
 
 import { NEWEST_FORMAT } from '../machine/format.ts';
+import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { PeerHooks } from '../membership/peers.ts';
 import { releaseTooOld } from '../membership/refusals.ts';
 
@@ -9,13 +10,31 @@ export function formatOf({ format = '1' }: PeerFacts): number {
   return Number(format);
 }
 
-/** Announces this library's format in the handshake, and rejects a peer that could not read the cluster's. */
-export function withFormat(hooks: PeerHooks, clusterFormat: () => number): PeerHooks {
+/**
+ * Announces in the handshake this library's format, and the format and level of the cluster. Rejects a peer that could not read the
+ * cluster's format, and calls `onTooOld` if a member's facts show that this one is behind.
+ */
+export function withFormat(
+  hooks: PeerHooks,
+  machine: Pick<ReplicatedMachine, 'format' | 'level' | 'newestLevel'>,
+  onTooOld: () => void,
+): PeerHooks {
   return {
     ...hooks,
-    facts: () => ({ ...hooks.facts(), format: String(NEWEST_FORMAT) }),
-    judge: (peer, facts) =>
-      hooks.judge(peer, facts) ??
-      (formatOf(facts) < clusterFormat() ? { code: 'wrong_cluster', message: releaseTooOld(peer) } : null),
+    facts: () => ({
+      ...hooks.facts(),
+      format: String(NEWEST_FORMAT),
+      clusterFormat: String(machine.format),
+      clusterLevel: String(machine.level),
+    }),
+    judge: (peer, facts) => {
+      const rejection = hooks.judge(peer, facts);
+      if (rejection !== null) return rejection;
+      const { clusterFormat, clusterLevel } = facts;
+      if (Number(clusterFormat) > NEWEST_FORMAT || Number(clusterLevel) > machine.newestLevel) onTooOld();
+      return formatOf(facts) < machine.format
+        ? { code: 'wrong_cluster', message: releaseTooOld(peer) }
+        : null;
+    },
   };
 }

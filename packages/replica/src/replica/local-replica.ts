@@ -1,4 +1,12 @@
-import type { Cancel, Clock, NodeEvent, NodeStatus, RaftNode, SnapshotStore } from '@seaworthy/core';
+import {
+  systemClock,
+  type Cancel,
+  type Clock,
+  type NodeEvent,
+  type NodeStatus,
+  type RaftNode,
+  type SnapshotStore,
+} from '@seaworthy/core';
 
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
 import { digestOfMachine, resultsBeginApart } from '../digest/digest-of-machine.ts';
@@ -26,12 +34,15 @@ import { EventSink } from './event-sink.ts';
 import { formatOf, withFormat } from './format-hooks.ts';
 import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
-import { PostponedReplay, untilLed, type FailedReplay } from './postponed-replay.ts';
-import type { ReplayMonitor } from './replay-monitor.ts';
+import { PostponedReplay, untilLed, type BaseState, type DoubtfulReplay } from './postponed-replay.ts';
+import { ReplayCheck } from './replay-check.ts';
+import { ReplayGate } from './replay-gate.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf, type ReplicaSettings } from './settings.ts';
+import { stateDigestOf } from './state-digest.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 import type { Leadership, Replica, ReplicaMember } from './types.ts';
+import { interceptUncaught } from './uncaught-errors.ts';
 import { isAdvancing, untilReplayed } from './until-replayed.ts';
 
 /** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
@@ -55,20 +66,22 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #pauses: PauseAnnouncer;
   readonly #leaderWork: LeaderWork<Machine>;
   readonly #metrics: ReplicaMetrics;
-  readonly #postponed: PostponedReplay<Outcome> | null;
-  /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may fail. */
-  #initialState: Uint8Array | null = null;
+  readonly #hold: StateHold;
+  readonly #gate = new ReplayGate();
+  /** Null if the program says when the log is replayed. */
+  readonly #check: ReplayCheck | null;
+  readonly #postponed: PostponedReplay | null;
+  /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may be repeated. */
+  #initial: BaseState | null = null;
   #isOpen = false;
-  /** Set during {@link tryReplay}. */
-  #monitor: ReplayMonitor | null = null;
   #isClosing = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
   #settleClosed: () => void = () => undefined;
   #cancelWarning: Cancel = () => undefined;
 
-  /** With `failed`, it takes over the state machine of that start; call {@link replayLater} then. */
-  constructor(settings: ReplicaSettings<Machine>, failed?: FailedReplay) {
+  /** With `first`, it takes over the state machine of that start; call {@link replayLater} then. */
+  constructor(settings: ReplicaSettings<Machine>, first?: DoubtfulReplay<Machine>) {
     const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
     const events = new EventSink(id, settings.onEvent);
     const options = memberOptionsOf(settings, {
@@ -76,15 +89,17 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       onRemoved: () => this.#onRemoved(),
     });
     const { clock } = options;
-    const hold = new StateHold(clock);
-    const machine = new ReplicatedMachine(settings.stateMachine, hold, failed?.kind);
+    const hold = first?.hold ?? new StateHold(clock);
+    const machine = first?.machine ?? new ReplicatedMachine(settings.stateMachine, hold);
     this.#settings = settings;
     this.#clock = clock;
     this.#events = events;
     this.#machine = machine;
-    this.#postponed = failed === undefined ? null : new PostponedReplay(machine, failed);
+    this.#hold = hold;
+    this.#check = settings.replay === undefined ? new ReplayCheck(machine, clock) : null;
+    this.#postponed = first === undefined ? null : new PostponedReplay(this.#check ?? machine, first);
     this.#pauses = new PauseAnnouncer(clock);
-    this.#member = new Member(options, this.#program(hold));
+    this.#member = new Member(options, this.#program());
     this.#calls = new Calls({
       id,
       machine,
@@ -110,8 +125,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     });
     this.#leaderWork = new LeaderWork(this.#calls, clock);
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
-    // A digest runs the user's code too. The monitor asks for another checkpoint in place of a skipped one.
-    machine.onDigest = (index) => void (this.#monitor !== null || this.#digests.onCheckpoint(index));
+    // The other members must not see a state that is in doubt. The monitor asks for another checkpoint in place of a skipped one.
+    machine.onDigest = (index) => void (this.#gate.opened !== null || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
@@ -226,69 +241,93 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
   }
 
-  /** Resolves once what this member knew to be committed is applied, or the replica has ended. */
-  async replay(): Promise<void> {
-    this.#initialState = null;
-    if (this.node !== null) await untilReplayed(this.node, this.#clock, () => this.#stopped !== null);
+  /** Opens the replica, and resolves once what it knew to be committed is applied, or it has ended. */
+  async openAndReplay(): Promise<void> {
+    this.#gate.open();
+    await this.open();
+    await this.#untilReplayed();
   }
 
   /**
-   * As {@link replay}, for a program that has not got the replica yet. Its listener may need the replica, so it hears of
-   * these events afterwards. If the state machine fails, the replica is closed without an event.
+   * Applies what this member knew to be committed, for a program that has not got the replica yet. Its listener may need the
+   * replica, so it hears of these events afterwards. If the replay must be repeated, the replica is closed without an event.
    */
-  async tryReplay(monitor: ReplayMonitor): Promise<FailedReplay | null> {
-    const initialState = this.#initialState;
-    this.#initialState = null;
-    const { node, committed } = this.#member;
-    if (node === null || node.status().applied >= (committed?.index ?? 0)) return null;
+  async replayNow(): Promise<DoubtfulReplay<Machine> | null> {
+    const [check, initial] = [this.#check, this.#initial];
+    this.#initial = null;
+    const why =
+      this.node !== null && this.node.status().applied < this.#gate.limit ? await this.#replayHeld() : null;
+    if (why === null) {
+      this.#gate.open();
+      return null;
+    }
+    await (this.#stopped ??= this.#close());
+    if (check === null) throw this.#failure as Error;
+    return { why, initial, machine: this.#machine, hold: this.#hold, through: check.through };
+  }
+
+  /** Returns why the state cannot be trusted. */
+  async #replayHeld(): Promise<string | null> {
+    let why: string | null = null;
     this.#events.hold();
-    this.#monitor = monitor;
-    if (await isAdvancing(this.#clock)) await this.replay();
-    const settled = monitor.settled();
+    const stopIntercepting = this.#check && interceptUncaught((message) => (why ??= message));
+    if (await isAdvancing(this.#clock)) await this.#untilReplayed();
+    // By then, the process has reported the promises that were rejected.
+    const settled = new Promise<void>((resolve) => systemClock.defer(resolve));
     // This task directly follows the one in which the program gets the replica, so the node answers no call before it.
     this.#releaseEventsSoon();
     await settled;
-    if (monitor.failure !== null) this.#fail(monitor.failure);
-    const error = this.#failure;
-    if (error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code)) {
-      await this.#stopped;
-      return { error, kind: this.#machine.kind, initialState };
-    }
-    this.#monitor = null;
+    stopIntercepting?.();
     // A test's clock may have run the first task too early.
     this.#releaseEventsSoon();
-    return null;
+    const error = this.#failure;
+    if (error === null) return why ?? this.#check?.doubt(this.#member.storedDigest) ?? null;
+    const isOfMachine =
+      error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code);
+    return isOfMachine ? messageOf(error.cause ?? error) : null;
+  }
+
+  async #untilReplayed(): Promise<void> {
+    if (this.node !== null)
+      await untilReplayed(this.node, this.#clock, () => this.#stopped !== null, this.#gate.limit);
   }
 
   #releaseEventsSoon(): void {
     this.#clock.defer(() => {
-      if (this.#monitor === null) this.#events.release();
+      if (this.#gate.opened === null) this.#events.release();
     });
   }
 
-  /** Repeats the replay that ended with `error`, once the program has had the time to set itself up. */
-  async replayLater(error: Error): Promise<void> {
+  /** Applies the log once the program has had the time to set itself up. `why`: what was wrong with a first replay. */
+  replayLater(why?: string): this {
     const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#settings;
     const hasEnded = (): boolean => this.#isClosing;
-    if (this.node !== null)
-      await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
-    if (hasEnded()) return;
-    const message = `the state machine failed before startReplica() had resolved, so it is reset and the log is applied now: ${messageOf(error.cause ?? error)}`;
-    this.#events.emit({ type: 'warning', code: 'replay_postponed', message });
-    this.#postponed?.resume();
+    const replay = async (): Promise<void> => {
+      if (this.node !== null)
+        await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
+      if (hasEnded()) return;
+      const message = `the replay before startReplica() resolved may be wrong, so the state machine is reset and the log is applied again: ${why}. Set the option replay to 'after' if apply() uses what the program sets up after that call, and otherwise to 'before'`;
+      if (why !== undefined) this.#events.emit({ type: 'warning', code: 'replay_postponed', message });
+      await this.#postponed?.reset();
+      this.#gate.open();
+    };
+    replay().catch((error: Error) => hasEnded() || this.#fail(error));
+    return this;
   }
 
-  #program(hold: StateHold): MemberProgram<Outcome> {
-    const machine = this.#machine;
+  #program(): MemberProgram<Outcome> {
+    const [machine, gate, check] = [this.#machine, this.#gate, this.#check];
     const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
+    const announce = announceSnapshots(this.#pauses, this.#hold, this.#clock);
     return {
-      stateMachine: this.#postponed ?? {
-        apply: (entries) => this.#monitor?.apply(machine, entries) ?? machine.apply(entries),
-        snapshot: () => machine.snapshot(),
-        restore: (chunks) => machine.restore(chunks),
+      stateMachine: this.#postponed ?? check ?? machine,
+      applyGate: (entries) => {
+        const admitted = gate.admit(entries);
+        return admitted.length > 0 ? machine.gate(admitted) : (gate.opened as Promise<void>);
       },
-      applyGate: (entries) => this.#postponed?.resumed ?? machine.gate(entries),
-      wrapSnapshot: announceSnapshots(this.#pauses, hold, this.#clock),
+      wrapSnapshot: (take) => gate.opened?.then(() => announce(take)) ?? announce(take),
+      captureDigest: (isLast) =>
+        gate.opened === null && this.#failure === null ? check?.capture(isLast) : undefined,
       traits: {
         release: `replica of level ${machine.newestLevel}`,
         newestLevel: machine.newestLevel,
@@ -303,14 +342,17 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       onCertificates: (certificates) => this.#metrics.certificates.push(certificates),
       extendHooks: (hooks) =>
         initial.extend(
-          withFormat(withDigests(this.#pauses.extend(hooks), this.#digests), () => machine.format),
+          withFormat(withDigests(this.#pauses.extend(hooks), this.#digests), machine, () => this.#onTooOld()),
         ),
       prepare: async (start) => {
         initial.attach(start);
-        if (this.#postponed !== null) return await this.#postponed.tryReset();
-        const state = await initial.reset(start);
+        if (this.#postponed !== null) return await this.#postponed.prepare(start.storage.snapshotStore);
+        const snapshot = await initial.reset(start);
         // A member that joins in the background replays nothing.
-        if (!this.#isOpen) this.#initialState = state;
+        if (this.#isOpen || gate.opened === null || this.#settings.replay === 'after') return;
+        gate.limit = this.#member.committed?.index ?? 0;
+        if (check !== null && snapshot !== null && gate.limit > 0)
+          this.#initial = { snapshot, digest: stateDigestOf(machine) };
       },
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
@@ -331,15 +373,19 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #onEvent(event: NodeEvent): void {
     this.#metrics.leaderChanges.see(event);
     if (event.type === 'failed') this.#fail(event.error);
-    // The program has heard of the start whose replay failed.
+    // The program has heard of the start whose replay is repeated.
     else if (event.type !== 'started' || this.#postponed === null) this.#events.emit(event);
   }
 
-  /** A member that was down when the level rose never gets that entry: the others close its connections. */
   #onWarning(code: string, message: string): void {
     this.#events.emit({ type: 'warning', code, message });
-    const id = this.node?.id ?? this.#settings.nodeId;
-    if (!message.includes(releaseTooOld(id)) || this.#stopped !== null) return;
+    // Peers up to 0.4.0 say it only in words.
+    if (message.includes(releaseTooOld(this.node?.id ?? this.#settings.nodeId))) this.#onTooOld();
+  }
+
+  /** A member that was down when the level rose never gets that entry: the others close its connections. */
+  #onTooOld(): void {
+    if (this.#stopped !== null) return;
     const why = `the cluster's level is above ${this.#machine.newestLevel}, that of this state machine, so its members refuse this one. A level never goes back: start it with the release that they have`;
     this.#clock.defer(() => this.#fail(new ReplicaError('release_too_old', why)));
   }
@@ -400,9 +446,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 export async function openReplica<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
 ): Promise<LocalReplica<Machine>> {
-  const replica = new LocalReplica(settings);
-  await replica.open();
-  await replica.replay();
+  const replica = new LocalReplica({ ...settings, replay: 'before' });
+  await replica.openAndReplay();
   return replica;
 }
 

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { freePort, until } from '@seaworthy/test-support';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { AnyStateMachine } from '../machine/types.ts';
 import { startReplica } from './start-replica.ts';
@@ -80,9 +80,9 @@ async function clusterOf(...ids: readonly string[]) {
 }
 
 /** A stopped cluster of one member that has applied 1, 2 and 3. */
-async function withThreeItems({ hasSnapshot = false } = {}) {
+async function withThreeItems({ hasSnapshot = false, hasDigest = true } = {}) {
   const start = await clusterOf('a');
-  await using replica = await start('a', jsonList(quiet));
+  await using replica = await start('a', jsonList(quiet), hasDigest ? {} : { replay: 'before' });
   await replica.propose(1, LONG);
   if (hasSnapshot) await replica.takeSnapshot();
   for (const item of [2, 3]) await replica.propose(item, LONG);
@@ -102,6 +102,81 @@ it.each([
   expect(machine.items).toEqual([1, 2, 3, 4]);
   expect(events.filter(({ type }) => ['started', 'failed', 'stopped'].includes(type))).toHaveLength(1);
   expect(events).toContainEqual(expect.objectContaining({ code: 'replay_postponed' }));
+});
+
+it.each([false, true])(
+  'keeps a replay whose caught errors change nothing (snapshot: %s)',
+  async (hasSnapshot) => {
+    const start = await withThreeItems({ hasSnapshot });
+    const tell = (): void => {
+      try {
+        subscriber();
+      } catch {
+        // A subscriber must not stop the member.
+      }
+    };
+    await using replica = await start('a', jsonList(tell));
+    const subscriber = vi.fn();
+    expect(replica.stateMachine.items).toEqual([1, 2, 3]);
+    await replica.ready(LONG);
+    expect(subscriber).not.toHaveBeenCalled();
+  },
+);
+
+it.each([
+  { hasSnapshot: true, hasDigest: true },
+  { hasSnapshot: false, hasDigest: false },
+])(
+  'hands out the first replay of a machine with other results, and then repeats it (%o)',
+  async (variant) => {
+    const start = await withThreeItems(variant);
+    const list = jsonList(quiet);
+    const machine = {
+      ...list,
+      apply: (item: number) => ({ length: list.apply(item) }),
+      snapshot: () => list.items,
+      restore: list.restore.bind(list),
+    };
+    const onEvent = vi.fn();
+    await using replica = await start('a', machine, { onEvent });
+    expect(list.items).toEqual([1, 2, 3]);
+    expect(await replica.propose(4, LONG)).toEqual({ length: 4 });
+    expect(JSON.stringify(onEvent.mock.calls)).toMatch(/replay_postponed.*option replay/);
+  },
+);
+
+it('stops if restore does not undo the first replay', async () => {
+  const start = await withThreeItems({ hasDigest: false });
+  await using replica = await start('a', { ...jsonList(quiet), restore: quiet });
+  await expect(replica.closed).rejects.toThrow('must replace the whole state');
+});
+
+it.each([
+  ['before', [1, 2, 3]],
+  ['after', []],
+] as const)('applies the log once, %s the start resolves, and patches nothing', async (replay, atStart) => {
+  const start = await withThreeItems({ hasDigest: false });
+  const emit: unknown = Reflect.get(process, 'emit');
+  const seen: unknown[] = [];
+  await using replica = await start(
+    'a',
+    jsonList(() => void seen.push(Reflect.get(process, 'emit'))),
+    { replay },
+  );
+  expect(replica.stateMachine.items).toEqual(atStart);
+  expect(await replica.propose(0, LONG)).toBe(4);
+  expect(seen).toEqual([emit, emit]);
+});
+
+it('rejects a start whose machine throws in the replay that it has asked for', async () => {
+  const start = await withThreeItems();
+  await expect(
+    start(
+      'a',
+      jsonList(() => expect.unreachable()),
+      { replay: 'before' },
+    ),
+  ).rejects.toMatchObject({ code: 'apply_failed' });
 });
 
 it('resets a binary machine, and calls its factory once', async () => {
@@ -182,13 +257,13 @@ it('repeats a reset that may have hidden its use of a later constant', async () 
 it('regains its state without a majority', async () => {
   const start = await clusterOf('a', 'b');
   const [a, b] = await Promise.all([start('a', jsonList(quiet)), start('b', jsonList(quiet))]);
-  for (const item of [1, 2]) await a.propose(item, LONG);
+  for (const item of [1, 2, 3]) await a.propose(item, LONG);
   await a.stop();
   await b.stop();
   const machine = jsonList(() => void replica.status());
   await using replica = await start('a', machine, { heartbeatMs: 10, electionTimeoutMs: 50 });
-  expect(machine.items).toEqual([]);
-  await until('the replay', () => machine.items.join() === '1,2');
+  expect(machine.items).toEqual([1, 2]);
+  await until('the replay', () => machine.items.join() === '1,2,3');
 });
 
 it('stops a member whose machine throws again', async () => {
@@ -240,7 +315,7 @@ it('starts on a clock that the test advances only afterwards', async () => {
   await until('the stop', () => (clock.advance(10), isStopped));
 });
 
-it('computes no digest before the program has the replica', async () => {
+it('computes no digest before the program has the replica if it says when to replay', async () => {
   const start = await clusterOf('a', 'b');
   let digests = 0;
   const counting = () => ({ ...jsonList(quiet), digest: () => (digests++, 0) });
@@ -257,6 +332,6 @@ it('computes no digest before the program has the replica', async () => {
   await follower?.stop();
   await leader?.stop();
   digests = 0;
-  await using _ = await start(follower === a ? 'a' : 'b', counting);
+  await using _ = await start(follower === a ? 'a' : 'b', counting, { replay: 'before' });
   expect(digests).toBe(0);
 });

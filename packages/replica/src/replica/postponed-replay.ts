@@ -1,74 +1,95 @@
-import type { Clock, RaftNode, StateMachine } from '@seaworthy/core';
+import type { Clock, Entry, RaftNode, SnapshotBytes, SnapshotStore, StateMachine } from '@seaworthy/core';
 
-import type { MachineKind } from '../machine/format.ts';
+import { invalidMachine } from '../machine/check-machine.ts';
+import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
 import { chunksOf } from '../machine/snapshot.ts';
+import type { StateHold } from '../machine/state-hold.ts';
+import type { AnyStateMachine } from '../machine/types.ts';
 import { pause } from '../util/pause.ts';
+import { stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
-/** What a start leaves behind whose state machine failed during the replay. */
-export interface FailedReplay {
-  readonly error: Error;
-  readonly kind: MachineKind;
-  /** The snapshot of the state before the first command; null if the member has a later one on its disk. */
-  readonly initialState: Uint8Array | null;
+/** The state before the first command. */
+export interface BaseState {
+  readonly snapshot: Uint8Array;
+  readonly digest: string | undefined;
 }
 
-/**
- * Applies the log only after `startReplica` has resolved. A state machine may use what its program sets up after that call,
- * and so have thrown in the first replay. That may have left half a command in the state, so a snapshot is restored first.
- */
-export class PostponedReplay<Result> implements StateMachine<Result> {
-  readonly #machine: StateMachine<Result>;
-  /** Null once the machine holds nothing of the first replay. */
-  #initialState: Uint8Array | null;
-  #resume: (work: Promise<void>) => void = () => undefined;
-  #resumed: Promise<void> | null = new Promise((resolve) => (this.#resume = resolve));
-  #resetting: Promise<void> = Promise.resolve();
+/** What a start leaves behind whose replay must be repeated. */
+export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachine> {
+  readonly why: string;
+  readonly machine: ReplicatedMachine<Machine>;
+  readonly hold: StateHold;
+  /** The index of the last entry that the machine was given. */
+  readonly through: number;
+  /** Null if the member has a snapshot on its disk. */
+  readonly initial: BaseState | null;
+}
 
-  constructor(machine: StateMachine<Result>, { initialState }: FailedReplay) {
+/** Leaves the state of the first replay to the program until {@link reset}, after which the node applies the log again. */
+export class PostponedReplay implements StateMachine<Outcome> {
+  readonly #machine: StateMachine<Outcome>;
+  readonly #first: DoubtfulReplay;
+  /** Reads the snapshot to which the log is applied. Null once another has replaced the first replay. */
+  #base: (() => AsyncIterable<Uint8Array>) | null = null;
+  #skipsRestore = false;
+  #resetting: Promise<unknown> = Promise.resolve();
+  /** The digest of a state that `restore` has failed to replace, which the second replay must then leave as it is. */
+  #unreplaced: string | undefined;
+
+  constructor(machine: StateMachine<Outcome>, first: DoubtfulReplay) {
     this.#machine = machine;
-    this.#initialState = initialState;
-    // The node learns of a failure at its gate, once it has something to apply.
-    this.#resumed?.catch(() => undefined);
+    this.#first = first;
   }
 
-  /** For the node's `applyGate`. Null once commands may be applied. */
-  get resumed(): Promise<void> | null {
-    return this.#resumed;
+  /** Call before the node starts, which restores the stored snapshot. */
+  async prepare(store: SnapshotStore): Promise<void> {
+    const { through, initial } = this.#first;
+    const stored = await store.latest();
+    this.#skipsRestore = stored !== null && stored.index < through;
+    this.#base = stored === null ? initial && (() => chunksOf(initial.snapshot)) : () => store.read(stored);
   }
 
-  apply(...entries: Parameters<StateMachine<Result>['apply']>): readonly Result[] {
-    return this.#machine.apply(...entries);
+  apply(entries: readonly Entry[]): readonly Outcome[] {
+    const { through, machine } = this.#first;
+    const end = this.#unreplaced === undefined ? 0 : entries.findIndex(({ index }) => index === through) + 1;
+    if (end === 0) return this.#machine.apply(entries);
+    const outcomes = this.#machine.apply(entries.slice(0, end));
+    if (stateDigestOf(machine) !== this.#unreplaced)
+      throw invalidMachine(
+        "restore() has left the state as it was, so a second replay has applied commands twice. It must replace the whole state. With the option replay: 'before' or 'after', the log is applied once",
+      );
+    this.#unreplaced = undefined;
+    return end === entries.length ? outcomes : [...outcomes, ...this.#machine.apply(entries.slice(end))];
   }
 
-  snapshot(): ReturnType<StateMachine<Result>['snapshot']> {
+  snapshot(): SnapshotBytes {
+    if (this.#unreplaced !== undefined) throw invalidMachine('restore() has not replaced the state');
     return this.#machine.snapshot();
   }
 
-  /** A snapshot from the disk or from the leader replaces the whole state too. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#initialState = null;
+    if (this.#skipsRestore) {
+      this.#skipsRestore = false;
+      // The node expects its snapshot to be read.
+      for await (const _ of chunks);
+      return;
+    }
+    this.#base = null;
     await this.#resetting;
+    this.#unreplaced = undefined;
     await this.#machine.restore(chunks);
   }
 
-  /** Call before the node starts. `restore()` may need the rest of the program too, and hide that, so {@link resume} repeats it. */
-  async tryReset(): Promise<void> {
-    if (this.#initialState === null) return;
-    await this.#machine.restore(chunksOf(this.#initialState)).catch(() => undefined);
-  }
-
-  /** Lets commands be applied. */
-  resume(): void {
-    this.#resetting = this.#reset();
-    this.#resume(this.#resetting.then(() => void (this.#resumed = null)));
-  }
-
-  async #reset(): Promise<void> {
-    if (this.#initialState === null) return;
-    await this.#machine.restore(chunksOf(this.#initialState));
-    this.#initialState = null;
+  async reset(): Promise<void> {
+    if (this.#base === null) return;
+    const { machine, initial } = this.#first;
+    const before = initial?.digest === undefined ? undefined : stateDigestOf(machine);
+    const restoring = this.#machine.restore(this.#base());
+    this.#resetting = restoring.catch(() => undefined);
+    await restoring;
+    if (before !== initial?.digest && before === stateDigestOf(machine)) this.#unreplaced = before;
   }
 }
 

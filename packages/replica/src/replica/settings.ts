@@ -17,7 +17,10 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 export interface ReplicaSettings<Machine extends AnyStateMachine>
   extends
     Partial<Omit<MemberOptions, 'id' | 'dataDirectory' | 'onWarning'>>,
-    Pick<ReplicaOptions<Machine>, 'dataDirectory' | 'stateMachine' | 'onEvent' | 'compareEveryMs'> {
+    Pick<
+      ReplicaOptions<Machine>,
+      'dataDirectory' | 'stateMachine' | 'onEvent' | 'compareEveryMs' | 'replay'
+    > {
   readonly nodeId: string;
   /** Called when the replica cannot go on. */
   readonly onFailure?: (error: Error) => void;

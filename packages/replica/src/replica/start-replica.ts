@@ -3,8 +3,7 @@ import { isAlone } from '../node/membership-options.ts';
 import { openDirectory } from '../node/open-directory.ts';
 import { checkOptions } from './check-options.ts';
 import { LocalReplica } from './local-replica.ts';
-import type { FailedReplay } from './postponed-replay.ts';
-import { ReplayMonitor } from './replay-monitor.ts';
+import type { DoubtfulReplay } from './postponed-replay.ts';
 import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
@@ -19,31 +18,23 @@ import type { Replica, ReplicaOptions } from './types.ts';
 export async function startReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
 ): Promise<Replica<Machine>> {
-  const monitor = new ReplayMonitor();
   try {
     const settings = checkOptions(options);
     const first = await (typeof settings.stateMachine === 'function' ? openLocked(settings) : open(settings));
-    // The program may look at its state machine as soon as it has the replica.
-    const failed = await first.tryReplay(monitor);
-    if (failed === null) return first;
-    // Or the state machine needs what the program sets up next. Only trying can tell the two kinds of program apart.
-    const second = await open({ ...settings, stateMachine: first.stateMachine }, failed);
-    // What the first replay and the reset have begun may still fail.
-    await monitor.settled();
-    void second.replayLater(failed.error);
-    return second;
+    if (settings.replay === 'after') return first.replayLater();
+    const doubtful = await first.replayNow();
+    // A running node cannot go back in its log, so another one takes the state machine over.
+    return doubtful === null ? first : (await open(settings, doubtful)).replayLater(doubtful.why);
   } catch (cause) {
     throw withRemedy(cause);
-  } finally {
-    monitor.stop();
   }
 }
 
 async function open<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
-  failed?: FailedReplay,
+  first?: DoubtfulReplay<Machine>,
 ): Promise<LocalReplica<Machine>> {
-  const replica = new LocalReplica(settings, failed);
+  const replica = new LocalReplica(settings, first);
   await replica.open();
   return replica;
 }

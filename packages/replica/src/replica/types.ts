@@ -36,6 +36,11 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly dataDirectory: string;
   /** In its initial state; or a function that makes one. */
   readonly stateMachine: Machine | (() => Machine);
+  /**
+   * Whether a restart applies the log `before` `startReplica` resolves, or `after` it, for an `apply` that uses what the program sets
+   * up next. Default: before, and once more afterwards unless a stored digest confirms the result.
+   */
+  readonly replay?: 'before' | 'after' | undefined;
   /** Members and directories with another cluster id are refused. Default `default`. */
   readonly clusterId?: string | undefined;
   /** The address to bind (`host:port`), such as `0.0.0.0:7001`. Default: this member's address in `cluster`. */

@@ -18,14 +18,15 @@ export function isAdvancing(clock: Clock): Promise<boolean> {
   });
 }
 
-/** Resolves once a node that has just started has applied what it knew to be committed, or once it `hasEnded`. */
+/** Resolves once a node that has just started has applied what it knew to be committed, up to `limit`, or once it `hasEnded`. */
 export async function untilReplayed(
   node: Pick<RaftNode<unknown>, 'status'>,
   clock: Clock,
   hasEnded: () => boolean,
+  limit: number,
 ): Promise<void> {
   // The node raises its commit index in a deferred step.
   await new Promise<void>((resolve) => clock.defer(resolve));
   const { commit } = node.status();
-  while (node.status().applied < commit && !hasEnded()) await pause(clock, CHECK_MS);
+  while (node.status().applied < Math.min(commit, limit) && !hasEnded()) await pause(clock, CHECK_MS);
 }

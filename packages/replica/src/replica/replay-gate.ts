@@ -1,0 +1,23 @@
+import type { Entry } from '@seaworthy/core';
+
+/** Until it opens, the node applies only the entries up to `limit`, and takes no snapshot, which could store a wrong state for good. */
+export class ReplayGate {
+  limit = 0;
+  #open: () => void = () => undefined;
+  #opened: Promise<void> | null = new Promise((resolve) => (this.#open = resolve));
+
+  /** Null once it is open. */
+  get opened(): Promise<void> | null {
+    return this.#opened;
+  }
+
+  /** Those of the entries that may be applied now. */
+  admit(entries: readonly Entry[]): readonly Entry[] {
+    return this.#opened === null ? entries : entries.filter(({ index }) => index <= this.limit);
+  }
+
+  open(): void {
+    [this.#opened, this.limit] = [null, Infinity];
+    this.#open();
+  }
+}

@@ -1,0 +1,43 @@
+// A state machine of 0.2.0 may begin asynchronous work that uses a variable which its program initializes after `startReplica`.
+// In a replay before that, the error would end the process.
+import { types } from 'node:util';
+
+const UNINITIALIZED = /^ReferenceError: (Cannot access '.+' before initialization)/m;
+const UNCAUGHT = new Set<unknown>(['uncaughtException', 'uncaughtExceptionMonitor', 'unhandledRejection']);
+
+const interceptors = new Set<(message: string) => void>();
+let restoreEmit: () => void = () => undefined;
+
+/**
+ * Takes uncaught uses of an uninitialized variable away from the process, until the returned function is called. A listener
+ * would not do: it keeps all other errors from ending the process, and the program's own listeners, which often exit, run too.
+ */
+export function interceptUncaught(interceptor: (message: string) => void): () => void {
+  if (interceptors.size === 0) restoreEmit = wrapEmit();
+  interceptors.add(interceptor);
+  return () => {
+    if (interceptors.delete(interceptor) && interceptors.size === 0) restoreEmit();
+  };
+}
+
+function wrapEmit(): () => void {
+  const target = process as { emit: (...event: unknown[]) => boolean };
+  const { emit } = target;
+  const isOwn = Object.hasOwn(process, 'emit');
+  function wrapper(this: unknown, ...event: unknown[]): boolean {
+    const [name, error] = event;
+    const isCandidate = interceptors.size > 0 && UNCAUGHT.has(name) && types.isNativeError(error);
+    const message = isCandidate ? UNINITIALIZED.exec(`${error.name}: ${error.message}`)?.[1] : undefined;
+    if (message === undefined) return emit.apply(this, event);
+    // Nothing tells whose state machine it was, so every replay is repeated.
+    for (const interceptor of interceptors) interceptor(message);
+    return true;
+  }
+  target.emit = wrapper;
+  return () => {
+    // Another library may have wrapped it in turn.
+    if (target.emit !== wrapper) return;
+    if (isOwn) target.emit = emit;
+    else Reflect.deleteProperty(target, 'emit');
+  };
+}
