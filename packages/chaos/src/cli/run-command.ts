@@ -59,7 +59,10 @@ export async function runSeries(series: Series, output: Output): Promise<number>
       async (seed, number) => {
         output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${plan?.seed ?? seed}.\n`);
         // The progress lines of several runs would overwrite each other.
-        const outcome = await runner.run({ seed, plan, showsProgress: Math.min(jobs, count) === 1 });
+        const outcome = await runner.run(
+          { seed, plan, showsProgress: Math.min(jobs, count) === 1 },
+          Math.min(jobs, count - number + 1),
+        );
         output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
         return outcome;
       },
@@ -71,6 +74,7 @@ export async function runSeries(series: Series, output: Output): Promise<number>
       await shrinkSeries(runner, new RunFolder(failed.folder.path));
     return exitCodeOf(verdict);
   } finally {
+    await runner.close();
     interrupt.dispose();
   }
 }

@@ -10,13 +10,20 @@ import type { Output } from '../runner/run/progress.ts';
 import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
 import { attemptExperiment, type RunExtensions, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { defaultStore } from '../runner/run/run-folder.ts';
+import type { SecondInstance } from '../runner/run/second-instance.ts';
 import { needsChecker } from '../runner/run/work-probes.ts';
 import { readRoles } from '../runner/test-file/roles.ts';
 import { parseTest, type TestDefinition } from '../runner/test-file/test-definition.ts';
 import { toExperiment, workloadOf } from '../runner/test-file/to-experiment.ts';
 import { startFolder } from './files.ts';
 import { omitSettings, type RunSettings } from './options.ts';
-import { startInstance, type RunRequest, type TestInstance } from './test-instance.ts';
+import {
+  startInstance,
+  type RunInstance,
+  type RunRequest,
+  type TestInstance,
+  type TestSource,
+} from './test-instance.ts';
 
 export interface Series {
   /** Missing for a built-in system. */
@@ -39,6 +46,10 @@ export class SeriesRunner {
   /** Whether the test of this process has had its run. */
   #isUsed = false;
   #loadsAgain = true;
+  #batch: RunInstance[] = [];
+  /** Of the first instances of the batch. */
+  #attempts: Promise<Attempt>[] = [];
+  #turn: Promise<unknown> = Promise.resolve();
 
   constructor(series: Series, output: Output, signal: AbortSignal) {
     this.series = series;
@@ -46,22 +57,55 @@ export class SeriesRunner {
     this.signal = signal;
   }
 
-  /** Performs a run and its repetitions, each with an instance of the test of its own if there can be one. */
-  async run(request: RunRequest): Promise<RunOutcome> {
-    const { output, signal } = this;
+  /** Performs a run and its repetitions, each with an instance of the test of its own if there can be one. `jobs` runs go on side by side. */
+  async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
+    const { series, output, signal } = this;
     const attempt = async (restrictions: Restrictions): Promise<Attempt> => {
-      const instance = this.#isUsed ? await this.#startInstance('inherit') : undefined;
-      this.#isUsed = true;
-      if (instance === undefined) return await this.attempt(request, restrictions);
-      return await instance.attempt(request, { ...restrictions, isReused: false }).finally(instance.close);
+      if (series.file === undefined) return await this.#attempt(request, restrictions);
+      const begun = this.#turn.then(async () => {
+        if (this.#attempts.length === this.#batch.length) await this.#loadBatch(jobs);
+        const running = (this.#batch[this.#attempts.length] as RunInstance).attempt(request, restrictions);
+        this.#attempts.push(running);
+        return { running };
+      });
+      this.#turn = begun;
+      return await (
+        await begun
+      ).running;
     };
     return await runAndRepeat(attempt, { signal, ...(request.showsProgress && { output }) });
   }
 
-  /** One run with the test of this process. */
-  async attempt(
+  /** Ends the instances once their runs are over. */
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#attempts);
+    await Promise.all(this.#batch.map((instance) => instance.close()));
+    [this.#batch, this.#attempts] = [[], []];
+  }
+
+  /** The test of this process, with a second instance if it needs one. */
+  async ownInstance(): Promise<RunInstance> {
+    const second = asksBetweenFaults(this.series) ? await this.#startInstance('questions') : undefined;
+    return {
+      attempt: (request, restrictions) => this.#attempt(request, restrictions, second),
+      close: async () => await second?.close(),
+    };
+  }
+
+  /** A test may build or remove files as it is loaded and as it exits, so neither happens while nodes run. */
+  async #loadBatch(size: number): Promise<void> {
+    await this.close();
+    while (this.#batch.length < size) {
+      const other = this.#isUsed ? await this.#startInstance('run') : undefined;
+      this.#isUsed = true;
+      this.#batch.push(other ?? (await this.ownInstance()));
+    }
+  }
+
+  async #attempt(
     { seed, plan, showsProgress, ofShrinking }: RunRequest,
     restrictions: Restrictions,
+    second?: SecondInstance,
   ): Promise<Attempt> {
     const { series, output, signal } = this;
     const { test, settings, commandFor } = series;
@@ -79,20 +123,18 @@ export class SeriesRunner {
       signal,
       ...(showsProgress && { output }),
     };
-    const extensions = await extensionsOf(test);
-    // Loading a test may reset its files, so this happens before the nodes start.
-    const second = test && asksBetweenFaults(test, plain) ? await this.#startInstance('ignore') : undefined;
-    return await attemptExperiment(experiment, options, restrictions, { ...extensions, second }).finally(
-      second?.close,
-    );
+    return await attemptExperiment(experiment, options, restrictions, {
+      ...(await extensionsOf(test)),
+      second,
+    });
   }
 
-  async #startInstance(stdio: 'inherit' | 'ignore'): Promise<TestInstance | undefined> {
+  async #startInstance(purpose: TestSource['purpose']): Promise<TestInstance | undefined> {
     const { series, output, signal } = this;
-    const { file, settings } = series;
+    const { file, settings, stored } = series;
     if (file === undefined || !this.#loadsAgain) return undefined;
     try {
-      return await startInstance({ file, settings }, { output, signal, stdio });
+      return await startInstance({ file, settings, stored, purpose }, output, signal);
     } catch (error) {
       this.#loadsAgain = false;
       const [why] = messageOf(error).split('\n');
@@ -124,9 +166,10 @@ async function extensionsOf(test: TestDefinition | undefined): Promise<RunExtens
 }
 
 /** Only a system with nodes that take no clients can be an application. */
-function asksBetweenFaults(test: TestDefinition, { nemesis, waive = [] }: Experiment): boolean {
-  const workload = workloadOf(test);
-  if (!needsChecker(workload) || nemesis?.names?.length === 0 || waive.includes('liveness')) return false;
+function asksBetweenFaults({ test, stored }: Series): boolean {
+  if (test === undefined || !needsChecker(workloadOf(test))) return false;
+  const { nemesis, waive = [] } = toExperiment(test, 0, stored);
+  if (nemesis?.names?.length === 0 || waive.includes('liveness')) return false;
   const { nodes, withClients } = readRoles(parseTest(test));
   return withClients.length < nodes.length;
 }

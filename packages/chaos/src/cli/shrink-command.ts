@@ -63,14 +63,12 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
     output,
   );
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
+  const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
+  const runner = new SeriesRunner({ ...series, settings }, output, interrupt.signal);
   try {
-    const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
-    const isFound = await shrinkSeries(
-      new SeriesRunner({ ...series, settings }, output, interrupt.signal),
-      folder,
-    );
-    return isFound ? EXIT.valid : EXIT.unknown;
+    return (await shrinkSeries(runner, folder)) ? EXIT.valid : EXIT.unknown;
   } finally {
+    await runner.close();
     interrupt.dispose();
   }
 }

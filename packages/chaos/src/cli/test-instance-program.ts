@@ -7,7 +7,7 @@ import { workloadOf } from '../runner/test-file/to-experiment.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { commandOf } from './options.ts';
 import { SeriesRunner } from './series.ts';
-import type { Calls, FromInstance, SentError, ToInstance } from './test-instance.ts';
+import type { Calls, FromInstance, RunInstance, SentError, ToInstance } from './test-instance.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
 /** An error of what the file has begun, such as `listen` on a port that is taken, comes a moment after its last line. */
@@ -15,29 +15,30 @@ const LATE_ERROR_MS = 100;
 
 const interrupted = new AbortController();
 const interrupt = (): void => interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
-let runner: SeriesRunner;
+let own: RunInstance | undefined;
 let second: SecondInstance;
 
 const calls: Calls = {
-  async load({ file, settings }, terminal) {
+  async load({ file, settings, stored, purpose }, terminal) {
     const onError = (error: unknown): void => send(toSent(error));
     process.on('uncaughtException', onError);
     const test = (await testOfSettings(file, settings)) as TestDefinition;
     await pauseFor(LATE_ERROR_MS, interrupted.signal);
     process.off('uncaughtException', onError);
     second = secondInstanceOf(workloadOf(test));
-    runner = new SeriesRunner(
-      { test, file, settings, stored: undefined, commandFor: (given) => commandOf(given, file) },
+    const runner = new SeriesRunner(
+      { test, file, settings, stored, commandFor: (given) => commandOf(given, file) },
       { ...terminal, write: (text) => send({ text }) },
       interrupted.signal,
     );
+    if (purpose === 'run') own = await runner.ownInstance();
   },
   listFinal: (keys) => second.listFinal(keys),
   check: (history) => second.check(history),
   async attempt(request, restrictions) {
     const { outcome, error, ...facts } = {
       error: undefined,
-      ...(await runner.attempt(request, restrictions)),
+      ...(await (own as RunInstance).attempt(request, restrictions)),
     };
     return [facts, outcome ? { experiment: outcome.experiment, results: outcome.results } : toSent(error)];
   },
@@ -63,7 +64,7 @@ process.stdout.on('error', () => undefined);
 process.on('disconnect', () => process.exit());
 process.on('message', (message: ToInstance) => {
   if (message === 'interrupt') return interrupt();
-  if (message === 'exit') process.exit();
+  if (message === 'exit') return void Promise.resolve(own?.close()).finally(() => process.exit());
   (calls[message.name] as (...args: readonly unknown[]) => Promise<unknown>)(...message.args)
     .then((result) => send({ result }))
     .catch((error: unknown) => send(toSent(error)));

@@ -52,10 +52,18 @@ async function run({ onTestFinished }: TestContext, flags: string, top = '', fie
   return { code, output: command.output, calls: await readFile(join(cwd, 'calls'), 'utf8') };
 }
 
-it.concurrent('gives each seed an instance of the test of its own', async (context) => {
-  const { code, output } = await run(context, '--test-count 2');
-  expect(code, output).toBe(0);
-});
+it.concurrent(
+  'gives each seed an instance of the test of its own, and loads none during a run',
+  async (context) => {
+    const { code, output, calls } = await run(
+      context,
+      '--test-count 3 --jobs 2',
+      "fs.appendFileSync('calls', 'load ');",
+    );
+    expect(code, output).toBe(0);
+    expect(calls).toBe('load load verdict verdict load verdict ');
+  },
+);
 
 it.concurrent('asks another instance between faults, and that of the run once', async (context) => {
   const application = `system: { name: 'shop', roles: { api: role, db: role } }, nodes: { api: 1, db: 1 }, clientRoles: ['api'], faultRoles: ['api']`;
@@ -65,9 +73,13 @@ it.concurrent('asks another instance between faults, and that of the run once', 
 });
 
 it.concurrent('goes on in one instance if the file cannot be loaded again', async (context) => {
-  const { output, calls } = await run(context, '--test-count 2', "fs.mkdirSync('lock');");
+  const { output, calls } = await run(
+    context,
+    '--test-count 2',
+    "process.on('exit', () => fs.appendFileSync('calls', 'exit')); fs.mkdirSync('lock');",
+  );
   expect(output).toMatch(/test.mjs cannot be loaded a second time.*EEXIST/);
-  expect(calls).toBe('verdict verdict ');
+  expect(calls).toBe('verdict verdict exit');
 });
 
 it.concurrent('has no verdict if an instance exits during its run', async (context) => {

@@ -1,5 +1,6 @@
 // A test may keep state in any module that it imports, or in a global. So each further instance of it is a process, which runs
 // `test-instance-program.ts` and answers one call at a time.
+import { setMaxListeners } from 'node:events';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -17,6 +18,8 @@ import type { RunSettings } from './options.ts';
 export interface TestSource {
   readonly file: string;
   readonly settings: RunSettings;
+  readonly stored: FaultPlan | undefined;
+  readonly purpose: 'run' | 'questions';
 }
 
 export interface RunRequest {
@@ -27,7 +30,9 @@ export interface RunRequest {
   readonly ofShrinking?: RunSettings;
 }
 
-export interface TestInstance extends SecondInstance {
+export type TestInstance = RunInstance & SecondInstance;
+
+export interface RunInstance {
   /** Rejects if the process ends. */
   attempt(request: RunRequest, restrictions: Restrictions): Promise<Attempt>;
   readonly close: () => Promise<void>;
@@ -61,12 +66,10 @@ const EXIT_TIMEOUT_MS = 60_000;
 /** Rejects if the file cannot be loaded again, as when it listens on a fixed port. */
 export async function startInstance(
   source: TestSource,
-  {
-    output,
-    signal,
-    stdio,
-  }: { readonly output: Output; readonly signal: AbortSignal; readonly stdio: 'inherit' | 'ignore' },
+  output: Output,
+  signal: AbortSignal,
 ): Promise<TestInstance> {
+  const stdio = source.purpose === 'run' ? 'inherit' : 'ignore';
   const flags = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
   const child = new Child([process.execPath, ...flags, fileURLToPath(PROGRAM), ...process.argv.slice(2)], {
     ...INITIAL,
@@ -87,7 +90,11 @@ export async function startInstance(
     new Promise<unknown>((resolve, reject) => {
       answer = (message) => ('error' in message ? reject(toError(message)) : resolve(message.result));
       void child.ended.then((end) =>
-        reject(new Error(child.explain(end, 'without a verdict, the process of the test'))),
+        reject(
+          new Error(
+            `${child.explain(end, 'the process of the test')}. If an uncaught error of a driver did that, listen for its 'error' events`,
+          ),
+        ),
       );
       send({ name, args });
     }) as ReturnType<Calls[Name]>;
@@ -96,11 +103,15 @@ export async function startInstance(
     send('exit');
     await child.closeWithin(EXIT_TIMEOUT_MS);
   };
+  // Each job has an instance or two.
+  setMaxListeners(0, signal);
   signal.addEventListener('abort', interrupt);
   try {
     const { isTerminal, columns } = output;
     await withDeadline(LOAD_TIMEOUT_MS, signal, () => call('load', source, { isTerminal, columns }));
   } catch (error) {
+    // Its exit handlers could remove what the first instance needs.
+    child.kill();
     await close();
     throw error;
   }
@@ -109,7 +120,7 @@ export async function startInstance(
     listFinal: (keys) => call('listFinal', keys),
     check: (history) => call('check', history),
     attempt: async (request, restrictions) => {
-      const [facts, end] = await call('attempt', request, restrictions);
+      const [facts, end] = await call('attempt', request, { ...restrictions, isReused: false });
       if ('error' in end) return { ...facts, error: toError(end) };
       const folder = new RunFolder(facts.directory as string);
       const outcome = {

@@ -52,6 +52,7 @@ export class AcceptedWork implements WorkWaits {
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
   #isSeen = true;
+  #mayBeBlind = false;
   #hasClients = true;
   /** Set if jobs take longer than `convergenceMs` even without faults, as those of a batch do: how long the first ones took. */
   #slowMs = 0;
@@ -112,6 +113,8 @@ export class AcceptedWork implements WorkWaits {
     // A built-in workload repeats its final reads by itself.
     if (backlogMs === undefined && view.run?.options === undefined) await this.#await('all', 0);
     else await this.awaitAll();
+    if (this.#isSeen && this.#mayBeBlind)
+      this.#giveUp('its checker does not tell that from the history; give the workload `done`');
   }
 
   async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
@@ -168,6 +171,7 @@ export class AcceptedWork implements WorkWaits {
       const open = [...this.#open];
       const countUndone = await this.#parts.probe(open, read);
       const all = await countUndone(open);
+      this.#mayBeBlind = all.mayBeBlind ?? false;
       if (all.count === 0) this.#open = this.#open.slice(open.length);
       const fresh = new Set(batches.flat());
       if (all.count === 0 || fresh.size === 0) return { all, earlier: all.count, hasResumed: false };

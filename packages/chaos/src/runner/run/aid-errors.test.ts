@@ -143,11 +143,12 @@ it.each([
     'Exception in thread T:\nTraceback:\n  File "a.py", line 1\nOSError: [Errno 18] Invalid cross-device link\n',
   ],
   ['valid', 'Exception in thread T:\nTraceback:\n    time.sleep(1)\nOSError: [Errno 22] Invalid argument\n'],
+  ['invalid', 'Exception in thread T:\nOSError: No space left on device, in every run\n'],
   ['invalid', 'Error: EXDEV: cross-device link not permitted\n    at a.js:1:1\ncopied instead\n'],
 ])('is %s if the first run loses writes and logs %j', async (verdict, log) => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-log-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  await writeFile(join(folder, '0'), log);
+  for (const name of log.includes('every run') ? ['0', '1'] : ['0']) await writeFile(join(folder, name), log);
   const setUp = (server: Server): void => void (server.logFile = () => join(folder, String(server.number)));
   const { results } = await run(
     ({ number }, { f }) => (number === 0 && f === 'add' ? LOST : undefined),

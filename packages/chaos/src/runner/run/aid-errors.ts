@@ -24,15 +24,20 @@ export function quoteAidError(aid: Aid, texts: readonly string[]): string | unde
   return undefined;
 }
 
-/** The errors that can explain the failure of a run. Those that only stop a system explain no wrong answer of one that has served. */
-export function fatalErrorsOf({ folder, experiment, results }: RunOutcome, hasServed: boolean): string[] {
-  const logs = experiment.nodes.map((node) => readEnd(folder.logFile(node), 0));
+/** The errors that can explain the failure of a run. Those that only stop a system explain no wrong answer of one that has taken writes. */
+export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[] {
+  const { folder, results } = outcome;
+  const logs = logsOf(outcome);
   const lasting = lastingErrorsOf(folder);
-  if (!hasServed) return [...lasting, ...logs];
+  if (!hasWritten) return [...lasting, ...logs];
   const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
   const crash = results.crashes?.find(({ isAtStart }) => !isAtStart);
   if (crash !== undefined) return hasWrongAnswer(results) ? [] : [withError(crash.log, 2).join('\n')];
   return hasWrongAnswer(results) ? ofThreads : [...ofThreads, ...lasting];
+}
+
+export function logsOf({ folder, experiment }: RunOutcome): string[] {
+  return experiment.nodes.map((node) => readEnd(folder.logFile(node), 0));
 }
 
 /** The errors of the functions that never succeeded again through some node. */

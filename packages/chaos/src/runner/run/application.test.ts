@@ -221,7 +221,7 @@ describe('the default run of an application', () => {
       'all services killed at once',
     ]);
     expect(summary).toContain('Services:   api needs queue; worker needs queue (by its traffic)');
-    expect(summary).not.toMatch(/leader|minority|majority|tolerates|nodes/);
+    expect(summary).not.toMatch(/accepted work|leader|minority|majority|tolerates|nodes/);
   });
 
   it.each([
@@ -320,6 +320,17 @@ describe('the default run of an application', () => {
     const checker = (all: readonly CompletedOperation[]): string[] =>
       [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
     expect((await runShop(flaws, { workload: { ...orders, checker } }, null)).results.reasons).toEqual([]);
+  });
+
+  it.each<[string, () => string[]]>([
+    ['accepts', () => []],
+    ['rejects', () => ['nobody has ordered that.']],
+  ])('says so if the second instance %s every history', async (_, checker) => {
+    const { results } = await runShop({}, { timeLimit: 20 }, { ...orders, checker });
+    expect([results.reasons, results.exposure?.notExercised.join()]).toEqual([
+      [],
+      expect.stringContaining('does not tell that'),
+    ]);
   });
 
   it('takes a stall for no violation if only the second instance sees it', async () => {

@@ -14,7 +14,7 @@ it.each<[string, string, Fails, Partial<Workload>]>([
   ['alone', 'valid', () => false, {}],
   ['that the workload declares', 'unknown', () => false, declared],
   ['beside followers that take no writes', 'valid', (_, node) => node !== 'n1', {}],
-  ['beside failures that need no fault', 'valid', (count) => count % 10 === 0, {}],
+  ['beside failures that need no fault', 'unknown', (count) => count % 10 === 0, {}],
   ['beside failures since the fault', 'invalid', (count, _, hadFault) => hadFault && count % 4 === 0, {}],
   [
     'that are declared, beside such failures',

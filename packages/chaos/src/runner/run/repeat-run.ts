@@ -4,7 +4,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid } from '../environment/environment.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import { hasWrongAnswer } from '../verdict/all-checks.ts';
-import { fatalErrorsOf, quoteAidError } from './aid-errors.ts';
+import { fatalErrorsOf, logsOf, quoteAidError } from './aid-errors.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 
@@ -33,6 +33,7 @@ export interface AttemptFacts {
   aids: readonly Aid[];
   lateSetUps: readonly string[];
   hasServed: boolean;
+  hasWritten: boolean;
 }
 
 export type Attempt = Readonly<AttemptFacts> &
@@ -50,13 +51,15 @@ export async function runAndRepeat(
   { output, signal }: Pick<RunOptions, 'output' | 'signal'>,
 ): Promise<RunOutcome> {
   const follow = async (last: Attempt, before: Restrictions): Promise<Attempt> => {
-    const isReused = before.isReused === true || last.hasServed;
+    const isReused = before.isReused === true || last.hasWritten;
     for (const next of repetitionsOf(last, { ...before, isReused, mustServe: false })) {
       if (signal?.aborted === true) break;
       output?.write(`${announce(next, before)}\n`);
       const again = await attempt(next);
-      if (again.hasServed || next.mustServe !== true) return await follow(again, next);
-      if (again.directory !== undefined) await new RunFolder(again.directory).remove();
+      if (!refutes(again, next, before)) return await follow(again, next);
+      output?.write('That was not the cause.\n');
+      if (again.outcome === undefined && again.directory !== undefined)
+        await new RunFolder(again.directory).remove();
       if (last.directory !== undefined) await new RunFolder(last.directory).becomeLatest();
     }
     return last;
@@ -65,6 +68,17 @@ export async function runAndRepeat(
   const standing = await follow(await attempt(none), none);
   if (standing.outcome === undefined) throw standing.error;
   return standing.outcome;
+}
+
+/** Whether a run without an aid shows that the aid was not the cause: the system still does not serve, or has the same error. */
+function refutes(
+  { hasServed, outcome }: Attempt,
+  { mustServe, withheld }: Restrictions,
+  before: Restrictions,
+): boolean {
+  if (mustServe === true) return !hasServed;
+  const [aid] = withheld.slice(before.withheld.length);
+  return aid !== undefined && outcome !== undefined && quoteAidError(aid, logsOf(outcome)) !== undefined;
 }
 
 function announce(
@@ -113,7 +127,7 @@ function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictio
     const remark = `The system does not work with ${list('name')}. This run goes without that, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
     return { ...before, withheld: [...before.withheld, ...some], remarks: [...before.remarks, remark] };
   };
-  const errors = outcome === undefined ? [messageOf(error)] : fatalErrorsOf(outcome, hasServed);
+  const errors = outcome === undefined ? [messageOf(error)] : fatalErrorsOf(outcome, last.hasWritten);
   for (const aid of aids) {
     const quote = quoteAidError(aid, errors);
     if (quote !== undefined) return [without([aid], quote)];

@@ -104,7 +104,7 @@ export async function attemptExperiment(
   restrictions: Restrictions,
   extensions: RunExtensions,
 ): Promise<Attempt> {
-  const facts: AttemptFacts = { aids: [], lateSetUps: [], hasServed: false };
+  const facts: AttemptFacts = { aids: [], lateSetUps: [], hasServed: false, hasWritten: false };
   return await runOnce(experiment, options, restrictions, extensions, facts).then(
     (outcome) => ({ ...facts, outcome }),
     (error: unknown) => ({ ...facts, error }),
@@ -198,6 +198,7 @@ async function runOnce(
     // Some environments write their log files only as they stop, which says nothing about the times of the lines.
     stopStamping();
     facts.hasServed = run.hasServed;
+    facts.hasWritten = check.view.service.hasAnsweredWrite;
     if (experiment.nemesis?.isDefault === true) facts.aids = aidsOf(made).filter(isGiven);
     await run.tearDown();
     facts.lateSetUps = made.lateSetUps ?? [];

@@ -67,6 +67,7 @@ it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operat
   expect(await reasonsOf(() => 10_000, f)).toEqual([]);
   const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
   expect(results.reasons).toEqual([]);
+  expect(results.remarks?.join()).toContain('needed time to settle');
   expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
 });
 

@@ -74,8 +74,13 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
     const rounds = new Rounds(parts, before, held);
     const patienceMs = Math.max(convergenceMs, work?.unseenBacklogMs ?? 0);
     const first = await rounds.performFirst(finals === 'reads' ? patienceMs : 0);
+    const [objection] = rounds.answer?.sentences ?? [];
     if (rounds.isOpen)
       await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, patienceMs);
+    if (objection !== undefined && rounds.answer?.count === 0)
+      parts.remark(
+        `The system needed time to settle. The checker had said of earlier final operations: ${objection}`,
+      );
     unread = rounds.unread;
     return rounds.revision;
   });
@@ -138,7 +143,7 @@ class Rounds {
     if (!isDeepStrictEqual(await askCheckers(start(), [...this.#before, ...this.#judged]), this.answer)) {
       this.answer = undefined;
       return remark(
-        "The final operations gave other results later, but the checker keeps state, so its answer stands. If the system needs that time, raise the workload's convergenceMs.",
+        "The final operations gave other results later, but the checker did not repeat its answer, so that stands. If the system needs that time, raise the workload's convergenceMs.",
       );
     }
     this.#keep(round, taken);

@@ -1,7 +1,5 @@
 // The ways to see whether the jobs that an application has accepted are done: as the workload's `done` says, by its own checker
 // and final reads, or by the growth of a counter.
-import { isDeepStrictEqual } from 'node:util';
-
 import { ChaosError, messageOf } from '../../errors.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { isOperation } from '../generators/generator.ts';
@@ -26,6 +24,8 @@ export interface Undone {
   readonly count: number;
   /** A sentence about one of them. */
   readonly example?: string | undefined;
+  /** Set if the probe has not yet shown that it would notice one. */
+  readonly mayBeBlind?: boolean;
 }
 
 /** Reads the state of the `open` jobs. The result tells how many of some of them are not done. */
@@ -136,28 +136,47 @@ function byChecker(workload: Workload, recorder: Recorder, second: SecondInstanc
   if (checkersOf(workload).every(({ model }) => model !== undefined)) return unfit('its checker has a model');
   if (second === undefined) return unfit('there is no second instance of the test to ask');
   const check = statelessCheck(second);
+  let firstReads: Reads | undefined;
+  let mayBeBlind = true;
   return async (open, read) => {
     if (!recorder.isComplete) throw new UnfitChecker('the history is too long to check it again and again');
     const history = [...recorder.events];
-    const reads = await finalReadsOf(workload, history, second);
-    const { index, time } = history.at(-1) as HistoryEvent;
-    for (const [at, operation] of reads.entries()) {
-      const { f, key = '', value = null } = operation;
-      const head = { time, process: 0, f, key, workload: workload.name, final: true };
-      history.push({ ...head, index: index + 2 * at + 1, type: 'invoke', value });
-      history.push({ ...head, index: index + 2 * at + 2, type: 'ok', value: await read(operation) });
-    }
+    const reads: Reads = [];
+    for (const operation of await finalReadsOf(workload, history, second))
+      reads.push([operation, await read(operation)]);
     const checkWith = (jobs: readonly Job[]): Promise<CheckerAnswer> =>
-      check(withUnknown(history, open, new Set(jobs)));
+      check(withFinals(withUnknown(history, open, new Set(jobs)), reads, workload.name));
+    // A checker that learns of the jobs from its clients knows none in this instance, and accepts even reads from before them.
+    if (mayBeBlind && firstReads !== undefined)
+      mayBeBlind =
+        (await second.check(withFinals(history, firstReads, workload.name)).catch(() => undefined))?.count ===
+        0;
+    firstReads ??= reads;
     let withNone: Promise<CheckerAnswer> | undefined;
     return async (jobs) => {
       const found = await checkWith(jobs);
-      if (found.count === 0) return { count: 0 };
+      if (found.count === 0) return { count: 0, mayBeBlind };
       const others = await (withNone ??= checkWith([]));
       const example = found.sentences.find((sentence) => !others.sentences.includes(sentence));
-      return { count: Math.max(0, found.count - others.count), example: example?.replace(/\.$/, '') };
+      const count = Math.max(0, found.count - others.count);
+      mayBeBlind = count === 0;
+      return { count, mayBeBlind, example: example?.replace(/\.$/, '') };
     };
   };
+}
+
+type Reads = (readonly [Operation, result: Json])[];
+
+function withFinals(history: readonly HistoryEvent[], reads: Reads, workload: string): HistoryEvent[] {
+  const { index, time } = history.at(-1) as HistoryEvent;
+  const finals = reads.flatMap(([{ f, key = '', value = null }, result], at): HistoryEvent[] => {
+    const head = { time, process: 0, f, key, workload, final: true };
+    return [
+      { ...head, index: index + 2 * at + 1, type: 'invoke', value },
+      { ...head, index: index + 2 * at + 2, type: 'ok', value: result },
+    ];
+  });
+  return [...history, ...finals];
 }
 
 /** After each history the first one is checked again, which is short. A checker with state would judge it otherwise. */
@@ -171,7 +190,7 @@ function statelessCheck(
     if (answer === undefined)
       throw new UnfitChecker('its checker fails, or is too slow, before the end of the run');
     first ??= { history, answer };
-    if (isDeepStrictEqual(await check(first.history), first.answer)) return answer;
+    if ((await check(first.history))?.count === first.answer.count) return answer;
     throw new UnfitChecker('its checker keeps state between calls');
   };
 }

@@ -14,10 +14,12 @@ export class Refusals {
   changedAt = -1;
   /** The latest refusal since then. */
   latest: { readonly f: string; readonly value: Json; readonly isGuess: boolean } | undefined;
+  /** Set if a node has failed a write, and gone on, before any fault. */
+  areFailuresUsual = false;
   readonly #declared: ReadonlyMap<string, Json>;
   readonly #servingNs: number;
   /** `false` once a function has answered `true`, and `null` once it has answered a call without argument with a value. */
-  #guessed: Map<string, Json> | undefined = new Map();
+  readonly #guessed = new Map<string, Json>();
   /** By node that has answered: when a write first failed through it after that. */
   readonly #failedAt = new Map<string | undefined, number>();
   readonly #since = new Map<string | undefined, number>();
@@ -51,14 +53,13 @@ export class Refusals {
     if (final) return isRefusal ? 'refused' : 'taken';
     const failedAt = this.#failedAt.get(node) ?? Infinity;
     this.#failedAt.set(node, failedAt);
-    // Where a node fails some writes and goes on even without a fault, the guess alone would make an outage.
-    if (!hadFault && failedAt < invocation.time && this.#servingNs < Infinity) this.#guessed = undefined;
+    this.areFailuresUsual ||= !hadFault && failedAt < invocation.time && this.#servingNs < Infinity;
     if (!isRefusal) {
       [this.changedAt, this.latest] = [Math.max(this.changedAt, invocation.time), undefined];
       this.#since.clear();
       return 'taken';
     }
-    this.latest = { f, value, isGuess: this.#guessed?.has(f) === true };
+    this.latest = { f, value, isGuess: this.#guessed.has(f) };
     const since = this.#since.get(node) ?? time;
     this.#since.set(node, since);
     const hangs = (other: OperationEvent): boolean =>
@@ -69,9 +70,9 @@ export class Refusals {
   #isRefusal(invocation: OperationEvent, { f, value, answer }: OperationEvent): boolean {
     if (answer?.did === 'txn') return !answer.succeeded;
     if (this.#declared.has(f)) return value === this.#declared.get(f);
-    if (this.#guessed?.has(f) === true) return value === this.#guessed.get(f);
-    if (value === true) this.#guessed?.set(f, false);
-    else if (invocation.value === null && value !== null && value !== false) this.#guessed?.set(f, null);
+    if (this.#guessed.has(f)) return value === this.#guessed.get(f);
+    if (value === true) this.#guessed.set(f, false);
+    else if (invocation.value === null && value !== null && value !== false) this.#guessed.set(f, null);
     return false;
   }
 }

@@ -6,6 +6,7 @@ import { displayText } from '../../history/display-text.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { ENOUGH_FAILURES, type Outage, type Period } from '../../view/outages.ts';
 import type { RunView } from '../../view/run-view.ts';
+import { unlessGuessed } from './liveness.ts';
 
 /** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
 const NOTABLE_MS = 5000;
@@ -25,7 +26,8 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
     })),
     ...findShortfall(view, share ?? 0),
   ];
-  return { verdict: violations.length > 0 ? 'invalid' : 'valid', violations };
+  const result = { verdict: violations.length > 0 ? 'invalid' : 'valid', violations } as const;
+  return violations.length > outages.length ? result : unlessGuessed(view, result);
 }
 
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */

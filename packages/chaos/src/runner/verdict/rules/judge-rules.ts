@@ -5,7 +5,7 @@ import type { CheckReport } from '../results.ts';
 import { judgeAvailability } from './availability.ts';
 import { judgeCrashes, judgeProtocol } from './crashes.ts';
 import { judgeExposure } from './exposure.ts';
-import { judgeLiveness } from './liveness.ts';
+import { judgeLiveness, unlessGuessed } from './liveness.ts';
 
 /** Undefined if the rule does not apply to the run. */
 type Judge = (
@@ -19,7 +19,7 @@ type Judge = (
 const RULES: Partial<Record<Rule | 'availability', Judge>> = {
   convergence: (view) =>
     view.comparison.nodes.asked.length > 0 ? view.comparison.result(view.readers()) : undefined,
-  liveness: (view, _, __, isRejected) => judgeLiveness(view, isRejected),
+  liveness: (view, _, __, isRejected) => unlessGuessed(view, judgeLiveness(view, isRejected)),
   availability: judgeAvailability,
   protocol: judgeProtocol,
   crashes: judgeCrashes,

@@ -86,6 +86,19 @@ function onlyRefusal({ refusals, faults }: RunView): RunView['refusals']['latest
   return refusals.changedAt < faults.healedAt ? refusals.latest : undefined;
 }
 
+/** Where some writes fail even without a fault, guessed refusals alone would make an outage of them. */
+export function unlessGuessed(view: RunView, result: CheckerResult | undefined): CheckerResult | undefined {
+  const { refusals, service, faults } = view;
+  const isGuess =
+    onlyRefusal(view)?.isGuess === true &&
+    refusals.areFailuresUsual &&
+    service.endedAt.refused > faults.healedAt;
+  const [first] = result?.violations ?? [];
+  return isGuess && first
+    ? { verdict: 'unknown', violations: [], reason: `by guessed refusals, ${first.sentence}` }
+    : result;
+}
+
 export function remarkOnRefusals(view: RunView): string[] {
   const { f, value, isGuess = false } = onlyRefusal(view) ?? {};
   if (!isGuess) return [];
