@@ -79,7 +79,11 @@ export class ServiceWaits {
     const silent = idsOf(environment).filter((node) => !answering.includes(node));
     const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
     const isGuess = stall.of === 'work' && this.#run.work?.isInferred === true;
-    if (isGuess) this.#run.report('not_recovered', `the faults ended early, because ${cause}`);
+    if (isGuess)
+      this.#run.report(
+        'not_recovered',
+        'the faults ended early, because the checker kept objecting to new jobs, which the runner takes for a stall',
+      );
     sink.note({
       kind: 'stall',
       nodes,

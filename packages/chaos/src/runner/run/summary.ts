@@ -276,7 +276,10 @@ function recoveries(results: Results): string[] {
   const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
     `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;
   // A worker or a single node may be stuck while writes are taken.
-  const meaning = results.verdict === 'valid' ? '' : ' (a time tells only when writes resumed)';
+  const meaning =
+    results.verdict === 'valid' || all.every(({ milliseconds }) => milliseconds === null)
+      ? ''
+      : ' (a time tells only when writes resumed)';
   if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}${meaning}`];
   const sorted = all.toSorted(
     (a, b) => (a.milliseconds ?? Number.MAX_VALUE) - (b.milliseconds ?? Number.MAX_VALUE),

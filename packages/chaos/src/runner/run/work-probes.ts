@@ -140,6 +140,8 @@ function byChecker(workload: Workload, recorder: Recorder, second: SecondInstanc
   let mayBeBlind = true;
   return async (open, read) => {
     if (!recorder.isComplete) throw new UnfitChecker('the history is too long to check it again and again');
+    // A first history without jobs would not show that a checker keeps state.
+    if (open.length === 0) return () => Promise.resolve({ count: 0, mayBeBlind });
     const history = [...recorder.events];
     const reads: Reads = [];
     for (const operation of await finalReadsOf(workload, history, second))

@@ -45,6 +45,7 @@ function hitsOf(fault: FaultWindow, topology: Topology): Hit[] {
   const isolations = nodes
     .filter((node) => connected.every((other) => isCut(node, other) && isCut(other, node)))
     .map((node) => hit('isolates', [node]));
+  if (effects.includes('restarts-in-turn')) return stopped.map((node) => hit('shuts-down', [node]));
   if (!effects.includes('interrupts-recovery')) return effects.includes('cuts-links') ? isolations : [];
   const others = [
     hit('stops', stopped),
