@@ -11,6 +11,8 @@ export interface PollOptions {
   readonly maxIntervalMs?: number;
   /** No further attempt begins once it is aborted. The first is always made. */
   readonly signal?: AbortSignal | undefined;
+  /** Whether the pauses keep the process alive. Default true. */
+  readonly ref?: boolean;
 }
 
 export interface RetryOptions extends PollOptions {
@@ -21,14 +23,14 @@ export interface RetryOptions extends PollOptions {
 /** Returns the first answer of `check` other than `false` and `undefined`, or `undefined` if none came in time. */
 export async function poll<Answer>(
   check: (attempt: number) => Answer | false | undefined | Promise<Answer | false | undefined>,
-  { timeoutMs, intervalMs, maxIntervalMs = intervalMs, signal }: PollOptions,
+  { timeoutMs, intervalMs, maxIntervalMs = intervalMs, signal, ref = true }: PollOptions,
 ): Promise<Answer | undefined> {
   const end = performance.now() + timeoutMs;
   for (let attempt = 1, pauseMs = intervalMs; ; attempt++, pauseMs = Math.min(2 * pauseMs, maxIntervalMs)) {
     const answer = await check(attempt);
     if (answer !== false && answer !== undefined) return answer;
     if (performance.now() >= end) return undefined;
-    await pauseFor(pauseMs, signal);
+    await pauseFor(pauseMs, signal, { ref });
     if (signal?.aborted === true) return undefined;
   }
 }

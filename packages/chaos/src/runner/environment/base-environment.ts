@@ -2,6 +2,7 @@
 // start and stop, and which network joins them. This class cleans up after a failed start, stops only
 // once, looks nodes up, and passes cuts on to the network.
 import { ChaosError } from '../../errors.ts';
+import { keepAlive } from '../../util/keep-alive.ts';
 import type { LinkRules } from './controls/network/link-rules.ts';
 import type { Link, LinkTraffic, NodeExit } from './environment.ts';
 import { knownNode } from './known-node.ts';
@@ -18,9 +19,11 @@ export abstract class BaseEnvironment<Node> {
   protected readonly exits: ExitReporter = new ExitReporter();
   readonly #stopped = new AbortController();
   #stopping: Promise<void> | undefined;
+  #allowExit: (() => void) | undefined;
 
   /** Leaves nothing behind if it fails. */
   async start(): Promise<void> {
+    if (!this.stopped.aborted) this.#allowExit ??= keepAlive();
     try {
       await this.startNodes();
     } catch (error) {
@@ -33,8 +36,12 @@ export abstract class BaseEnvironment<Node> {
   /** Only the first call reports a failure, so that a further one in a `finally` hides no other error. All wait for the end. */
   async stop(): Promise<void> {
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
-    if (this.#stopping === undefined) await (this.#stopping = this.stopNodes());
+    if (this.#stopping === undefined) await (this.#stopping = this.stopNodes().finally(() => this.unref()));
     else await this.#stopping.catch(() => undefined);
+  }
+
+  unref(): void {
+    this.#allowExit?.();
   }
 
   watchExits(listener: (exit: NodeExit) => void): void {

@@ -319,6 +319,8 @@ export interface Environment {
    * file at once, so that the runner can stamp it.
    */
   stampLogs?(now: () => number): void;
+  /** @internal After `start`: lets the process exit although the nodes run. */
+  unref?(): void;
   /** Ends every node and removes containers, networks and processes; the log files remain. */
   stop(): Promise<void>;
 }

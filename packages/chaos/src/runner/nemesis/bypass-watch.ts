@@ -59,12 +59,14 @@ export class BypassWatch {
 
   async #poll(): Promise<void> {
     const { signal } = this.#over;
-    for (await pauseFor(MIN_PAUSE_MS, signal); !signal.aborted;) {
+    for (await pauseFor(MIN_PAUSE_MS, signal, { ref: false }); !signal.aborted;) {
       const begin = performance.now();
       await this.#search();
       // More searches would change nothing.
       if (this.#uncertainty !== undefined || seenIn.has(this.#environment)) return;
-      await pauseFor(Math.max(MIN_PAUSE_MS, PAUSE_PER_SEARCH * (performance.now() - begin)), signal);
+      await pauseFor(Math.max(MIN_PAUSE_MS, PAUSE_PER_SEARCH * (performance.now() - begin)), signal, {
+        ref: false,
+      });
     }
   }
 

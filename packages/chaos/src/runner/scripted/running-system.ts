@@ -9,7 +9,10 @@ export interface InjectedFault extends AsyncDisposable {
   heal(): Promise<void>;
 }
 
-/** A system that runs for a test. Its methods fail with a `ChaosError`. It does not keep the process alive. */
+/**
+ * A system that runs for a test. Its methods fail with a `ChaosError`. It keeps the process alive only while the program
+ * listens for a signal.
+ */
 export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
   /** Where the test reaches the nodes. The addresses survive every fault. */
   readonly nodes: readonly Endpoint<Port>[];

@@ -6,18 +6,16 @@ import { resolve } from 'node:path';
 import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { keepAliveUntil } from '../../util/keep-alive.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { poll } from '../../util/retry.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import { warn } from '../../util/unknown-names.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment, Facility } from '../environment/environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../environment/process/cleanup/temporary-folder.ts';
 import { pollRoles } from '../environment/role-poller.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
-import type { Fault } from '../nemesis/fault.ts';
-import { recipeOf } from '../nemesis/faults/recipes.ts';
 import { awaitHealth, idsOf } from '../nemesis/nodes.ts';
 import { selectFaults } from '../nemesis/select-faults.ts';
 import { awaitNodes } from '../run/await-nodes.ts';
@@ -29,9 +27,9 @@ import { readRoles } from '../test-file/roles.ts';
 import { parsePlacement, type PlacementField, type TestDefinition } from '../test-file/test-definition.ts';
 import { FaultSwitch, type Injection } from './fault-switch.ts';
 import { aimFault, nodesNamed, WHERE_OPTIONS_GO, type FaultTarget } from './aim-fault.ts';
-import { asSystem, asTest, Background } from './background.ts';
 import { refuseSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
 import { SystemServer } from './system-server.ts';
+import { whenIdle } from './when-idle.ts';
 import { place } from '../test-file/place.ts';
 import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
 
@@ -55,16 +53,10 @@ export function startSystem<Port extends string = string>(
 export async function startSystem(options: StartOptions, ...surplus: unknown[]): Promise<RunningSystem> {
   expectRealTimers();
   refuseSurplus('startSystem', surplus, 'all options belong in the first');
-  const background = new Background();
-  return await background
-    .run(() => start(options, background))
-    .catch((error: unknown) => {
-      background.close();
-      throw error;
-    });
+  return await keepAliveUntil(start(options));
 }
 
-async function start(options: StartOptions, background: Background): Promise<RunningSystem> {
+async function start(options: StartOptions): Promise<RunningSystem> {
   const more = { prepare: z.array(z.unknown()).optional(), directory: z.string().min(1).optional() };
   const placement = parsePlacement('startSystem', options, more);
   const { compose, nodes = compose === undefined ? undefined : [], startTimeoutMs = 30_000 } = placement;
@@ -86,11 +78,12 @@ async function start(options: StartOptions, background: Background): Promise<Run
       facilities,
       startTimeoutMs,
     });
-    system = new ScriptedSystem(
-      environment,
-      { facilities, startTimeoutMs, temporary, prepared: options.prepare ?? [] },
-      background,
-    );
+    system = new ScriptedSystem(environment, {
+      facilities,
+      startTimeoutMs,
+      temporary,
+      prepared: options.prepare ?? [],
+    });
     await system.start();
     return system;
   } catch (error) {
@@ -115,18 +108,14 @@ export class ScriptedSystem implements RunningSystem {
   readonly #network: ClientNetwork;
   readonly #faults: FaultSwitch;
   readonly #stopped = new AbortController();
-  readonly #background: Background;
+  #cancelIdleStop: (() => void) | undefined;
   #server: Promise<SystemServer> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
-  constructor(environment: Environment, settings: Settings, background: Background = new Background()) {
-    this.#background = background;
+  constructor(environment: Environment, settings: Settings) {
     this.#settings = settings;
     this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS, settings);
-    EnvironmentWrapper.of(this.#environment).interceptAll((name, call) =>
-      name.startsWith('system.') ? asTest(call) : asSystem(call),
-    );
     this.#network = new ClientNetwork(this.#environment, true);
     this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
   }
@@ -152,7 +141,9 @@ export class ScriptedSystem implements RunningSystem {
     if (!(await poll(isLed, { timeoutMs: startTimeoutMs, intervalMs: 100 })))
       throw new ChaosError('no_leader', `no node became the leader within ${formatDuration(startTimeoutMs)}`);
     await environment.disks?.sync();
-    this.#background.onIdle(() => this.stop());
+    environment.unref?.();
+    // What a failure leaves behind is removed at the exit.
+    this.#cancelIdleStop = whenIdle(() => void this.stop().catch(() => undefined));
   }
 
   node(name: string, ...surplus: unknown[]): Endpoint {
@@ -167,8 +158,7 @@ export class ScriptedSystem implements RunningSystem {
     ...surplus: unknown[]
   ): Promise<InjectedFault> {
     refuseSurplus('inject', surplus, WHERE_OPTIONS_GO);
-    const isOwn = typeof given === 'object' && recipeOf(given) === undefined;
-    const aimed = aimFault(given, target, this.#environment).map((fault) => (isOwn ? ofTest(fault) : fault));
+    const aimed = aimFault(given, target, this.#environment);
     const provided = [...this.#settings.facilities, 'clients'];
     const unprepared = aimed.find(({ facilities = [] }) => facilities.some((one) => !provided.includes(one)));
     if (unprepared !== undefined)
@@ -203,22 +193,20 @@ export class ScriptedSystem implements RunningSystem {
     const environment = this.#environment;
     const read = (id: string): Promise<string> =>
       environment.readLog?.(id) ?? readFile(environment.logFile(id), 'utf8');
-    return await this.#background.run(async () => {
-      let ids: string[];
-      try {
-        ids = nodesNamed(environment, name);
-      } catch (unknown) {
-        // A service of a compose file need not be a node.
-        if (environment.name !== 'compose') throw unknown;
-        return await read(name).catch(() => Promise.reject(unknown as Error));
-      }
-      const logs = await Promise.all(ids.map(read)).catch((cause: unknown) => {
-        throw new ChaosError('environment_failed', `cannot read the log of ${name}: ${messageOf(cause)}`, {
-          cause,
-        });
+    let ids: string[];
+    try {
+      ids = nodesNamed(environment, name);
+    } catch (unknown) {
+      // A service of a compose file need not be a node.
+      if (environment.name !== 'compose') throw unknown;
+      return await read(name).catch(() => Promise.reject(unknown as Error));
+    }
+    const logs = await Promise.all(ids.map(read)).catch((cause: unknown) => {
+      throw new ChaosError('environment_failed', `cannot read the log of ${name}: ${messageOf(cause)}`, {
+        cause,
       });
-      return logs.join('');
     });
+    return logs.join('');
   }
 
   async share(...surplus: unknown[]): Promise<string> {
@@ -234,15 +222,14 @@ export class ScriptedSystem implements RunningSystem {
         if (faults.length === 0) await this.#heal(() => []);
       },
     };
-    return (await (this.#server ??= this.#background.run(() => SystemServer.listen(parts)))).address;
+    return (await (this.#server ??= SystemServer.listen(parts))).address;
   }
 
   async stop(...surplus: unknown[]): Promise<void> {
     refuseSurplus('stop', surplus);
     this.#stopped.abort(new ChaosError('interrupted', 'the system was stopped'));
-    await (this.#stopping ??= this.#background
-      .run(() => this.#queue.then(() => this.#stop()))
-      .finally(() => this.#background.close()));
+    this.#cancelIdleStop?.();
+    await (this.#stopping ??= keepAliveUntil(this.#queue.then(() => this.#stop())));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -308,18 +295,10 @@ export class ScriptedSystem implements RunningSystem {
 
   async #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
     expectRealTimers();
-    const done = this.#background.run(() => this.#queue.then(act));
+    const done = keepAliveUntil(this.#queue.then(act));
     this.#queue = done.catch(() => undefined);
     return await done;
   }
-}
-
-function ofTest(fault: Fault): Fault {
-  return {
-    ...fault,
-    start: (state, context) => asTest(() => fault.start(state, context)),
-    stop: (state, context) => asTest(() => fault.stop(state, context)),
-  };
 }
 
 /** A poll would wait for ever. The fake timers of Vitest and Sinon mark their functions so. */

@@ -53,7 +53,7 @@ interface ServerParts {
 export class SystemServer {
   readonly #parts: ServerParts;
   readonly #secret = randomBytes(16).toString('hex');
-  readonly #server = createServer((socket) => this.#serve(socket));
+  readonly #server = createServer((socket) => this.#serve(socket)).unref();
   readonly #sockets = new Set<Socket>();
   /** Resolves when the faults of all connections that have ended are healed. */
   #healed: Promise<unknown> = Promise.resolve();

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../errors.ts';
+import { keepAliveUntil } from '../../../util/keep-alive.ts';
 import { nodeProgram } from '../../environment/local/namespaces/namespace-holder.ts';
 import { Child } from '../../environment/process/child.ts';
 import type { ProxyCalls, ProxyRequest, ProxyResponse } from './proxy-program.ts';
@@ -15,7 +16,7 @@ export class ProxyProcess {
     cwd: PACKAGE,
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     env: { ...process.env, NODE_OPTIONS: '' },
-  });
+  }).unref();
   readonly #pending = new Map<number, (response: Omit<ProxyResponse, 'id'>) => void>();
   #count = 0;
   #endReason: string | undefined;
@@ -36,12 +37,13 @@ export class ProxyProcess {
     ...args: Parameters<ProxyCalls[Method]>
   ): Promise<Awaited<ReturnType<ProxyCalls[Method]>>> {
     const request: ProxyRequest = { id: ++this.#count, method, args };
-    const { result, error } = await new Promise<Omit<ProxyResponse, 'id'>>((resolve) => {
+    const response = new Promise<Omit<ProxyResponse, 'id'>>((resolve) => {
       if (this.#endReason !== undefined) return resolve({ error: this.#endReason });
       this.#pending.set(request.id, resolve);
       // A request that cannot be sent fails through the end of the process.
       this.#child.process.send(request, () => undefined);
     });
+    const { result, error } = await keepAliveUntil(response);
     this.#pending.delete(request.id);
     if (error !== undefined) throw new ChaosError('environment_failed', `${SUBJECT}: ${error}`);
     return result as Awaited<ReturnType<ProxyCalls[Method]>>;
@@ -49,6 +51,6 @@ export class ProxyProcess {
 
   async stop(): Promise<void> {
     this.#child.kill();
-    await this.#child.ended;
+    await keepAliveUntil(this.#child.ended);
   }
 }

@@ -3,6 +3,7 @@
 // container and in how they pause it. `ContainerNode` stops its processes by signals from an agent
 // inside; `ComposeNode` uses the engine's freezer, since a service's image may have no Node.js.
 import type { Shutdown } from '../environment.ts';
+import { Child } from '../process/child.ts';
 import { ContainerExits } from '../process/exits/container-exits.ts';
 import type { ExitReporter } from '../process/exits/exit-reporter.ts';
 import { ServerWatch, type WatchedNode } from '../process/exits/server-watch.ts';
@@ -98,5 +99,13 @@ export class Container {
   /** Rejects if it still runs after `timeoutMs`. */
   async awaitExit(timeoutMs: number): Promise<void> {
     await docker(['wait', this.name], { timeoutMs });
+  }
+
+  /** Resolves at its exit, or after `timeoutMs`. Unlike `awaitExit`, it does not keep the process alive. */
+  async watchExit(timeoutMs: number): Promise<void> {
+    const wait = new Child(['docker', 'wait', this.name], { stdio: 'ignore', detached: false }).unref();
+    const timer = setTimeout(() => wait.kill(), timeoutMs).unref();
+    await wait.ended;
+    clearTimeout(timer);
   }
 }

@@ -3,9 +3,11 @@
 // start like any other end. `runCommand` builds on it for a command that is awaited to its end, and
 // `LineSession` for a program that answers requests.
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
+import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 
 import { awaitWithin } from '../../../util/deadline.ts';
+import { keepAliveUntil } from '../../../util/keep-alive.ts';
 
 /** `env` is the whole environment. By default the three standard streams are pipes. */
 export interface ChildOptions extends Pick<
@@ -64,6 +66,15 @@ export class Child {
     return this.#stderr.trim();
   }
 
+  /** Lets the runner exit while this process runs. */
+  unref(): this {
+    this.process.unref();
+    this.process.channel?.unref();
+    // Despite its type, `stdio` is missing if the runner had no file descriptor left.
+    for (const pipe of this.process.stdio ?? []) (pipe as Socket | null)?.unref();
+    return this;
+  }
+
   onOutput(listener: (text: string) => void): void {
     this.process.stdout?.setEncoding('utf8').on('data', listener);
   }
@@ -79,7 +90,7 @@ export class Child {
   /** Ends its input and waits for its end, without a deadline. */
   async close(): Promise<ChildEnd> {
     this.process.stdin?.end();
-    return await this.ended;
+    return await keepAliveUntil(this.ended);
   }
 
   /** Ends its input and waits for its end. After `timeoutMs` it is killed, and the result is undefined. */

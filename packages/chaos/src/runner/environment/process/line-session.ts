@@ -30,7 +30,7 @@ export class LineSession {
   /** `name`: for error messages. */
   constructor(name: string, shell: Shell, argv: readonly string[]) {
     this.#name = name;
-    const child = (this.#child = new Child(shell(argv)));
+    const child = (this.#child = new Child(shell(argv)).unref());
     child.onLine((line) => this.#read(line));
     this.exited = child.ended.then(({ error }) =>
       this.#end(error?.message ?? (child.stderr || this.#lines.join(' ').trim() || 'it has ended')),

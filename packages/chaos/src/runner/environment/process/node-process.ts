@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
+import { keepAliveUntil } from '../../../util/keep-alive.ts';
 import { stopSettingsOf, type StopSettings } from '../stop-settings.ts';
 import { Child } from './child.ts';
 import { removeAtExit } from './cleanup/remove-at-exit.ts';
@@ -223,7 +224,7 @@ export class NodeProcess {
         stdio: [isPiped ? 'pipe' : 'ignore', isPiped ? 'pipe' : log, log, markerFile],
         env,
         cwd,
-      });
+      }).unref();
     } finally {
       closeSync(log);
       if (markerFile !== undefined) closeSync(markerFile);
@@ -263,7 +264,7 @@ export class NodeProcess {
       const pids = tree.record.members.map(({ pid }) => pid).join(', ');
       throw new ChaosError('environment_failed', `processes of ${this.#id} survived SIGKILL: ${pids}`);
     }
-    await exited;
+    await keepAliveUntil(exited);
     if (this.#started === started) this.#forget();
   }
 

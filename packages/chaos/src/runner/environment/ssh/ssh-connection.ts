@@ -77,7 +77,7 @@ export class SshConnection {
     const timeoutMs = timeoutOf(ssh);
     const session = ['sh', '-c', SESSION, 'sh', String(timeoutMs / 1000), markers.join(' ')];
     const command = `${quote(['sh', '-c', LOGIN, 'sh', ...session])} "$PPID"`;
-    const master = new Child(['ssh', ...this.#arguments('yes', command)], { stderrLength: 4000 });
+    const master = new Child(['ssh', ...this.#arguments('yes', command)], { stderrLength: 4000 }).unref();
     this.#master = master;
     const heartbeat = setInterval(() => master.write('\n'), timeoutMs / HEARTBEATS_PER_TIMEOUT).unref();
     void master.ended.then(({ error }) => {

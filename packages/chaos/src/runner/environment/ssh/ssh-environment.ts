@@ -318,7 +318,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   async #followLogs(): Promise<void> {
     const signal = this.stopped;
-    for (; !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal))
+    for (; !signal.aborted; await pauseFor(LOG_INTERVAL_MS, signal, { ref: false }))
       await Promise.all(this.#nodes.map((node) => node.followLog(signal)));
   }
 

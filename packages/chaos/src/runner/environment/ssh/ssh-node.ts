@@ -180,7 +180,7 @@ export class SshNode {
 
   #follow(): void {
     if (this.#followsUntil?.aborted !== false || this.#follower?.hasExited === false) return;
-    this.#follower = this.#copyLog(['sh', '-c', FOLLOW, 'sh']);
+    this.#follower = this.#copyLog(['sh', '-c', FOLLOW, 'sh']).unref();
   }
 
   /** `command` gets the position of the first byte that the log file lacks, and the log on the machine. */

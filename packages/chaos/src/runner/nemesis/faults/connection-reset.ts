@@ -74,8 +74,9 @@ async function start(state: ResetState, { id, environment }: FaultContext): Prom
   if (everyMs === undefined) return await addRule(environment, id, { action: 'reset', links });
   const resetOpen = (): Promise<void> => addRule(environment, id, { action: 'reset-open', links });
   // The pause begins when a reset has ended, so that connections get their time on a busy computer too.
+  const pause = (): Promise<void> => pauseFor(everyMs, signal, { ref: false });
   const repeat = async (): Promise<void> => {
-    for (await pauseFor(everyMs, signal); !signal.aborted; await pauseFor(everyMs, signal)) await resetOpen();
+    for (await pause(); !signal.aborted; await pause()) await resetOpen();
   };
   await resetOpen();
   state.repeating = repeat();

@@ -67,15 +67,15 @@ async function flap(
 ): Promise<void> {
   const { signal } = state.end;
   const cuts = Cuts.of(environment);
-  await pauseFor(state.cutMs, signal);
+  await pauseFor(state.cutMs, signal, { ref: false });
   // On a busy machine the probes may take all of the fault's time, so it goes on until it has healed once.
   do {
     await cuts.set(id, []);
     const { before } = cuts.past;
-    await pauseFor(state.healedMs, state.heals === 0 ? interrupted : signal);
+    await pauseFor(state.healedMs, state.heals === 0 ? interrupted : signal, { ref: false });
     await cuts.set(id, state.links);
     state.between = combine(state.between ?? new Map(), combine(cuts.past.before, before, -1), 1);
     state.heals += 1;
-    await pauseFor(state.cutMs, signal);
+    await pauseFor(state.cutMs, signal, { ref: false });
   } while (!signal.aborted);
 }

@@ -107,12 +107,12 @@ export class ComposeNode {
         if (!this.#isKilled) {
           const { runs, isRestarting, startedAt } = await this.refresh();
           // Both the timeout and Ctrl-C end the command early.
-          if (runs) await this.container.awaitExit(WAIT_MS).catch(() => undefined);
-          else if (!isRestarting) await pauseFor(WAIT_MS, signal);
+          if (runs) await this.container.watchExit(WAIT_MS);
+          else if (!isRestarting) await pauseFor(WAIT_MS, signal, { ref: false });
           else if (this.#options.outages.hasEndedSince(this.id, Date.parse(startedAt)))
             await this.#skipBackOff(startedAt);
         }
-        await pauseFor(POLL_MS, signal);
+        await pauseFor(POLL_MS, signal, { ref: false });
       }
     };
     follow().catch((error: unknown) => {

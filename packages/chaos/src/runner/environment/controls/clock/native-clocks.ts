@@ -225,6 +225,6 @@ export class NativeClocks {
 
 /** A step that fails shows in the evidence, as a clock that lags. */
 async function drift(file: FaketimeFile, offsetMs: () => number, signal: AbortSignal): Promise<void> {
-  for (await delay(DRIFT_STEP_MS); !signal.aborted; await delay(DRIFT_STEP_MS))
-    await file.write(offsetMs()).catch(() => undefined);
+  const pause = (): Promise<void> => delay(DRIFT_STEP_MS, undefined, { ref: false });
+  for (await pause(); !signal.aborted; await pause()) await file.write(offsetMs()).catch(() => undefined);
 }

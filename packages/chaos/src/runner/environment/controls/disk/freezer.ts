@@ -14,7 +14,10 @@ export class Freezer {
     const child = (this.#child = new Child(argv));
     this.frozen = new Promise((resolve, reject) => {
       child.onLine((line) => {
-        if (line === 'frozen') resolve();
+        if (line === 'frozen') {
+          child.unref();
+          resolve();
+        }
         if (line === 'blocked') this.blocked += 1;
       });
       void child.ended.then((end) =>

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../../errors.ts';
+import { keepAliveUntil } from '../../../../util/keep-alive.ts';
 import { pathWithSbin } from '../../find-program.ts';
 import { Child } from '../../process/child.ts';
 
@@ -21,7 +22,7 @@ export class NamespaceHolder {
       cwd: PACKAGE,
       stdio: ['pipe', 'pipe', 'pipe', channel],
       env: { ...process.env, PATH: pathWithSbin(), NODE_OPTIONS: '' },
-    });
+    }).unref();
     this.ended = this.child.ended.then(
       (end) =>
         new ChaosError('environment_failed', this.child.explain(end, 'the process that holds a namespace')),
@@ -37,13 +38,13 @@ export class NamespaceHolder {
 
   /** Awaits `answer`, but rejects if the process ends first. */
   async expect(answer: Promise<unknown>): Promise<void> {
-    const failure = await Promise.race([answer.then(() => undefined), this.ended]);
+    const failure = await keepAliveUntil(Promise.race([answer.then(() => undefined), this.ended]));
     if (failure !== undefined) throw failure;
   }
 
   async stop(): Promise<void> {
     this.child.kill();
-    await this.ended;
+    await keepAliveUntil(this.ended);
   }
 }
 

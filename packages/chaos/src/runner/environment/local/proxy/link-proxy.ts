@@ -46,7 +46,7 @@ export class LinkProxy {
     // Half-open, because either direction of a connection may end before the other.
     this.#server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (socket) =>
       this.#dial(this.#track(socket)),
-    );
+    ).unref();
   }
 
   /** Listens on a free port of the loopback. */

@@ -27,6 +27,7 @@ ${undo}`;
     child.onOutput(resolve);
     void child.ended.then((end) => reject(failure(end)));
   });
+  child.unref();
   return async () => {
     const end = await child.close();
     if (end.code !== 0) throw failure(end);

@@ -14,6 +14,11 @@ export function atProcessEnd(cleanUp: () => void): () => void {
   };
 }
 
+/** Whether the program has a listener of its own for `signal`. */
+export function isHandledByProgram(signal: NodeJS.Signals): boolean {
+  return process.listeners(signal).some((listener) => listener !== onSignal);
+}
+
 function runAll(): void {
   for (const task of tasks) task();
 }

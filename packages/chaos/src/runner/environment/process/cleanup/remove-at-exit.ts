@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -59,7 +58,5 @@ function startWatchdog(): Child {
     watchdog = undefined;
     process.emitWarning(`the watchdog that cleans up after SIGKILL has ended: ${child.explain(end)}`);
   });
-  (child.process.stdin as Socket | null)?.unref();
-  child.process.unref();
-  return child;
+  return child.unref();
 }
