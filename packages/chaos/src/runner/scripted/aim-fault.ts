@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { showValue } from '../../util/show-value.ts';
-import { describeUnknown } from '../../util/unknown-names.ts';
+import { describeUnknown, warn } from '../../util/unknown-names.ts';
 import { endsAtTest, TEST } from '../environment/controls/network/link-rules.ts';
 import { nodesOf, type TrafficFaultOptions } from '../nemesis/choose-links.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
@@ -44,7 +44,7 @@ const ON_THE_TESTS_LINK: ReadonlyMap<Fault, Fault> = new Map<Fault, Fault>([
   [clientLatency, latency({ name: clientLatency.name, ms: 100 })],
 ]);
 
-/** These partitions are defined by the links that they cut, so on other links they would not be what their names say. */
+/** These partitions are defined by the links that they cut, so on other links they are not what their names say. */
 const CHOOSE_THEIR_LINKS: ReadonlySet<Fault> = new Set<Fault>([
   partitionBridge,
   partitionHalves,
@@ -95,7 +95,7 @@ export function aimFault(
   if (target === undefined) return [unaimed(fault)];
   const recipe = recipeOf(typeof given === 'string' ? fault : given);
   if ((recipe?.options as TrafficFaultOptions | undefined)?.on !== undefined)
-    throw new ChaosError('bad_arguments', `${fault.name} has both the option on and a target; leave one out`);
+    warn(`${fault.name} ignores its option on, since it has a target`);
   if (typeof target === 'string' && target !== TEST) {
     const nodes = nodesNamed(environment, target);
     return fault.effects?.includes('restarts-in-turn') === true
@@ -104,13 +104,10 @@ export function aimFault(
   }
   const links = linksOf(target, environment);
   if (CHOOSE_THEIR_LINKS.has(fault))
-    throw new ChaosError(
-      'bad_arguments',
-      `${fault.name} chooses its own links; to cut the named ones, inject partition`,
-    );
+    warn(`${fault.name} cuts only the named links, as partition does; without a target it chooses its own`);
   const isOneWay = typeof target === 'object' && 'from' in target;
   if (fault === partitionOneWay && !isOneWay)
-    throw new ChaosError('bad_arguments', `${fault.name} needs a direction: name its link as { from, to }`);
+    warn(`${fault.name} cuts both directions here; for one, name its link as { from, to }`);
   if (recipe?.factory === 'connectionReset' && isOneWay)
     throw new ChaosError(
       'bad_arguments',

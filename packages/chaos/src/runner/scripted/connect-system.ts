@@ -9,7 +9,7 @@ import type { Environment } from '../environment/environment.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from '../nemesis/define-fault.ts';
 import { recipeOf } from '../nemesis/faults/recipes.ts';
 import { nodesNamed, WHERE_OPTIONS_GO, type FaultTarget } from './aim-fault.ts';
-import { refuseSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
+import { bindMethods, warnOfSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
 import type { SentFault, SystemCall, SystemLayout, SystemResponse } from './system-server.ts';
 
 const ADDRESS = /^seaworthy:\/\/127\.0\.0\.1:([1-9]\d{0,4})\/([\da-f]{32})$/;
@@ -25,7 +25,7 @@ export async function connectSystem(
   address: string | undefined,
   ...surplus: unknown[]
 ): Promise<RunningSystem> {
-  refuseSurplus('connectSystem', surplus, 'options belong to startSystem');
+  warnOfSurplus('connectSystem', surplus, 'options belong to startSystem');
   const [whole, port, secret] = ADDRESS.exec(String(address)) ?? [];
   if (whole === undefined || secret === undefined || Number(port) > 65_535)
     throw new ChaosError(
@@ -55,6 +55,7 @@ class ConnectedSystem implements RunningSystem {
     this.#address = address;
     this.#socket = socket;
     this.#secret = secret;
+    bindMethods(this);
     socket
       .on('error', () => undefined)
       .once('close', () => this.#pending.forEach((settle) => settle(undefined)));
@@ -84,7 +85,7 @@ class ConnectedSystem implements RunningSystem {
   }
 
   node(name: string, ...surplus: unknown[]): Endpoint {
-    refuseSurplus('node', surplus);
+    warnOfSurplus('node', surplus);
     const [first] = nodesNamed(this.#layout, name);
     return this.nodes.find(({ id }) => id === first) as Endpoint;
   }
@@ -94,29 +95,29 @@ class ConnectedSystem implements RunningSystem {
     target?: FaultTarget,
     ...surplus: unknown[]
   ): Promise<InjectedFault> {
-    refuseSurplus('inject', surplus, WHERE_OPTIONS_GO);
+    warnOfSurplus('inject', surplus, WHERE_OPTIONS_GO);
     const injection = (await this.#call({ method: 'inject', fault: toSend(fault), target })) as number;
     const heal = (): Promise<void> => this.#heal({ injection });
     return { heal, [Symbol.asyncDispose]: heal };
   }
 
   async heal(...surplus: unknown[]): Promise<void> {
-    refuseSurplus('heal', surplus);
+    warnOfSurplus('heal', surplus);
     await this.#heal({});
   }
 
   async logs(name: string, ...surplus: unknown[]): Promise<string> {
-    refuseSurplus('logs', surplus);
+    warnOfSurplus('logs', surplus);
     return (await this.#call({ method: 'logs', name })) as string;
   }
 
   async share(...surplus: unknown[]): Promise<string> {
-    refuseSurplus('share', surplus);
+    warnOfSurplus('share', surplus);
     return this.#address;
   }
 
   async stop(...surplus: unknown[]): Promise<void> {
-    refuseSurplus('stop', surplus);
+    warnOfSurplus('stop', surplus);
     await (this.#stopping ??= this.#heal({}).finally(async () => {
       this.#socket.destroy();
       await this.#network?.close();

@@ -1,5 +1,5 @@
-import { ChaosError } from '../../errors.ts';
 import { showValue } from '../../util/show-value.ts';
+import { warn } from '../../util/unknown-names.ts';
 import type { Endpoint } from '../environment/endpoint.ts';
 import type { ListedFault } from '../nemesis/define-fault.ts';
 import type { FaultTarget } from './aim-fault.ts';
@@ -9,11 +9,28 @@ export interface InjectedFault extends AsyncDisposable {
   heal(): Promise<void>;
 }
 
+/** The methods that a wrapper written for release 0.3.0 lacks. */
+interface LaterMethods {
+  /** What a node has printed so far, or all nodes of a service or role, one after the other. */
+  logs(name: string): Promise<string>;
+  /** An address by which `connectSystem` reaches this system from another process of this computer. */
+  share(): Promise<string>;
+}
+
+/**
+ * An implementation may omit these methods, yet a caller needs no check for them. TypeScript adds no `undefined` to an optional
+ * member of a mapped type if the member's type mentions `void`.
+ */
+type OptionalToImplement<Methods> = {
+  [Name in keyof Partial<Methods>]: Methods[Name] | (Methods[Name] & void);
+};
+
 /**
  * A system that runs for a test. Its methods fail with a `ChaosError`. It keeps the process alive only while the program
  * listens for a signal.
  */
-export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
+export interface RunningSystem<Port extends string = string>
+  extends AsyncDisposable, OptionalToImplement<LaterMethods> {
   /** Where the test reaches the nodes. The addresses survive every fault. */
   readonly nodes: readonly Endpoint<Port>[];
   /** The node of this name, or the first of this service or role. */
@@ -22,12 +39,14 @@ export interface RunningSystem<Port extends string = string> extends AsyncDispos
   inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
   /** Heals all faults. */
   heal(): Promise<void>;
-  /** What a node has printed so far, or all nodes of a service or role, one after the other. */
-  logs(name: string): Promise<string>;
-  /** An address by which `connectSystem` reaches this system from another process of this computer. */
-  share(): Promise<string>;
   /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
   stop(): Promise<void>;
+}
+
+/** Lets the methods serve as callbacks, as in `names.map(system.node)`. */
+export function bindMethods(system: RunningSystem): void {
+  for (const name of ['node', 'inject', 'heal', 'logs', 'share', 'stop'] as const)
+    Object.assign(system, { [name]: system[name].bind(system) });
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -38,10 +57,10 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Throws `bad_arguments` for an argument that would be ignored. A function or an instance of a class passes, since a test
- * runner calls a hook such as `afterEach(system.heal.bind(system))` with its context.
+ * Warns of an argument that is ignored. A function or an instance of a class passes, since a test
+ * runner calls a hook such as `afterEach(system.heal)` with its context.
  */
-export function refuseSurplus(
+export function warnOfSurplus(
   call: string,
   surplus: readonly unknown[],
   advice: string | undefined = ADVICE[call],
@@ -53,6 +72,6 @@ export function refuseSurplus(
       !['Object', 'Array'].includes(value.constructor?.name ?? 'Object'));
   const ignored = surplus.find((value) => value !== undefined && !isContext(value));
   if (ignored === undefined) return;
-  const text = `${call}() would ignore the argument ${showValue(ignored)}`;
-  throw new ChaosError('bad_arguments', advice === undefined ? text : `${text}; ${advice}`);
+  const text = `${call}() ignores the argument ${showValue(ignored)}`;
+  warn(advice === undefined ? text : `${text}; ${advice}`);
 }

@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
+import { partition } from '../nemesis/faults/partition-links.ts';
 import { FakeCluster } from '../run/fake-system.test.support.ts';
 import { ScriptedSystem } from './start-system.ts';
 import type { RunningSystem } from './running-system.ts';
@@ -48,4 +49,20 @@ it('reads a log through the environment where its file lags, also that of a serv
   const system = await startFake({ name: 'compose', readLog });
   expect([await system.logs('n2'), await system.logs('mailer')]).toEqual(['n2 is up\n', 'mailer is up\n']);
   await expect(system.logs('typo')).rejects.toMatchObject({ code: 'bad_arguments' });
+});
+
+it.each<[keyof RunningSystem & string, unknown[], string]>([
+  ['heal', ['n1'], 'heal() ignores the argument'],
+  ['stop', ['SIGINT', 2], 'stop() ignores the argument'],
+  ['node', ['n1', 0, ['n1']], 'node() ignores the argument 0'],
+  ['inject', ['partition', 'n1', { ms: 500 }], 'options belong to the fault'],
+  ['inject', ['partition-halves', { between: ['n1', 'n2'] }], 'cuts only the named links'],
+  ['inject', ['partition-one-way', { between: ['n1', 'n2'] }], 'cuts both directions'],
+  ['inject', [partition({ on: 'all' }), 'n1'], 'ignores its option on'],
+])('%s works as a callback, and warns of what it ignores: %#', async (method, args, text) => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warnings.mockRestore());
+  const call = (await startFake())[method] as (...given: unknown[]) => unknown;
+  await call(...args);
+  expect(warnings.mock.calls).toEqual([[expect.stringContaining(text), 'ChaosWarning']]);
 });

@@ -27,7 +27,7 @@ import { readRoles } from '../test-file/roles.ts';
 import { parsePlacement, type PlacementField, type TestDefinition } from '../test-file/test-definition.ts';
 import { FaultSwitch, type Injection } from './fault-switch.ts';
 import { aimFault, nodesNamed, WHERE_OPTIONS_GO, type FaultTarget } from './aim-fault.ts';
-import { refuseSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
+import { bindMethods, warnOfSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
 import { SystemServer } from './system-server.ts';
 import { whenIdle } from './when-idle.ts';
 import { place } from '../test-file/place.ts';
@@ -52,7 +52,7 @@ export function startSystem<Port extends string = string>(
 ): Promise<RunningSystem<Port>>;
 export async function startSystem(options: StartOptions, ...surplus: unknown[]): Promise<RunningSystem> {
   expectRealTimers();
-  refuseSurplus('startSystem', surplus, 'all options belong in the first');
+  warnOfSurplus('startSystem', surplus, 'all options belong in the first');
   return await keepAliveUntil(start(options));
 }
 
@@ -118,6 +118,7 @@ export class ScriptedSystem implements RunningSystem {
     this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS, settings);
     this.#network = new ClientNetwork(this.#environment, true);
     this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
+    bindMethods(this);
   }
 
   get nodes(): Endpoint[] {
@@ -147,7 +148,7 @@ export class ScriptedSystem implements RunningSystem {
   }
 
   node(name: string, ...surplus: unknown[]): Endpoint {
-    refuseSurplus('node', surplus);
+    warnOfSurplus('node', surplus);
     const [first] = nodesNamed(this.#environment, name);
     return this.nodes.find(({ id }) => id === first) as Endpoint;
   }
@@ -157,7 +158,7 @@ export class ScriptedSystem implements RunningSystem {
     target?: FaultTarget,
     ...surplus: unknown[]
   ): Promise<InjectedFault> {
-    refuseSurplus('inject', surplus, WHERE_OPTIONS_GO);
+    warnOfSurplus('inject', surplus, WHERE_OPTIONS_GO);
     const aimed = aimFault(given, target, this.#environment);
     const provided = [...this.#settings.facilities, 'clients'];
     const unprepared = aimed.find(({ facilities = [] }) => facilities.some((one) => !provided.includes(one)));
@@ -183,12 +184,12 @@ export class ScriptedSystem implements RunningSystem {
   }
 
   async heal(...surplus: unknown[]): Promise<void> {
-    refuseSurplus('heal', surplus);
+    warnOfSurplus('heal', surplus);
     await this.#heal(() => [...this.#faults.active]);
   }
 
   async logs(name: string, ...surplus: unknown[]): Promise<string> {
-    refuseSurplus('logs', surplus);
+    warnOfSurplus('logs', surplus);
     this.#stopped.signal.throwIfAborted();
     const environment = this.#environment;
     const read = (id: string): Promise<string> =>
@@ -210,7 +211,7 @@ export class ScriptedSystem implements RunningSystem {
   }
 
   async share(...surplus: unknown[]): Promise<string> {
-    refuseSurplus('share', surplus);
+    warnOfSurplus('share', surplus);
     this.#stopped.signal.throwIfAborted();
     const parts = {
       system: this,
@@ -226,7 +227,7 @@ export class ScriptedSystem implements RunningSystem {
   }
 
   async stop(...surplus: unknown[]): Promise<void> {
-    refuseSurplus('stop', surplus);
+    warnOfSurplus('stop', surplus);
     this.#stopped.abort(new ChaosError('interrupted', 'the system was stopped'));
     this.#cancelIdleStop?.();
     await (this.#stopping ??= keepAliveUntil(this.#queue.then(() => this.#stop())));

@@ -125,14 +125,8 @@ describe('between nodes behind proxies, a fault', () =>
 it.each<[string | ListedFault, FaultTarget | undefined, string, string]>([
   ['kill', '@test', 'bad_arguments', 'acts on a node'],
   ['partition', { between: ['test', 'n1'] }, 'bad_arguments', "the test itself is '@test'"],
-  ['partition-one-way', LINK, 'bad_arguments', 'needs a direction'],
   ['connection-reset', { from: 'n1', to: 'n2' }, 'bad_arguments', 'both ends'],
-  ['partition-halves', { between: ['n1', 'n2'] }, 'bad_arguments', 'chooses its own links'],
-  ['partition-majorities-ring', LINK, 'bad_arguments', 'chooses its own links'],
-  ['partition-bridge', LINK, 'bad_arguments', 'chooses its own links'],
-  ['partition-leader', LINK, 'bad_arguments', 'chooses its own links'],
   ['duplicate', LINK, 'bad_arguments', 'cannot act on a link to @test'],
-  [faults.latency({ on: 'all' }), LINK, 'bad_arguments', 'both the option on and a target'],
   [
     faults.latency({ port: 7002 }),
     LINK,
@@ -145,21 +139,6 @@ it.each<[string | ListedFault, FaultTarget | undefined, string, string]>([
   await expect(system.inject(fault, target)).rejects.toMatchObject({
     code,
     message: expect.stringContaining(text) as unknown,
-  });
-});
-
-it.each([
-  ['inject', ['latency', LINK, { ms: 500 }]],
-  ['heal', ['n1']],
-  ['stop', ['n1']],
-  ['node', ['n1', 7000]],
-  ['logs', ['n1', { tail: 10 }]],
-] as const)('refuses an argument that %s would ignore', async (method, args) => {
-  await expect(
-    async () => (await Reflect.apply(system[method], system, args)) as unknown,
-  ).rejects.toMatchObject({
-    code: 'bad_arguments',
-    message: expect.stringContaining('would ignore') as unknown,
   });
 });
 
