@@ -17,6 +17,16 @@ const ATTEMPT_MS = 500;
 /** Bun's WebSocket ignores `lookup`, and checks no name in a certificate if given an address. Its `http` crashes with one. */
 const HAS_LOOKUP = process.versions['bun'] === undefined;
 
+interface DenoGlobal {
+  readonly permissions?: { querySync?(permission: { name: 'net' }): { readonly state: string } };
+}
+
+/** Deno's `--allow-net=HOST` does not cover the addresses of that host, unless Deno looks them up itself. */
+function mayConnectByAddress(): boolean {
+  const access = (globalThis as { Deno?: DenoGlobal }).Deno?.permissions?.querySync?.({ name: 'net' });
+  return access === undefined || access.state === 'granted';
+}
+
 /** The probes use real sockets, whichever clock the client was given. */
 const clock = realClock();
 
@@ -30,6 +40,7 @@ export function connectOptions(
   tls: SecureContextOptions,
 ): (url: string, signal: AbortSignal) => ConnectOptions {
   if (!HAS_LOOKUP) return () => ({});
+  if (!mayConnectByAddress()) return () => ({ autoSelectFamilyAttemptTimeout: ATTEMPT_MS });
   const choosers = new Map<string, AddressChooser>();
   const choose = async (url: string, addresses: LookupAddress[], signal: AbortSignal) => {
     const readiness = new URL('/readyz', url.replace(/^ws/, 'http'));

@@ -1,0 +1,13 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { connectOptions } from './connect-options.ts';
+
+it.each([
+  ['granted', true],
+  ['prompt', false],
+  ['denied', false],
+])("if Deno's access to all hosts is %s, the client looks names up itself: %s", (state, hasLookup) => {
+  vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  expect('lookup' in connectOptions({})('ws://localhost', new AbortController().signal)).toBe(hasLookup);
+});
