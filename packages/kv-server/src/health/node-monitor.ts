@@ -10,9 +10,8 @@ import {
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { AWAITS_ROOT } from '../service/auth/access-guard.ts';
 import type { KvNode } from '../service/kv-node.ts';
-import type { FindUrl } from '../service/refusals.ts';
+import { AWAITS_ROOT, type FindUrl } from '../service/refusals.ts';
 import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
 import { EventRing } from './event-ring.ts';
@@ -216,7 +215,7 @@ export class NodeMonitor {
       { name: 'reads', ok: !lacksReads, detail: lacksReads ? NO_READS : 'no read is overdue' },
       this.#checkDisk(SLOW_WRITE_MS),
       this.#checkLevel(leader !== null),
-      ...(this.awaitsRoot() ? [{ name: 'root-user', ok: false, detail: AWAITS_ROOT }] : []),
+      ...(this.awaitsRoot() ? [{ name: 'root-user', ok: false, detail: AWAITS_ROOT.message }] : []),
       { name: 'space', ok: !this.#isFull, detail: this.#isFull ? FULL : 'space for the log is available' },
       { name: 'not-stopping', ok: !this.stopping, detail: this.stopping ? 'is stopping' : 'runs' },
       { name: 'node', ok: this.failure === null, detail: this.failure?.message ?? 'has not failed' },

@@ -7,18 +7,17 @@ import {
 } from '@seaworthy/client/wire';
 
 import { UnreadableEntryError } from './entries/level.ts';
-import { Refused } from './refused.ts';
+import { Refused, type RefusalDetails } from './refused.ts';
 
 /** Converts a `Refused` or a `WireError` to a reply; rethrows any other error. */
 export function refusalOf(error: unknown): Reply {
-  if (error instanceof Refused) return refusal(error.code, error.message, error.since);
+  if (error instanceof Refused) return refusal(error.code, error.message, error.details);
   if (error instanceof WireError) return refusal(error.code, error.message);
   throw error;
 }
 
-export function refusal(code: ErrorCode, message: string, since?: number): Reply {
-  const more = since === undefined ? {} : { since };
-  return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, ...more } };
+export function refusal(code: ErrorCode, message: string, details?: RefusalDetails): Reply {
+  return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, ...details } };
 }
 
 /**

@@ -20,6 +20,12 @@ export const CLIENT_GONE: ErrorReply = refusal('busy', 'the client is gone');
 /** The refusal of a server that has no Raft node yet. */
 export const RECOVERING: ErrorReply = refusal('busy', 'this server is still recovering its data');
 
+/** The refusal of a server that requires access control, while the cluster has no users. */
+export const AWAITS_ROOT: ErrorReply = refusal(
+  'busy',
+  'the user root is not created yet; that needs a leader, and this release on all members',
+);
+
 /** The refusal of a server whose data and access rules may be older than before its start. */
 export const NOT_CURRENT: ErrorReply = refusal(
   'not_leader',

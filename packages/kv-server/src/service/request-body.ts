@@ -46,7 +46,8 @@ export function readBody(
     if (level < 3 && isOfLevel3(transaction))
       throw new WireError('upgrade_incomplete', 'not all members know this kind of transaction yet');
     const tooMuch = op === 'txn' ? whyTooMuchWork(transaction, machine) : null;
-    if (tooMuch !== null) return { op: 'refused', refusal: refusal(tooMuch.code, tooMuch.message) };
+    if (tooMuch !== null)
+      return { op: 'refused', refusal: { ...refusal(tooMuch.code, tooMuch.message), ...tooMuch.details } };
     return { op: 'transaction', transaction, usesOrder: usesOrder(transaction) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;

@@ -1,9 +1,8 @@
 import { ROOT } from '../../machine/access/access.ts';
 import { isSameRange, type PermissionText } from '../../machine/access/changes.ts';
-import { AWAITS_ROOT } from '../../service/auth/access-guard.ts';
 import type { Accounts, BcryptHash } from '../../service/auth/accounts.ts';
 import { whyUnusable } from '../../service/auth/bcrypt.ts';
-import { refusal } from '../../service/refusals.ts';
+import { AWAITS_ROOT } from '../../service/refusals.ts';
 import type { Message } from '../grpc/message-type.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -154,7 +153,7 @@ class EtcdAuth {
     await privileges.catchUp();
     // A client that hears "not enabled" goes on without a token, and would be refused a moment later.
     // oxlint-disable-next-line typescript/only-throw-error -- `asEtcd` retries this refusal
-    if (privileges.guard.awaitsUsers) throw refusal('busy', AWAITS_ROOT);
+    if (privileges.guard.awaitsUsers) throw AWAITS_ROOT;
     if (!this.#store.machine.access.isOn)
       throw etcdError('failedPrecondition', 'authentication is not enabled');
     const token = await this.#accounts.login({ ...caller, credentials: [name, password] }, TOKEN_MS);

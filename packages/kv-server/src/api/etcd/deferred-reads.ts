@@ -1,6 +1,5 @@
 import type { Action, KeyRange, Outcome, Transaction } from '@seaworthy/client/wire';
 
-import { LARGE_ANSWER } from '../../machine/transactions/transactions.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { sweepOf } from './key-ranges.ts';
@@ -17,11 +16,7 @@ type Get = Extract<Action, { do: 'get' }>;
 
 /** Whether the store refused a transaction for the size of its answer. */
 export function isAnswerTooLarge(error: unknown): boolean {
-  return (
-    error instanceof GrpcError &&
-    error.reason === 'transaction_too_large' &&
-    error.message.includes(LARGE_ANSWER)
-  );
+  return error instanceof GrpcError && error.limit === 'answer';
 }
 
 /** A transaction that returns no keys. Its ranges stay, so that their permissions and revisions are checked. */

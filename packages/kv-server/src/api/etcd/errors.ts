@@ -1,12 +1,12 @@
 import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
-import { AWAITS_ROOT } from '../../service/auth/access-guard.ts';
-import { RECOVERING } from '../../service/refusals.ts';
+import type { Limit, LimitRefusal } from '../../machine/refused.ts';
+import { AWAITS_ROOT, RECOVERING } from '../../service/refusals.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
 /** An error with etcd's message. Clients compare these texts exactly, so they must not change. */
-export function etcdError(code: GrpcCode, text: string, reason?: ErrorCode): GrpcError {
-  return new GrpcError(code, `etcdserver: ${text}`, reason);
+export function etcdError(code: GrpcCode, text: string, reason?: ErrorCode, limit?: Limit): GrpcError {
+  return new GrpcError(code, `etcdserver: ${text}`, reason, limit);
 }
 
 /** etcd's status and message for this store's error codes. Other errors keep their own message. */
@@ -40,9 +40,8 @@ export function keyTooLong(bytes: number, most: number): string {
 }
 
 /** Explains the limits that etcd does not have. No client of etcd can rely on the text there. */
-function detailOf(code: ErrorCode, message: string): string {
-  const isOurs =
-    code === 'key_too_long' || code === 'transaction_too_large' || message.includes('--max-transaction-keys');
+function detailOf(code: ErrorCode, message: string, limit?: Limit): string {
+  const isOurs = code === 'key_too_long' || code === 'transaction_too_large' || limit === 'leases';
   return isOurs ? `: ${message}` : '';
 }
 
@@ -52,7 +51,7 @@ function detailOf(code: ErrorCode, message: string): string {
  */
 export function codeOf(refusal: ErrorReply): ErrorCode {
   if (refusal === RECOVERING) return 'not_leader';
-  return refusal.message === AWAITS_ROOT ? 'upgrade_incomplete' : refusal.code;
+  return refusal === AWAITS_ROOT ? 'upgrade_incomplete' : refusal.code;
 }
 
 /** Rethrows the error of a call that has changed the store, without inviting the client to repeat that call. */
@@ -62,14 +61,14 @@ export function failAfterChange(error: unknown): never {
 }
 
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
-export function errorOf(refusal: ErrorReply, hasCredentials: boolean): GrpcError {
-  const { message, leader } = refusal;
+export function errorOf(refusal: LimitRefusal, hasCredentials: boolean): GrpcError {
+  const { message, leader, limit } = refusal;
   const code = codeOf(refusal);
   if (code === 'not_leader')
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !hasCredentials)
-    return etcdError('invalidArgument', 'user name is empty');
+    return etcdError('invalidArgument', 'user name is empty', code);
   const [status, text] = TEXTS[code] ?? [];
-  if (status !== undefined) return etcdError(status, `${text}${detailOf(code, message)}`, code);
+  if (status !== undefined) return etcdError(status, `${text}${detailOf(code, message, limit)}`, code, limit);
   return etcdError(code === 'internal' ? 'internal' : 'invalidArgument', message);
 }

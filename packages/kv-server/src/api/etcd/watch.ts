@@ -1,12 +1,7 @@
-import {
-  encodeCommand,
-  encodeWatch,
-  type ErrorReply,
-  type KeyRange,
-  type Reply,
-} from '@seaworthy/client/wire';
+import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
 
-import { LARGE_REVISION, type OpenWatch } from '../../service/watch/watches.ts';
+import type { LimitRefusal } from '../../machine/refused.ts';
+import type { OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
 import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
@@ -290,7 +285,7 @@ export class WatchStream implements Incoming<WatchRequest> {
    * Cancels a watcher whose start revision is compacted, or too large. `since`: the oldest available revision, in this
    * store's numbering.
    */
-  #cancelCompacted(watcher: Watcher, { since = 0, message }: ErrorReply): void {
+  #cancelCompacted(watcher: Watcher, { since = 0, message, limit }: LimitRefusal): void {
     this.#watchers.delete(watcher.id);
     const { cluster_id, member_id, raft_term } = this.#store.header();
     this.#outgoing.send({
@@ -298,7 +293,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       watch_id: watcher.id,
       canceled: true,
       compact_revision: since + 1,
-      ...(message.startsWith(LARGE_REVISION) ? { cancel_reason: `${message}, and ${NO_MEMORY}` } : {}),
+      ...(limit === 'revision' ? { cancel_reason: `${message}, and ${NO_MEMORY}` } : {}),
     });
   }
 
@@ -350,7 +345,7 @@ function optionsOf({
 }
 
 /** etcd words a denial as the Go client prints a gRPC error. */
-function reasonOf({ code, message }: GrpcError): string {
-  if (!DENIALS.has(code) && message !== 'etcdserver: user name is empty') return message;
+function reasonOf({ code, message, reason }: GrpcError): string {
+  if (!DENIALS.has(code) && reason !== 'unauthenticated') return message;
   return `rpc error: code = ${code.charAt(0).toUpperCase()}${code.slice(1)} desc = ${message}`;
 }

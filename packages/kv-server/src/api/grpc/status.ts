@@ -1,5 +1,7 @@
 import type { ErrorCode } from '@seaworthy/client/wire';
 
+import type { Limit } from '../../machine/refused.ts';
+
 /** The gRPC status codes. */
 export const GRPC = {
   ok: 0,
@@ -27,8 +29,9 @@ export class GrpcError extends Error {
   readonly code: GrpcCode;
   /** The store's error code, if the store refused the request. */
   readonly reason: ErrorCode | null;
+  readonly limit: Limit | undefined;
 
-  constructor(code: GrpcCode, message: string, reason: ErrorCode | null = null) {
+  constructor(code: GrpcCode, message: string, reason: ErrorCode | null = null, limit?: Limit) {
     // Skip the stack trace: it is never read, and clients can cause thousands of these errors.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -36,6 +39,7 @@ export class GrpcError extends Error {
     Error.stackTraceLimit = stackTraceLimit;
     this.code = code;
     this.reason = reason;
+    this.limit = limit;
   }
 }
 

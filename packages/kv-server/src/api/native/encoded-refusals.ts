@@ -1,5 +1,7 @@
 import { encodeRefusal, type ErrorReply } from '@seaworthy/client/wire';
 
+import { withoutLimit } from '../../machine/refused.ts';
+
 /**
  * Caches the encoding of the last error reply: under overload, thousands of identical ones are sent in a row.
  */
@@ -9,7 +11,7 @@ export class EncodedRefusals {
 
   encode(refusal: ErrorReply): Uint8Array {
     if (this.#last === null || !areAlike(this.#last, refusal)) {
-      this.#bytes = new Uint8Array(encodeRefusal(withReleasedCode(refusal)));
+      this.#bytes = new Uint8Array(encodeRefusal(withReleasedCode(withoutLimit(refusal))));
       this.#last = refusal;
     }
     return this.#bytes;

@@ -1,7 +1,8 @@
-import { decodeReply, loggedLeaseId, loggedLeaseTime, type Reply } from '@seaworthy/client/wire';
+import { loggedLeaseId, loggedLeaseTime, type Reply } from '@seaworthy/client/wire';
 import { Session } from '@seaworthy/replica/internal';
 
 import type { HashSecret } from '../keys/key-hash.ts';
+import { decodeStoredReply } from './stored-replies.ts';
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import { KeyValueStore } from '../keys/key-value-store.ts';
 import { deletedAt, keyOf, type KeyRecord } from '../keys/record-page.ts';
@@ -275,7 +276,7 @@ function readAnswer({ session }: Restoring, body: Buffer): void {
   if (session === null || session.missing === 0) throw new SnapshotError('an answer belongs to no session');
   session.missing--;
   try {
-    session.value.remember(wholeAt(body, 0), decodeReply(new Uint8Array(body.subarray(NUMBER_BYTES))));
+    session.value.remember(wholeAt(body, 0), decodeStoredReply(new Uint8Array(body.subarray(NUMBER_BYTES))));
   } catch (cause) {
     throw new SnapshotError('an answer is not readable', { cause });
   }

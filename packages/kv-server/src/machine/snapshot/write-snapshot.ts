@@ -1,7 +1,8 @@
-import { encodeAnswer, encodeRefusal, type Reply } from '@seaworthy/client/wire';
+import type { Reply } from '@seaworthy/client/wire';
 import type { Session } from '@seaworthy/replica/internal';
 
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
+import { encodeStoredReply } from './stored-replies.ts';
 import type { CapturedAccess } from '../access/access.ts';
 import type { Alarm } from '../alarms.ts';
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
@@ -97,7 +98,7 @@ export function* writeState(
     writer.add(RECORD.session, [id, lastUsed, floor, size], owner === null ? NOTHING : Buffer.from(owner));
     if (writer.isFull) yield writer.take();
     for (const [sequence, reply] of session.answers()) {
-      writer.add(RECORD.answer, [sequence], encodeReply(reply));
+      writer.add(RECORD.answer, [sequence], encodeStoredReply(reply));
       if (writer.isFull) yield writer.take();
     }
   }
@@ -122,10 +123,6 @@ function headerOf(state: Captured): unknown {
     ...((state.alarms ?? []).length > 0 ? { alarms: state.alarms } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };
-}
-
-function encodeReply(reply: Reply): Uint8Array {
-  return reply.ok ? encodeAnswer(reply.answer) : encodeRefusal(reply.refusal);
 }
 
 function checksumBytes(checksum: number): Uint8Array {

@@ -50,7 +50,9 @@ export function tooMuchCopied(): Refused {
 }
 
 export function tooManyLeases(most: number): Refused {
-  return new Refused('quota_exceeded', `the store has ${most} leases already (--max-transaction-keys)`);
+  return new Refused('quota_exceeded', `the store has ${most} leases already (--max-transaction-keys)`, {
+    limit: 'leases',
+  });
 }
 
 interface State {

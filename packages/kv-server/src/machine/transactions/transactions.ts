@@ -41,8 +41,6 @@ const MAX_KEYS_OF_LEASE = 10_000;
 const UNCOUNTED_NEXT_BYTES = 4_096;
 
 const KEYS_OPTION = '--max-transaction-keys; a long key counts once for each KiB';
-/** How the refusal of an answer that is too large begins. */
-export const LARGE_ANSWER = 'the answer would have more than';
 
 /** The replicated settings and feature level. */
 export interface Rules {
@@ -146,7 +144,11 @@ export class Transactions {
 
   #checkAnswer(): void {
     if (this.#budget.bytes < -MAX_EXCESS_BYTES)
-      throw tooLarge(`${LARGE_ANSWER} ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`);
+      throw new Refused(
+        'transaction_too_large',
+        `the answer would have more than ${ANSWER_BYTES + MAX_EXCESS_BYTES} bytes`,
+        { limit: 'answer' },
+      );
   }
 
   #decide(transaction: Transaction): Decision {
@@ -442,7 +444,7 @@ export function lastVersion(): Refused {
 }
 
 export function compacted(revision: number, since: number): Refused {
-  return new Refused('compacted', `revision ${revision} is compacted; history begins at ${since}`, since);
+  return new Refused('compacted', `revision ${revision} is compacted; history begins at ${since}`, { since });
 }
 
 export function quotaExceeded({ quotaBytes, quotaCountsOverhead }: KeyValueStore): Refused {

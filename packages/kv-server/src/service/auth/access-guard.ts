@@ -5,7 +5,7 @@ import { lacksRoot, noSession, whyChangeDenied, whyDenied, WRONG_TOKEN } from '.
 import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
 import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { refusal } from '../refusals.ts';
+import { AWAITS_ROOT, refusal } from '../refusals.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
@@ -20,9 +20,6 @@ type OnIdentity = (identity: Sender | ErrorReply) => void;
 
 /** Calls `done` once every acknowledged write is applied here, or with the reason why that failed. */
 type CatchUp = (done: (why: ErrorReply | null) => void) => void;
-
-export const AWAITS_ROOT =
-  'the user root is not created yet; that needs a leader, and this release on all members';
 
 /** Authorises requests against this replica's state. Writes are checked again when they are applied. */
 export class AccessGuard {
@@ -110,7 +107,7 @@ export class AccessGuard {
 
   #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => ErrorReply | null): void {
     if (!this.isOn) return done(null);
-    if (this.awaitsUsers) return done(refusal('busy', AWAITS_ROOT));
+    if (this.awaitsUsers) return done(AWAITS_ROOT);
     this.#find(caller, (identity) => {
       if ('code' in identity) done(identity);
       else done(whyNot(identity), identity);

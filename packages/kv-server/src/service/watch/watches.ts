@@ -2,6 +2,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import type { OutputAccount } from '../../admission/output-account.ts';
+import type { LimitRefusal } from '../../machine/refused.ts';
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../../admission/semaphore.ts';
 import { mapKeyOf } from '../../machine/bytes.ts';
@@ -378,13 +379,11 @@ function historyLost(since: number, store: number): Reply {
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, since: store + 1 } };
 }
 
-/** How the refusal of a revision that is too large for a watch begins. */
-export const LARGE_REVISION = 'the changes of revision';
-
 /** Reported as `compacted`, because the remedy is the same: the client reads the keys again. */
 function tooLarge(revision: number): Reply {
-  const message = `${LARGE_REVISION} ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
-  return { ok: false, refusal: { ...refusal('compacted', message), since: revision + 1 } };
+  const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
+  const why: LimitRefusal = { ...refusal('compacted', message), since: revision + 1, limit: 'revision' };
+  return { ok: false, refusal: why };
 }
 
 function nameOf({ key, end }: KeyRange): string {
