@@ -60,6 +60,8 @@ export interface OperationEvent {
   readonly request?: KeysRequest;
   /** The result of `request`. */
   readonly answer?: KeysAnswer;
+  /** @internal Of a request for a compacted revision: the first one that is still available. */
+  readonly since?: number;
 }
 
 /** One line of `history.jsonl` about a fault. */

@@ -44,6 +44,8 @@ export interface Completion {
   readonly current?: Exclude<OperationEvent['current'], undefined>;
   readonly error?: string;
   readonly answer?: KeysAnswer;
+  /** @internal Of a request for a compacted revision: the first one that is still available. */
+  readonly since?: number;
 }
 
 type Revision = (event: HistoryEvent) => HistoryEvent;

@@ -22,6 +22,7 @@ const operationEvent = z.looseObject({
   error: z.string().optional(),
   request: z.looseObject({ do: z.string() }).optional(),
   answer: z.looseObject({ did: z.string() }).optional(),
+  since: z.number().optional(),
 });
 
 /** The event of a workload that defines its own operations. */

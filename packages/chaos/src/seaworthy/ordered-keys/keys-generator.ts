@@ -40,7 +40,7 @@ function nameOfRange(range: KeysRange): string {
 }
 
 /** A completion as it is recorded. */
-export function completionOf({ since: _since, ...completion }: KeysCompletion): Completion {
+export function completionOf(completion: KeysCompletion): Completion {
   const { answer } = completion;
   const revision =
     answer?.did === 'txn' ? answer.revision : answer?.did === 'lock' ? answer.token : undefined;

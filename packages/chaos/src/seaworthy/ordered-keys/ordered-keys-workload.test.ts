@@ -29,7 +29,7 @@ it('requires the answer that belongs to a request', () => {
   expect(() => keys.validate(LOCK, { type: 'ok' })).toThrow(mistake(/answer of lock l/));
 });
 
-it('tells the generators the request, and also what the history leaves out of the outcome', () => {
+it('tells the generators the request and its outcome', () => {
   const observe = vi.spyOn(KeysWorkload.prototype, 'observe');
   const workload = orderedKeysWorkload(['watch']);
   const running = new RunningWorkload(workload, { seed: 1, processes: [3] }, (error) =>
@@ -38,7 +38,7 @@ it('tells the generators the request, and also what the history leaves out of th
   running.start();
   const operation = running.next(3) as Operation;
   const completion = new CompletionValidator(workload).validate(operation, { type: 'fail', since: 7 });
-  expect(completion).toEqual({ type: 'fail' });
+  expect(completion).toEqual({ type: 'fail', since: 7 });
   running.observe({ process: 3, ...completion } as CompletedOperation);
   expect(observe).toHaveBeenCalledWith(3, operation, expect.objectContaining({ type: 'fail', since: 7 }));
 });

@@ -1,9 +1,6 @@
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
-/** The server's error for a request of a compacted revision. */
-const BEGINS = /^compacted: .*history begins at (\d+)/;
-
 /**
  * Checks that the store compacted no more than clients requested. `first`: the oldest revision at the start.
  */
@@ -18,10 +15,9 @@ export function checkCompaction(
     );
   });
   return operations.flatMap((operation): readonly KeysViolation[] => {
-    const { request, error = '', to, from } = operation;
-    const [, digits] = BEGINS.exec(error) ?? [];
-    if (digits === undefined) return [];
-    const begins = Number(digits);
+    const { request, error = '', since: begins, to, from } = operation;
+    // The error begins with its code. The client of another store may set `since` only to resume a watch.
+    if (begins === undefined || !error.startsWith('compacted:')) return [];
     // A watch can start only after the oldest readable revision.
     const isWatched = request.do === 'watch' || request.do === 'lock';
     const oldest = isWatched ? begins - 1 : begins;

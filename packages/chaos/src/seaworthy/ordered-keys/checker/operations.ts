@@ -1,4 +1,5 @@
 import type { HistoryEvent, OperationEvent } from '../../../runner/history/event.ts';
+import { sinceOf } from '../../../runner/compat/stored/compaction.ts';
 import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../../runner/history/keys.ts';
 
 /** One operation on ordered keys. */
@@ -9,6 +10,8 @@ export interface KeysOperation {
   readonly outcome: 'ok' | 'fail' | 'info';
   readonly answer: KeysAnswer | undefined;
   readonly error: string | undefined;
+  /** If its revision was compacted: the first one that is still available. */
+  readonly since: number | undefined;
   /** History indices; `to` is Infinity if the outcome is indeterminate. */
   readonly from: number;
   readonly to: number;
@@ -69,6 +72,7 @@ export function keysOperationsIn(history: Iterable<HistoryEvent>): readonly Keys
       began,
       answer: outcome === 'ok' ? ended?.answer : undefined,
       error: ended?.error,
+      since: ended === null ? undefined : sinceOf(ended),
       to: isOver ? ended.index : Infinity,
       ended: isOver ? ended.time : Infinity,
     });
