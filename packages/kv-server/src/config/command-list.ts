@@ -9,7 +9,7 @@ export const COMMANDS = {
   inspect: { operands: 'DIR', summary: 'what a data directory holds, verified', example: 'data/n1' },
   recover: {
     operands: 'DIR…',
-    summary: 'a new cluster from the remaining data when a majority is lost for good',
+    summary: 'a new cluster from what remains when a majority is lost for good',
     example: 'data/n1 data/n2 --yes',
   },
   restore: {

@@ -20,10 +20,15 @@ export function configurationHelp(): string {
     version: described(path(), { description: 'Print the version and exit' }),
     help: described(path(), { description: 'Print this help and exit' }),
   });
-  const others = Object.keys(COMMANDS).filter((name) => name !== 'run');
+  const others = Object.entries(COMMANDS)
+    .filter(([name]) => name !== 'run')
+    .map(([name, { summary }]) => `  ${name.padEnd(9)}${summary}`);
+  // They precede the options, which fill many screens: a new user looks for `up`.
+  command.description(
+    `${command.description()}\n\nOther commands (see seaworthy-server COMMAND --help):\n${others.join('\n')}`,
+  );
   return `${command.helpInformation()}
 Flags override environment variables (${ENVIRONMENT_PREFIX}NODE_ID for --node-id), which override the file.
 Of a replicated option, the leader's value applies on all nodes.
-Other commands: ${others.join(', ')}; see seaworthy-server help.
 ${exampleOf('run')}`;
 }

@@ -402,6 +402,11 @@ describe('configurationHelp', () => {
     expect(mistakes({ argv: COMMANDS.run.example.split(' ') })).toEqual([]);
   });
 
+  it('names every command on its first screen', () => {
+    const screen = configurationHelp().split('\n').slice(0, 20).join('\n');
+    for (const name of Object.keys(COMMANDS)) expect(screen).toContain(` ${name} `);
+  });
+
   it('lists every option once', () => {
     const help = configurationHelp();
     for (const name of Object.keys(configurationSchema.shape))
