@@ -122,9 +122,9 @@ describe('HTTP', () => {
   const CASES: readonly Case<readonly [path: string, body?: unknown]>[] = [
     ['get /v1/kv/{key}', ['/v1/kv/a'], ['read']],
     ['put /v1/kv/{key}', ['/v1/kv/a', { value: '1' }], ['write']],
-    ['delete /v1/kv/{key}', ['/v1/kv/a'], ['write']],
+    ['delete /v1/kv/{key}', ['/v1/kv/a/b'], ['write']],
     ['post /v1/kv/{key}/append', ['/v1/kv/a/append', { value: '1' }], ['write']],
-    ['post /v1/kv/{key}/cas', ['/v1/kv/a/cas', { expected: null, value: '1' }], ['read', 'write']],
+    ['post /v1/kv/{key}/cas', ['/v1/kv/a/b/cas', { expected: null, value: '1' }], ['read', 'write']],
     ['post /v1/kv/{key}/increment', ['/v1/kv/a/increment', {}], ['read', 'write']],
     ['get /v1/kv', ['/v1/kv?prefix=a'], ['read']],
     ['delete /v1/kv', ['/v1/kv?prefix=a'], ['write']],

@@ -32,7 +32,9 @@ export const RAW = 'application/octet-stream';
 export const JSON_TYPE = 'application/json';
 
 export function keyOf({ req }: Context): Uint8Array {
-  return keyFromPath(new URL(req.url).pathname.split('/')[3] ?? '');
+  // The last segment of a POST is its operation.
+  const segments = new URL(req.url).pathname.split('/').slice(3, req.method === 'POST' ? -1 : undefined);
+  return keyFromPath(segments.join('/'));
 }
 
 /** The idempotency key from the session headers. Throws `invalid_request` if they are incomplete. */

@@ -41,6 +41,7 @@ import {
   type ReadBody,
 } from './dispatch.ts';
 import { jsonResponse } from './json-response.ts';
+import { KEY_ROUTE } from './key-path.ts';
 import {
   guarded,
   preconditionFailed,
@@ -81,7 +82,7 @@ const keyRequest = { params: schemas.keyParameters, headers: schemas.writeHeader
 
 /** The routes of keys. */
 export function addKvRoutes(router: Router, service: KvService): void {
-  const path = '/v1/kv/{key}';
+  const path = KEY_ROUTE;
   router.add(
     {
       method: 'get',

@@ -3,6 +3,8 @@ import type { Context } from 'hono';
 
 import { ApiError } from '../shared/api-error.ts';
 import { asHttpError, HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
+import { warnOfIgnoredQuery } from './ignored-query.ts';
+import { KEY_ROUTE, keyRouteOf } from './key-path.ts';
 import { errorBody } from './schemas.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
@@ -31,38 +33,54 @@ function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'
  */
 export class Router {
   readonly app = new OpenAPIHono({ strict: true });
-  readonly #methods = new Map<string, Set<string>>();
+  /** By OpenAPI path, then by method. */
+  readonly #handlers = new Map<string, Map<string, Handler>>();
 
   add({ errors = [], ...config }: Route, handler: Handler): void {
-    const path = config.path.replaceAll(/\{(\w+)\}/g, ':$1');
     this.app.openAPIRegistry.registerPath({
       ...config,
       responses: { ...errorAnswers(errors), ...config.responses },
     });
-    this.app.on(config.method.toUpperCase(), path, handler);
-    const methods = this.#methods.get(path) ?? new Set<string>();
-    methods.add(config.method.toUpperCase());
-    if (config.method === 'get') methods.add('HEAD');
-    this.#methods.set(path, methods);
+    const handle: Handler = (context) =>
+      context.req.url.includes('?')
+        ? warnOfIgnoredQuery(config, context, handler(context))
+        : handler(context);
+    this.app.on(config.method.toUpperCase(), honoPath(config.path), handle);
+    const handlers = this.#handlers.get(config.path) ?? new Map<string, Handler>();
+    handlers.set(config.method.toUpperCase(), handle);
+    if (config.method === 'get') handlers.set('HEAD', handle);
+    this.#handlers.set(config.path, handlers);
   }
 
   /** Adds the fallbacks for 404, 405 and errors. Call it after all routes are added. */
   finish(onInternal: (error: unknown) => void): void {
-    for (const [path, methods] of this.#methods) {
-      const allow = [...methods].sort().join(', ');
-      this.app.all(path, ({ req }) =>
-        new HttpError('method_not_allowed', `${req.path} allows ${allow}, not ${req.method}`, {
-          headers: { allow },
-        }).toResponse(),
-      );
-    }
-    this.app.notFound(({ req }) =>
-      new HttpError('not_found', `${req.path} not found; see /openapi.json`).toResponse(),
-    );
+    for (const path of this.#handlers.keys())
+      this.app.all(honoPath(path), (context) => this.#notAllowed(path, context));
+    this.app.notFound((context) => {
+      const { path, method } = context.req;
+      // Keys with slashes are matched last, so that they cost other requests nothing.
+      const route = keyRouteOf(context);
+      if (route === undefined)
+        return new HttpError('not_found', `${path} not found; see /openapi.json`).toResponse();
+      return this.#handlers.get(route)?.get(method)?.(context) ?? this.#notAllowed(route, context);
+    });
     this.app.onError((error) => {
       if (error instanceof ApiError) return asHttpError(error).toResponse();
       onInternal(error);
       return new HttpError('internal', 'internal server error; see the log of the server').toResponse();
     });
   }
+
+  #notAllowed(route: string, { req }: Context): Response {
+    const allow = [...(this.#handlers.get(route)?.keys() ?? [])].sort().join(', ');
+    const advice = route.startsWith(`${KEY_ROUTE}/`)
+      ? '; if the last slash is part of the key, write it as %2F'
+      : '';
+    const message = `${req.path} allows ${allow}, not ${req.method}${advice}`;
+    return new HttpError('method_not_allowed', message, { headers: { allow } }).toResponse();
+  }
+}
+
+function honoPath(path: string): string {
+  return path.replaceAll(/\{(\w+)\}/g, ':$1');
 }

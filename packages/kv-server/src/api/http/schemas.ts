@@ -9,7 +9,8 @@ export const revision = z.int().min(0);
 export const keyParameters = z.object({
   key: z.string().openapi({
     param: { name: 'key', in: 'path' },
-    description: 'The key, percent-encoded; a slash is %2F, and %FF is one byte.',
+    description:
+      'The key, percent-encoded; %FF is one byte. A slash may stay as it is, except before a final append, cas or increment and beside a segment . or .., where it is %2F.',
   }),
 });
 
@@ -30,7 +31,7 @@ export const getQuery = z.strictObject({
   revision: positive.optional().openapi({ description: 'The key as it was at this revision of the store.' }),
 });
 
-/** Unknown parameters are ignored, for backward compatibility. */
+/** Unknown parameters are ignored with a warning, for backward compatibility. */
 export const putQuery = z.object({
   lease: positive.optional().openapi({ description: 'The key is deleted when this lease ends.' }),
 });
@@ -91,6 +92,9 @@ export const writeAnswer = z
       description: 'delete: whether the key existed. cas: whether the value matched. Otherwise true.',
     }),
     revision,
+    warning: z.string().optional().openapi({
+      description: 'Names query parameters that were ignored, as does the header `Seaworthy-Warning`.',
+    }),
   })
   .openapi('WriteAnswer');
 
