@@ -5,6 +5,7 @@ import { MAX_JSON_BYTES, parseJson } from '../json-body.ts';
 import type { JsonRequest, RequestJson } from '../ports.ts';
 import type { Security } from '../security.ts';
 import { connectOptions } from './connect-options.ts';
+import { explainTls } from './explain-tls.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 /**
@@ -48,7 +49,7 @@ function respond(
   };
   return new Promise((resolve, reject) => {
     request(url, { ...options, method, headers }, resolve)
-      .on('error', reject)
+      .on('error', (error) => reject(explainTls(error)))
       .end(text);
   });
 }

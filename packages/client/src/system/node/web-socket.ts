@@ -6,6 +6,7 @@ import { NATIVE_PROTOCOL, PARTS_PROTOCOL } from '../../wire/index.ts';
 import type { Cancel, ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import type { Security } from '../security.ts';
 import { connectOptions } from './connect-options.ts';
+import { explainTls } from './explain-tls.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 removeGlobalRequire();
@@ -63,7 +64,7 @@ function connect(
       handlers.onProgress?.();
     });
   // `ws` always closes after an error, and an error without a listener would end the process.
-  socket.on('error', (error) => (failure ??= explain(error)));
+  socket.on('error', (error) => (failure ??= explain(explainTls(error))));
   socket.on('close', (code) => {
     ended.abort();
     if (silent) return;

@@ -1,0 +1,12 @@
+/**
+ * OpenSSL's reasons for an answer that is not a TLS record; they differ between its versions. If a write meets the
+ * failure, Node.js gives only the code `EPROTO`, so the message has to be read.
+ */
+const NOT_TLS = /wrong[ _]version[ _]number|packet[ _]length[ _]too[ _]long/i;
+
+/** Rewords the failure of a TLS handshake with a plaintext port. Returns any other error unchanged. */
+export function explainTls(cause: Error): Error {
+  if (!NOT_TLS.test(cause.message)) return cause;
+  const message = 'this port does not use TLS; connect with http://, or start the server with --tls-dir';
+  return Object.assign(new Error(message, { cause }), { code: (cause as NodeJS.ErrnoException).code });
+}
