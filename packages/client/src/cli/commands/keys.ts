@@ -10,6 +10,7 @@ import { describeKey } from '../output/key-lines.ts';
 import { describe } from '../output/printer.ts';
 import { quoted } from '../output/safe-text.ts';
 import { timeParser } from '../times.ts';
+import { hintAtWildcard } from './wildcard-hint.ts';
 
 /** Adds the commands on single keys. */
 export function addKeyCommands(program: Command, context: CommandContext): void {
@@ -168,6 +169,7 @@ async function del(context: CommandContext, key: string | undefined, flags: Dele
     .deleteRange({ prefix: prefix ?? '' }, callOptions(context));
   const words = `deleted ${deleted} ${deleted === 1 ? 'key' : 'keys'}, revision ${revision}`;
   printer.result(words, { ...range, deleted, revision });
+  if (deleted === 0) hintAtWildcard(context, prefix);
 }
 
 interface CasFlags {

@@ -175,3 +175,18 @@ describe('the other commands on the order and history of keys', () => {
 function put(key: string): Uint8Array {
   return encodeCommand({ op: 'put', key: Buffer.from(key), value: Buffer.from('v') });
 }
+
+describe('a prefix with *', () => {
+  it.each(['keys *', 'list a*', 'list a* --count', 'export a*', 'del --prefix a*'])(
+    'gets a hint if %s finds nothing',
+    async (line) => {
+      await kv.out('put', 'ab', '1');
+      const { code, stderr } = await kv.cli(...line.split(' '));
+      expect(code).toBe(0);
+      expect(stderr).toContain('* is not a wildcard');
+      expect((await kv.cli('--json', ...line.split(' '))).stderr).toBe('');
+      for (const key of ['*', 'a*']) await kv.out('put', key, '1');
+      expect((await kv.cli(...line.split(' '))).stderr).toBe('');
+    },
+  );
+});

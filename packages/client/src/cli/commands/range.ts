@@ -9,6 +9,7 @@ import { describeBytes } from '../output/printer.ts';
 import { inLine } from '../output/safe-text.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
+import { hintAtWildcard } from './wildcard-hint.ts';
 
 /** Adds the commands on many keys. */
 export function addRangeCommands(program: Command, context: CommandContext): void {
@@ -69,9 +70,12 @@ async function list(context: CommandContext, prefix: string | undefined, flags: 
     const { from, to, revision, signal } = range;
     const keys = await context.client().count({ prefix, from, to, revision, signal });
     printer.result(String(keys), { count: keys });
+    if (keys === 0) hintAtWildcard(context, prefix);
     return;
   }
+  let isEmpty = true;
   for await (const item of context.client().list({ ...range, raw: true })) {
+    isEmpty = false;
     if (options.keysOnly === true)
       await printer.line(
         () => inLine(item.keyBytes),
@@ -85,6 +89,7 @@ async function list(context: CommandContext, prefix: string | undefined, flags: 
         range.signal,
       );
   }
+  if (isEmpty) hintAtWildcard(context, prefix);
 }
 
 interface WatchFlags {
@@ -99,6 +104,7 @@ async function watch(context: CommandContext, prefix: string | undefined, flags:
   const { previous = false } = options;
   if (prefix !== undefined && flags.key !== undefined)
     throw new UsageError('watch takes either a prefix or --key');
+  hintAtWildcard(context, prefix);
   const printer = context.printer();
   await untilInterrupted(context, async (signal) => {
     try {

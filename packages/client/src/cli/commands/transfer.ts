@@ -10,6 +10,7 @@ import { describeBytes } from '../output/printer.ts';
 import { inLine, toJson } from '../output/safe-text.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 import { readItems, type ImportItem, type Warn } from './import-reader.ts';
+import { hintAtWildcard } from './wildcard-hint.ts';
 
 /** The maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 512;
@@ -51,10 +52,13 @@ export function addTransferCommands(program: Command, context: CommandContext): 
 async function exportKeys(context: CommandContext, prefix: string | undefined): Promise<void> {
   const signal = context.signal();
   const printer = context.printer();
+  let isEmpty = true;
   for await (const { keyBytes, value } of context.client().list({ prefix, signal, raw: true })) {
+    isEmpty = false;
     const line = (): object => ({ ...describeBytes('key', keyBytes), ...describeBytes('value', value) });
     await printer.line(() => toJson(line()), line, signal);
   }
+  if (isEmpty) hintAtWildcard(context, prefix);
 }
 
 async function importKeys(

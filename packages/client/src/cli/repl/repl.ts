@@ -64,6 +64,17 @@ function invalidByteIn(line: Buffer, number: number): string | undefined {
   return `line ${number}: the byte ${byte} is not UTF-8; save the commands as UTF-8`;
 }
 
+/** Puts the names of a command and its subcommand in lower case. Keys and values keep theirs. */
+function lowerCommands(parent: Command, words: readonly string[]): readonly string[] {
+  const name = words[0]?.toLowerCase();
+  if (name === undefined || parent.commands.length === 0) return words;
+  const command =
+    name === 'help'
+      ? parent
+      : parent.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
+  return command === undefined ? words : [name, ...lowerCommands(command, words.slice(1))];
+}
+
 function greet(lines: Interface, io: CliIo, repl: Repl, client: Client): void {
   io.stdout.write(`Connected to ${client.endpoints.join(', ')}. Type help or exit.\n`);
   lines.on('SIGINT', () => {
@@ -111,7 +122,8 @@ class Repl {
       if (decodingError !== undefined) throw new UsageError(decodingError);
       const words = splitWords(line, (message) => this.#io.stderr.write(`warning: ${message}\n`));
       this.#running = new AbortController();
-      await this.#program(this.#running.signal).parseAsync(words, { from: 'user' });
+      const program = this.#program(this.#running.signal);
+      await program.parseAsync(lowerCommands(program, words), { from: 'user' });
     } catch (error) {
       const code = codeOf(error, this.#printer);
       if (code !== EXIT.ok && this.exitCode === EXIT.ok) this.exitCode = code;

@@ -1,0 +1,9 @@
+import type { CommandContext } from '../context.ts';
+
+/** Explains why a prefix finds nothing. A key may contain `*`, so it cannot be a wildcard, as it is in Redis. */
+export function hintAtWildcard(context: CommandContext, prefix: string | undefined): void {
+  if (prefix?.includes('*') !== true || context.printer().json) return;
+  context.stderr.write(
+    'hint: * is not a wildcard; give only the beginning of the keys, such as users/. `list` alone shows all keys\n',
+  );
+}

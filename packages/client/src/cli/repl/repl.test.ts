@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { startKeysCli } from '../keys-cli.test.support.ts';
+
+it('takes commands in any case, and leaves their arguments as they are', async () => {
+  await using kv = await startKeysCli();
+  const stdin = 'SET GET LIST\nGet GET\nKEYS\nHELP PUT\nLEASE HELP GRANT\nQUIT\nnonsense\n';
+  const { stdout, stderr } = await kv.run({ args: [], stdin });
+  expect(stderr).toBe('');
+  expect(stdout).toMatch(/LIST\n?GET\nUsage: seaworthy put.*Usage: seaworthy lease grant/s);
+});
