@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import {
   anchorNow,
@@ -60,4 +60,12 @@ describe('instants', () => {
   it('can be taken now', () => {
     expect(Math.abs(anchorNow().epochMilliseconds - Date.now())).toBeLessThan(1000);
   });
+});
+
+it.each(['', ':', 'Factory', 'GMT+5', 'JST-9', 'No/Where'])('shows an instant under TZ=%j', (zone) => {
+  vi.stubEnv('TZ', zone);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const instant = parseInstant('2026-03-01T11:30:00Z');
+  expect(parseInstant(toIso(instant)).equals(instant)).toBe(true);
+  expect(formatInstant(instant)).toContain('1 March 2026');
 });

@@ -23,8 +23,18 @@ export function parseInstant(text: string): Instant {
   return Temporal.Instant.from(text);
 }
 
+/** This computer's time zone, or UTC if `TZ` is empty or names none that both `Temporal` and `Intl` accept. */
+function localZone(): string {
+  try {
+    const { timeZoneId: timeZone } = anchorNow().toZonedDateTimeISO(Temporal.Now.timeZoneId());
+    return new Intl.DateTimeFormat('en-GB', { timeZone }).resolvedOptions().timeZone;
+  } catch {
+    return 'UTC';
+  }
+}
+
 /** ISO 8601 with the offset of this computer, to the second: `2026-03-01T12:30:00+01:00`. */
-export function toIso(instant: Instant, timeZone = Temporal.Now.timeZoneId()): string {
+export function toIso(instant: Instant, timeZone = localZone()): string {
   return instant.toString({ timeZone, smallestUnit: 'second' });
 }
 
@@ -88,6 +98,6 @@ export function formatDuration(milliseconds: number): string {
 }
 
 /** `1 March 2026, 12:30:00 GMT+1`, in this computer's zone. */
-export function formatInstant(instant: Instant, timeZone = Temporal.Now.timeZoneId()): string {
+export function formatInstant(instant: Instant, timeZone = localZone()): string {
   return instant.toLocaleString('en-GB', { dateStyle: 'long', timeStyle: 'long', timeZone });
 }
