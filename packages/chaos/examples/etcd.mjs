@@ -1,9 +1,14 @@
 // etcd, through its JSON gateway: seaworthy-chaos run --system etcd [--variant serializable]
 import { defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, Endpoint, SystemDescription, SystemNode, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {(node: SystemNode['nodes'][number], name: string) => string} */
 const url = ({ host, ports }, name) => `http://${host}:${ports[name]}`;
+/** @param {unknown} value */
 const encode = (value) => btoa(String(value));
 
+/** @type {(node: Endpoint, path: string, request: object, signal: AbortSignal) => Promise<any>} */
 async function call(node, path, request, signal) {
   const response = await fetch(`${node.url}/v3/${path}`, {
     method: 'POST',
@@ -14,6 +19,7 @@ async function call(node, path, request, signal) {
   return await response.json();
 }
 
+/** @type {SystemDescription} */
 const system = {
   name: 'etcd',
   requires: { etcd: 'apt-get install etcd-server' },
@@ -32,6 +38,7 @@ const system = {
   },
 };
 
+/** @type {(serializable: boolean) => Client} */
 const client = (serializable) => (node) => ({
   async invoke({ f, key: name, value }, signal) {
     const key = encode(name);
@@ -39,13 +46,15 @@ const client = (serializable) => (node) => ({
       const { kvs } = await call(node, 'kv/range', { key, serializable }, signal);
       return { type: 'ok', value: kvs ? Number(atob(kvs[0].value)) : null };
     }
-    const compare = f === 'cas' ? [{ key, target: 'VALUE', value: encode(value[0]) }] : [];
-    const success = [{ requestPut: { key, value: encode(f === 'cas' ? value[1] : value) } }];
+    const [expected, next] = Array.isArray(value) ? value : [null, value];
+    const compare = f === 'cas' ? [{ key, target: 'VALUE', value: encode(expected) }] : [];
+    const success = [{ requestPut: { key, value: encode(next) } }];
     const { succeeded = false } = await call(node, 'kv/txn', { compare, success }, signal);
     return f === 'cas' ? { type: 'ok', value: succeeded } : { type: 'ok' };
   },
 });
 
+/** @type {TestDefinition} */
 const test = {
   system,
   workload: 'register',

@@ -3,8 +3,12 @@ import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
 import { load, sqlClient } from './sql-client.mjs';
 
+/** @import { SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @param {string} dataDir */
 const server = (dataDir) => ['mariadbd', '--no-defaults', `--datadir=${dataDir}`, `--tmpdir=${dataDir}`];
 
+/** @type {(snapshotIsolation: string) => SystemDescription} */
 export const system = (snapshotIsolation) => ({
   name: 'mariadb',
   requires: {
@@ -23,13 +27,17 @@ export const system = (snapshotIsolation) => ({
   ],
 });
 
-/** The program must not reconnect by itself: it would go on with the rest of a transaction, outside of it. */
+/**
+ * The program must not reconnect by itself: it would go on with the rest of a transaction, outside of it.
+ * @type {import('./sql-client.mjs').Connect}
+ */
 async function connect({ host, port }, _context, level) {
   const mariadb = await connectLines([
     ...['sh', '-c', 'exec mariadb --no-defaults "$@" test 2>&1', 'sh'],
     ...['--protocol=tcp', `--host=${host}`, `--port=${port}`, '--connect-timeout=4', '--skip-reconnect'],
     ...['--batch', '--unbuffered', '--skip-column-names', '--force'],
   ]);
+  /** @param {string} statement */
   async function query(statement) {
     mariadb.write(`${statement}; SELECT 'END';\n`);
     const rows = [];
@@ -38,7 +46,7 @@ async function connect({ host, port }, _context, level) {
       const [, code, sqlState, message] = /^ERROR (\d+) \((\w+)\).*?: (.*)/.exec(line) ?? [];
       if (code === undefined) continue;
       // Codes from 2000 are the program's own, such as for a lost connection.
-      if (code >= 2000) {
+      if (Number(code) >= 2000) {
         mariadb.close();
         throw new Error(message);
       }
@@ -51,6 +59,7 @@ async function connect({ host, port }, _context, level) {
   return { query, close: mariadb.close };
 }
 
+/** @type {TestDefinition} */
 const test = {
   ...load,
   nodes: 1,

@@ -1,9 +1,13 @@
 // A stream of NATS JetStream with three replicas: seaworthy-chaos run --system nats [--variant crash]
 import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, Endpoint, SystemDescription, SystemNode, TestDefinition } from '@seaworthy/chaos/runner' */
+
 const STREAM_NOT_FOUND = 10059;
+/** @param {SystemNode['nodes'][number]} node */
 const route = ({ host, ports }) => `nats://${host}:${ports.route}`;
 
+/** @type {SystemDescription} */
 export const system = {
   name: 'nats',
   requires: { 'nats-server': 'apt-get install nats-server' },
@@ -15,6 +19,7 @@ export const system = {
   ],
 };
 
+/** @type {(node: Endpoint, subject: string, body: unknown, signal: AbortSignal) => Promise<any>} */
 async function request(node, subject, body, signal) {
   const lines = await connectLines(node, signal);
   const json = JSON.stringify(body);
@@ -31,6 +36,7 @@ async function request(node, subject, body, signal) {
 
 // Each element is a message on a subject of its own, so the stream's list of subjects is the set.
 const stream = { name: 'set', subjects: ['set.>'], num_replicas: 3 };
+/** @type {Client} */
 const client = (node) => ({
   setup: (signal) => request(node, '$JS.API.STREAM.CREATE.set', stream, signal),
   async invoke({ f, key, value }, signal) {
@@ -41,11 +47,15 @@ const client = (node) => ({
     const filter = { subjects_filter: `set.${key}.*` };
     const { cluster, state, error } = await request(node, '$JS.API.STREAM.INFO.set', filter, signal);
     if (!error && !cluster?.leader) return { type: 'fail', error: 'the stream has no leader' };
-    return { type: 'ok', value: Object.keys(state?.subjects ?? {}).map((name) => name.split('.').at(-1)) };
+    return {
+      type: 'ok',
+      value: Object.keys(state?.subjects ?? {}).map((name) => name.split('.').slice(-1)[0]),
+    };
   },
 });
 
 // An election takes up to 9 s, in which nothing succeeds.
+/** @type {TestDefinition} */
 const test = { system, client, workload: 'set', timeLimit: 12, minOperations: 20 };
 
 /** INVALID: JetStream acknowledges a message before it is synced to any disk. */

@@ -4,10 +4,16 @@ import { connectLines } from '@seaworthy/chaos/runner';
 import registers, { bin } from './postgres.mjs';
 import { load, sqlClient } from './sql-client.mjs';
 
-/** psql exits when it loses the connection. */
+/** @import { Endpoint } from '@seaworthy/chaos/runner' */
+
+/**
+ * psql exits when it loses the connection.
+ * @type {(node: Endpoint, level: string) => Promise<import('./sql-client.mjs').Session>}
+ */
 async function connect({ host, port }, level) {
   const url = `postgresql://postgres@${host}:${port}?connect_timeout=4`;
   const psql = await connectLines([bin('psql'), '-XAtq', '-v', 'VERBOSITY=sqlstate', url]);
+  /** @param {string} statement */
   async function query(statement) {
     psql.write(`${statement};\n\\echo END :SQLSTATE :LAST_ERROR_MESSAGE\n`);
     const rows = [];
@@ -25,11 +31,15 @@ async function connect({ host, port }, level) {
   return { query, close: psql.close };
 }
 
-/** When psql exits, the error has the end of all that it has printed to standard error. */
+/**
+ * When psql exits, the error has the end of all that it has printed to standard error.
+ * @type {(error: Error) => never}
+ */
 function withoutEarlierErrors({ message }) {
   throw new Error(message.replace(/^.*ERROR: +\w+\n/s, ''));
 }
 
+/** @param {(node: Endpoint, nodes: readonly Endpoint[]) => Endpoint} nodeOf */
 const client = (nodeOf) =>
   sqlClient((node, { nodes }, level) => connect(nodeOf(node, nodes), level), 'ON CONFLICT (k) DO UPDATE SET');
 

@@ -3,10 +3,14 @@ import { existsSync, readdirSync } from 'node:fs';
 
 import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
 // Debian keeps the server's programs off the PATH.
 const [version] = existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql').slice(-1) : [];
+/** @param {string} name */
 export const bin = (name) => (version ? `/usr/lib/postgresql/${version}/bin/${name}` : name);
 
+/** @type {SystemDescription} */
 const system = {
   name: 'postgres',
   requires: { [bin('postgres')]: 'apt-get install postgresql', sh: 'apt-get install dash' },
@@ -26,7 +30,10 @@ const system = {
   ],
 };
 
-/** Each statement must print one line. After an error psql exits, and the runner connects again. */
+/**
+ * Each statement must print one line. After an error psql exits, and the runner connects again.
+ * @type {(readsFromReplica: boolean) => Client}
+ */
 const client =
   (readsFromReplica) =>
   async (node, { nodes: [primary] }) => {
@@ -38,6 +45,7 @@ const client =
       'ON_ERROR_STOP=1',
       `postgresql://postgres@${host}:${port}`,
     ]);
+    /** @param {string} statement */
     const sql = (statement) => (psql.write(`${statement};\n`), psql.next());
     return {
       setup: () => sql('CREATE TABLE IF NOT EXISTS registers (key text PRIMARY KEY, value integer)'),
@@ -49,8 +57,9 @@ const client =
         if (port !== primary.port || host !== primary.host)
           return { type: 'fail', error: 'a replica is read-only' };
         if (f === 'cas') {
+          const [expected, next] = /** @type {number[]} */ (value);
           const tag = await sql(
-            `UPDATE registers SET value = ${value[1]} WHERE key = '${key}' AND value = ${value[0]}`,
+            `UPDATE registers SET value = ${next} WHERE key = '${key}' AND value = ${expected}`,
           );
           return { type: 'ok', value: tag === 'UPDATE 1' };
         }
@@ -63,6 +72,7 @@ const client =
     };
   };
 
+/** @type {TestDefinition} */
 const test = {
   system,
   nodes: 2,

@@ -1,6 +1,9 @@
 // Redis with replicas and Sentinel: seaworthy-chaos run --system redis [--variant no-failover]
 import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, Endpoint, LineConnection, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {(lines: LineConnection) => Promise<any>} */
 async function reply(lines) {
   const line = await lines.next();
   if (line[0] === '-') throw new Error(line);
@@ -10,18 +13,23 @@ async function reply(lines) {
   return items;
 }
 
+/** @type {(node: Endpoint, port: number, command: string, signal: AbortSignal) => Promise<string[]>} */
 async function call({ host }, port, command, signal) {
   const lines = await connectLines({ host, port }, signal);
   lines.write(`${command}\r\n`);
   return await reply(lines).finally(lines.close);
 }
 
-/** The primary, as the Sentinel on this node knows it. */
+/**
+ * The primary, as the Sentinel on this node knows it.
+ * @type {(node: Endpoint, signal: AbortSignal) => Promise<{ ip: string, term: number }>}
+ */
 async function primaryOf(node, signal) {
   const fields = await call(node, node.ports.sentinel, 'SENTINEL MASTER main', signal);
   return { ip: fields[fields.indexOf('ip') + 1], term: Number(fields[fields.indexOf('config-epoch') + 1]) };
 }
 
+/** @type {(downAfterMs: number) => SystemDescription} */
 const system = (downAfterMs) => ({
   name: 'redis',
   requires: { 'redis-server': 'apt-get install redis-server', sh: 'apt-get install dash' },
@@ -49,10 +57,12 @@ const system = (downAfterMs) => ({
   },
 });
 
+/** @type {Client} */
 const client = (node, { nodes }) => ({
   async invoke({ f, key, value }, signal) {
     const { ip } = await primaryOf(node, signal);
     const primary = nodes.find(({ peerHost }) => peerHost === ip);
+    if (primary === undefined) throw new Error(`Sentinel names an unknown primary: ${ip}`);
     const answer = await call(
       primary,
       primary.port,
@@ -63,6 +73,7 @@ const client = (node, { nodes }) => ({
   },
 });
 
+/** @type {TestDefinition} */
 const test = { client, workload: 'set', nemesis: ['partition-leader'], interval: 6, timeLimit: 25 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them when it becomes a replica. */

@@ -1,16 +1,25 @@
 // A client of list-append, rw-register and bank for any SQL database. It keeps all keys in one table.
 
+/** @import { Client, ConnectionContext, Endpoint, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @typedef {{ query(statement: string): Promise<string[]>, close(): unknown }} Session */
+/** @typedef {(node: Endpoint, context: ConnectionContext, level: string) => Promise<Session>} Connect */
+
 /**
  * `connect(node, context, level)` opens a session at that SQL level, and gives `query` and `close`. `query` resolves with
  * the first column of each row; if the server refused the statement, its error has a `sqlState`.
  * `onConflict` makes an INSERT update the row that is there.
+ * @type {(connect: Connect, onConflict: string) => Client}
  */
 export const sqlClient = (connect, onConflict) => async (node, context) => {
   const { query, close } = await connect(node, context, sqlLevel(context.isolation));
+  /** @param {string} k */
   const read = async (k) => (await query(`SELECT v FROM txn WHERE k = ${k}`))[0] ?? null;
+  /** @type {(k: string, v: unknown, next?: string) => Promise<unknown>} */
   const write = (k, v, next = `'${v}'`) =>
     query(`INSERT INTO txn VALUES (${k}, '${v}') ${onConflict} v = ${next}`);
 
+  /** @type {Record<string, (value: any) => Promise<any>>} */
   const functions = {
     async txn(steps) {
       for (const step of steps) {
@@ -43,7 +52,7 @@ export const sqlClient = (connect, onConflict) => async (node, context) => {
         isCommitting = true;
         await query('COMMIT');
         return { type: 'ok', value: result };
-      } catch (error) {
+      } catch (/** @type {any} */ error) {
         // Once COMMIT is sent, only a serialization failure says that nothing was committed. A throw counts as `info`.
         if (isCommitting && error.sqlState !== '40001') throw error;
         if (error.sqlState === undefined && !(error instanceof RangeError)) throw error;
@@ -62,7 +71,10 @@ function sqlLevel(isolation = 'serializable') {
   return isolation.endsWith('read-committed') ? 'READ COMMITTED' : 'REPEATABLE READ';
 }
 
-/** Anomalies need transactions that overlap, so the clients hardly pause. */
+/**
+ * Anomalies need transactions that overlap, so the clients hardly pause.
+ * @type {TestDefinition}
+ */
 export const load = {
   workload: 'list-append',
   rate: 1000,

@@ -2,12 +2,16 @@
 import { nodeId, startNode, systemClock, systemRandom } from '@seaworthy/core';
 import { MemoryHub, MemoryLogStore, MemorySnapshotStore } from '@seaworthy/core/testing';
 
+/** @param {unknown} value */
 const encode = (value) => new TextEncoder().encode(JSON.stringify(value));
+/** @param {Uint8Array} bytes */
 const decode = (bytes) => JSON.parse(new TextDecoder().decode(bytes));
 
 class Bank {
+  /** @type {Record<string, number>} */
   accounts = { ada: 100, grace: 0 };
 
+  /** @param {readonly { data: Uint8Array }[]} commands */
   apply(commands) {
     return commands.map(({ data }) => {
       const { from, to, amount } = decode(data);
@@ -22,6 +26,7 @@ class Bank {
     return encode(this.accounts);
   }
 
+  /** @param {AsyncIterable<Uint8Array>} chunks */
   async restore(chunks) {
     const parts = [];
     for await (const chunk of chunks) parts.push(chunk);
@@ -31,6 +36,7 @@ class Bank {
 
 const hub = new MemoryHub(systemClock);
 const banks = new Map();
+/** @type {(name: string, voters: string[]) => Promise<import('@seaworthy/core').RaftNode<string>>} */
 const start = async (name, voters) => {
   const id = nodeId(name);
   const stateMachine = new Bank();
@@ -47,6 +53,7 @@ while (first.status().role !== 'leader') await new Promise((resolve) => setTimeo
 await first.changeMembership(['b', 'c'].map((name) => ({ type: 'add-voter', id: nodeId(name) })));
 console.log('voters:', first.status().voters.join(' '));
 
+/** @type {(from: string, to: string, amount: number) => Promise<any>} */
 const transfer = (from, to, amount) =>
   new Promise((settle) => first.propose(encode({ from, to, amount }), settle));
 console.log((await transfer('ada', 'grace', 70)).result);

@@ -4,8 +4,12 @@
 import { defineTest } from '@seaworthy/chaos/runner';
 import { Etcd3 } from 'etcd3';
 
+/** @import { Client, Endpoint, TestDefinition } from '@seaworthy/chaos/runner' */
+
 // The driver's default policy repeats a failed call, which could apply one write twice.
-const once = { execute: (call) => call() };
+/** @type {any} */
+const once = { execute: (/** @type {() => unknown} */ call) => call() };
+/** @param {Endpoint} node */
 const connect = ({ url }) =>
   new Etcd3({
     hosts: url,
@@ -14,14 +18,17 @@ const connect = ({ url }) =>
     grpcOptions: { 'grpc.use_local_subchannel_pool': 1 },
   });
 
+/** @param {Endpoint} node */
 async function status(node) {
   const etcd = connect(node);
   const { header, leader, raftTerm } = await etcd.maintenance.status().finally(() => etcd.close());
   return { isLeader: leader === header.member_id, term: Number(raftTerm) };
 }
 
+/** @type {(serializable: boolean) => Client} */
 const client = (serializable) => (node) => {
   const etcd = connect(node);
+  /** @type {Record<string, (key: any, value: any) => Promise<any>>} */
   const functions = {
     read: (key) => etcd.get(key).serializable(serializable).number(),
     async write(key, value) {
@@ -38,6 +45,7 @@ const client = (serializable) => (node) => {
   };
 };
 
+/** @type {TestDefinition} */
 const test = {
   compose: `${import.meta.dirname}/etcd/compose.yml`,
   nodes: ['etcd1', 'etcd2', 'etcd3'],

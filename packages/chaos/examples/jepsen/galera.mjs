@@ -4,8 +4,12 @@ import { existsSync } from 'node:fs';
 import { defineTest, workloads } from '@seaworthy/chaos/runner';
 import mysql from 'mysql2/promise';
 
+/** @import { Connection, Endpoint, SystemDescription } from '@seaworthy/chaos/runner' */
+
+/** @param {string} dataDir */
 const server = (dataDir) => ['--no-defaults', `--datadir=${dataDir}`, '--innodb-log-file-size=8M'];
 
+/** @type {(syncWait: number) => SystemDescription} */
 const system = (syncWait) => ({
   name: 'galera',
   requires: { 'mariadb-install-db': 'apt-get install mariadb-server', rsync: 'apt-get install rsync' },
@@ -27,12 +31,15 @@ const system = (syncWait) => ({
   ],
 });
 
+/** @type {(node: Endpoint) => Promise<Connection>} */
 async function client({ host, port }) {
   const sql = await mysql.createConnection({ host, port, user: 'root', database: 'test', rowsAsArray: true });
   // The next query reports a lost connection too, so the event adds nothing.
   sql.on('error', () => {});
   // A node outside the primary component refuses this. The operation then fails, instead of having an unknown outcome.
-  await sql.query('SELECT 1 FROM mysql.db').catch((error) => sql.end().then(() => Promise.reject(error)));
+  await sql
+    .query('SELECT 1 FROM mysql.db')
+    .catch((/** @type {Error} */ error) => sql.end().then(() => Promise.reject(error)));
   return {
     setup: () => sql.query('CREATE TABLE IF NOT EXISTS sets (k varchar(32), v int, PRIMARY KEY (k, v))'),
     async invoke({ f, key, value }) {
@@ -41,7 +48,7 @@ async function client({ host, port }) {
         return { type: 'ok' };
       }
       const [rows] = await sql.query('SELECT v FROM sets WHERE k = ?', [key]);
-      return { type: 'ok', value: rows.flat() };
+      return { type: 'ok', value: /** @type {any[]} */ (rows).flat() };
     },
     close: () => sql.destroy(),
   };

@@ -7,18 +7,23 @@ import { createConnection } from 'mysql2/promise';
 import { system } from '../mariadb.mjs';
 import { load, sqlClient } from '../sql-client.mjs';
 
+/** @import { TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {import('../sql-client.mjs').Connect} */
 async function connect({ host, port }, _context, level) {
   const connection = await createConnection({ host, port, database: 'test', rowsAsArray: true });
   // A broken connection also rejects the next query, so the event needs no handling.
   connection.on('error', () => {});
+  /** @param {string} statement */
   async function query(statement) {
     const [rows] = await connection.query(statement);
-    return Array.isArray(rows) ? rows.map(([first]) => first) : [];
+    return Array.isArray(rows) ? /** @type {any[]} */ (rows).map(([first]) => first) : [];
   }
   await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
   return { query, close: () => connection.destroy() };
 }
 
+/** @type {TestDefinition} */
 const test = {
   ...load,
   nodes: 1,

@@ -2,6 +2,9 @@
 import { defineTest } from '@seaworthy/chaos/runner';
 import { MongoClient } from 'mongodb';
 
+/** @import { Connection, Endpoint, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {(node: Endpoint, command: object) => Promise<any>} */
 async function admin({ host, port }, command) {
   const mongo = new MongoClient(
     `mongodb://${host}:${port}/?directConnection=true&serverSelectionTimeoutMS=2000`,
@@ -10,6 +13,7 @@ async function admin({ host, port }, command) {
   return await database.command(command).finally(() => mongo.close());
 }
 
+/** @type {SystemDescription} */
 export const system = {
   name: 'mongodb',
   requires: { mongod: 'micromamba install -c conda-forge mongodb' },
@@ -30,11 +34,13 @@ export const system = {
   },
 };
 
+/** @type {(node: Endpoint, w: number | string) => Connection} */
 function connect({ host, port }, w) {
   const mongo = new MongoClient(`mongodb://${host}:${port}/test?replicaSet=rs0&w=${w}`);
   const sets = mongo.db().collection('sets');
   return {
     setup: () => mongo.db().createCollection('sets', { writeConcern: { w: 'majority' } }),
+    /** @param {{ f: string, key?: any, value?: any }} operation */
     async invoke({ f, key: _id, value }) {
       if (f === 'add') {
         await sets.updateOne({ _id }, { $push: { elements: value } }, { upsert: true });
@@ -47,6 +53,7 @@ function connect({ host, port }, w) {
   };
 }
 
+/** @type {TestDefinition} */
 const test = { system, workload: 'set', rate: 40, concurrency: 6, timeLimit: 45, startTimeoutMs: 90_000 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and rolls them back when it rejoins. */

@@ -5,9 +5,13 @@ import { MongoClient } from 'mongodb';
 
 import { system } from './mongodb-rollback.mjs';
 
+/** @import { Connection, Endpoint, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {(node: Endpoint, level: 'local' | 'linearizable') => Connection} */
 function connect({ host, port }, level) {
   const mongo = new MongoClient(`mongodb://${host}:${port}/test?replicaSet=rs0&w=majority`);
   const registers = mongo.db().collection('registers');
+  /** @type {Record<string, (key: any, value: any) => Promise<any>>} */
   const functions = {
     read: async (_id) => (await registers.findOne({ _id }, { readConcern: { level } }))?.value ?? null,
     write: async (_id, value) => void (await registers.updateOne({ _id }, change(value), { upsert: true })),
@@ -25,9 +29,13 @@ function connect({ host, port }, level) {
   };
 }
 
-/** The version makes the primary replicate a write of the value that it already has. */
+/**
+ * The version makes the primary replicate a write of the value that it already has.
+ * @param {number} value
+ */
 const change = (value) => ({ $set: { value }, $inc: { version: 1 } });
 
+/** @type {TestDefinition} */
 const test = { system, workload: 'register', keys: 4, rate: 60, timeLimit: 60, startTimeoutMs: 90_000 };
 
 /** INVALID: although writes wait for a majority, a primary that is cut off serves dirty and stale reads. */

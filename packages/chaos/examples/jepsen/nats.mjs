@@ -9,12 +9,16 @@ import { defineTest } from '@seaworthy/chaos/runner';
 
 import { system } from '../nats.mjs';
 
+/** @import { Connection, Endpoint, RunningNode } from '@seaworthy/chaos/runner' */
+
+/** @param {Endpoint} node */
 async function open({ host, port }) {
   const connection = await connect({ servers: `${host}:${port}`, timeout: 5000 });
   const { streams } = await jetstreamManager(connection, { checkAPI: false });
   return { connection, streams };
 }
 
+/** @type {(nodes: readonly RunningNode[], signal: AbortSignal) => Promise<void>} */
 async function form(nodes, signal) {
   const { connection, streams } = await open(nodes[0]);
   const create = () => streams.add({ name: 'set', subjects: ['set.>'], num_replicas: 3 });
@@ -29,6 +33,7 @@ async function form(nodes, signal) {
 }
 
 // Each element is a message on a subject of its own, so the stream's list of subjects is the set.
+/** @type {(node: Endpoint) => Promise<Connection>} */
 async function client(node) {
   const { connection, streams } = await open(node);
   return {
@@ -39,7 +44,10 @@ async function client(node) {
       }
       const { cluster, state } = await streams.info('set', { subjects_filter: `set.${key}.*` });
       if (!cluster?.leader) return { type: 'fail', error: 'the stream has no leader' };
-      return { type: 'ok', value: Object.keys(state.subjects ?? {}).map((name) => name.split('.').at(-1)) };
+      return {
+        type: 'ok',
+        value: Object.keys(state.subjects ?? {}).map((name) => name.split('.').slice(-1)[0]),
+      };
     },
     close: () => connection.close(),
   };

@@ -3,18 +3,24 @@
 // PostgreSQL is correct here. The mistake is the application's, which reports such a write as failed.
 import { defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @param {string} name */
 const file = (name) => `${import.meta.dirname}/postgres-app/${name}`;
+/** @type {Record<string, 'ok' | 'fail' | 'info'>} */
 const TYPE_OF = { done: 'ok', failed: 'fail', unknown: 'info' };
 
+/** @type {Client} */
 const client = ({ url }) => ({
   async invoke({ f, key, value }, signal) {
     const [method, path] = f === 'add' ? ['PUT', `${key}/${value}`] : ['GET', key];
     const response = await fetch(`${url}/${path}`, { method, signal });
-    const { outcome, items, error } = await response.json();
+    const { outcome, items, error } = /** @type {any} */ (await response.json());
     return { type: TYPE_OF[outcome], value: items, error };
   },
 });
 
+/** @type {TestDefinition} */
 const test = {
   name: 'postgres-app',
   nodes: { db: ['db'], app: ['app'] },

@@ -2,7 +2,10 @@
 import { defineTest, workloads } from '@seaworthy/chaos/runner';
 import amqp from 'amqplib';
 
+/** @import { Client, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
 // Debian's programs on the PATH are wrappers for the system's own broker.
+/** @type {(name: string, host: string) => string[]} */
 const program = (name, host) => [
   ...['env', 'HOME=.', `RABBITMQ_NODENAME=rabbit@${host}`, 'RABBITMQ_USE_LONGNAME=true', 'RABBITMQ_LOGS=-'],
   ...['RABBITMQ_CONFIG_FILE=rabbitmq.conf', 'RABBITMQ_MNESIA_BASE=data', 'RABBITMQ_LOG_BASE=log'],
@@ -10,8 +13,10 @@ const program = (name, host) => [
   `/usr/lib/rabbitmq/bin/${name}`,
 ];
 const MIRRORED = '{"ha-mode": "all", "ha-sync-mode": "automatic"}';
+/** @param {string} prefix */
 const keysOf = (prefix) => Array.from({ length: 40 }, (_, at) => `${prefix}${at % 2}_${at >> 1}`);
 
+/** @type {(partitionHandling: string) => SystemDescription} */
 const system = (partitionHandling) => ({
   name: 'rabbitmq',
   requires: { 'rabbitmq-server': 'apt-get install rabbitmq-server' },
@@ -27,15 +32,17 @@ const system = (partitionHandling) => ({
   form: ([node]) => node.run([...program('rabbitmqctl', node.peerHost), 'set_policy', 'ha', '.', MIRRORED]),
 });
 
+/** @type {(type: string) => Client} */
 const client = (type) => async (node) => {
   const connection = await amqp.connect(`amqp://${node.host}:${node.port}`, { noDelay: true });
   // The operation that an error interrupts rejects too, so the events add nothing.
   const channel = (await connection.on('error', () => {}).createConfirmChannel()).on('error', () => {});
+  /** @param {string} key */
   const declare = (key) => channel.assertQueue(key, { durable: true, arguments: { 'x-queue-type': type } });
   return {
     // A declaration that fails in a partition deletes the quorum queue that another client has just made.
     setup: () => type === 'quorum' && Promise.all(['queue', 'backlog'].flatMap(keysOf).map(declare)),
-    async invoke({ f, key, value }) {
+    async invoke({ f, key = '', value }) {
       await declare(key);
       if (f === 'enqueue') {
         channel.sendToQueue(key, Buffer.from(String(value)), { persistent: true });
@@ -51,6 +58,7 @@ const client = (type) => async (node) => {
 };
 
 const workload = workloads.queue({ delivery: 'at-least-once', keys: 2 });
+/** @type {TestDefinition} */
 const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, startTimeoutMs: 90_000 };
 
 /** INVALID: both sides of a partition confirm messages to a mirrored queue, and one drops its own as it rejoins. */

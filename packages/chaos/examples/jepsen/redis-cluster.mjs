@@ -3,6 +3,9 @@
 import { defineTest } from '@seaworthy/chaos/runner';
 import { Cluster } from 'ioredis';
 
+/** @import { Client, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
+
+/** @type {(...settings: string[]) => SystemDescription} */
 const system = (...settings) => ({
   name: 'redis-cluster',
   requires: { 'redis-server': 'apt-get install redis-server', 'redis-cli': 'apt-get install redis-tools' },
@@ -20,20 +23,22 @@ const system = (...settings) => ({
     ]),
 });
 
+/** @type {Client} */
 function client({ host, port }) {
   // Commands report a lost connection too, so the event adds nothing.
   const redis = new Cluster([{ host, port }]).on('error', () => {});
   return {
     setup: () => redis.ping(),
-    async invoke({ f, key, value }) {
+    async invoke({ f, key = '', value }) {
       if (f === 'read') return { type: 'ok', value: await redis.smembers(key) };
-      await redis.sadd(key, value);
+      await redis.sadd(key, String(value));
       return { type: 'ok' };
     },
     close: () => redis.disconnect(),
   };
 }
 
+/** @type {TestDefinition} */
 const test = { client, nodes: 6, workload: 'set', rate: 60, concurrency: 6, timeLimit: 60 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them once its replica has taken over. */

@@ -3,22 +3,27 @@
 import { defineTest } from '@seaworthy/chaos/runner';
 import { Redis } from 'ioredis';
 
+/** @import { Client, Endpoint, TestDefinition } from '@seaworthy/chaos/runner' */
+
 // A broken connection also rejects its commands, so the event needs no handling.
+/** @param {object} options */
 const connect = (options) =>
   new Redis({ maxRetriesPerRequest: 0, commandTimeout: 2000, ...options }).on('error', () => {});
 
+/** @param {Endpoint} node */
 async function status({ host, port }) {
   const redis = connect({ host, port });
   const [role] = await redis.role().finally(() => redis.disconnect());
   return { isLeader: role === 'master' };
 }
 
+/** @type {(replicas: number) => Client} */
 const client = (replicas) => (_node, context) => {
   const redis = connect({ name: 'main', sentinels: context.nodes.map(({ host, port }) => ({ host, port })) });
   return {
-    async invoke({ f, key, value }) {
+    async invoke({ f, key = '', value }) {
       const [result, copies] = await Promise.all([
-        f === 'add' ? redis.sadd(key, value) : redis.smembers(key),
+        f === 'add' ? redis.sadd(key, String(value)) : redis.smembers(key),
         // A read waits too, since it may have seen elements that the replicas lack.
         replicas > 0 ? redis.wait(replicas, 1000) : 0,
       ]);
@@ -29,6 +34,7 @@ const client = (replicas) => (_node, context) => {
   };
 };
 
+/** @type {TestDefinition} */
 const test = {
   compose: `${import.meta.dirname}/redis-sentinel/compose.yml`,
   nodes: { redis: ['redis1', 'redis2', 'redis3'], sentinel: ['sentinel1', 'sentinel2', 'sentinel3'] },

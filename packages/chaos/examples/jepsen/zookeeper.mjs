@@ -5,11 +5,15 @@ import { promisify } from 'node:util';
 import { connectLines, defineTest } from '@seaworthy/chaos/runner';
 import zookeeper from 'node-zookeeper-client';
 
+/** @import { Client, SystemDescription, SystemNode, TestDefinition } from '@seaworthy/chaos/runner' */
+
 const JARS = '/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar';
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
 const SETTINGS = ['tickTime=1000', 'initLimit=5', 'syncLimit=4', 'admin.enableServer=false'];
+/** @type {(node: SystemNode['nodes'][number], i: number) => string} */
 const server = ({ host, ports }, i) => `server.${i + 1}=${host}:${ports.peer}:${ports.vote};${ports.client}`;
 
+/** @type {SystemDescription} */
 const system = {
   name: 'zookeeper',
   requires: { '/usr/share/zookeeper/bin/zkServer.sh': 'apt-get install zookeeper' },
@@ -29,11 +33,14 @@ const system = {
   },
 };
 
+/** @type {(writesBeforeReading: boolean) => Client} */
 const client = (writesBeforeReading) => (node) => {
   const zk = zookeeper.createClient(`${node.host}:${node.port}`);
+  /** @type {(method: string, ...args: unknown[]) => Promise<any>} */
   const call = (method, ...args) => promisify(zk[method]).apply(zk, args);
   zk.connect();
   return {
+    /** @param {{ f: string, key?: string, value?: any }} operation */
     async invoke({ f, key, value }) {
       const path = `/${key}`;
       if (f === 'read' && writesBeforeReading) await call('setData', '/', Buffer.from('barrier'));
@@ -50,6 +57,7 @@ const client = (writesBeforeReading) => (node) => {
   };
 };
 
+/** @type {TestDefinition} */
 const load = { workload: 'register', keys: 1, rate: 400, minOperations: 100 };
 const test = { ...load, system, startTimeoutMs: 90_000 };
 

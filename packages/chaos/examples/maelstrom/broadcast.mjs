@@ -6,6 +6,7 @@ let neighbours = [];
 
 for await (const line of createInterface({ input: process.stdin })) {
   const { src, dest: self, body } = JSON.parse(line);
+  /** @type {(dest: string, fields: object) => void} */
   const send = (dest, fields) => console.log(JSON.stringify({ src: self, dest, body: fields }));
   if (body.type === 'topology') neighbours = body.topology[self];
   if (body.type === 'broadcast' && !messages.has(body.message)) {

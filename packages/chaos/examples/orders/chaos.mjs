@@ -1,12 +1,20 @@
 import { defineTest } from '@seaworthy/chaos/runner';
 
+/** @import { Client, Operation, Workload } from '@seaworthy/chaos/runner' */
+
+/** @type {Workload} */
 const workload = {
   name: 'orders',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
-  done: { ask: { f: 'read' }, when: (charges, order) => charges.includes(order.value) },
+  done: {
+    ask: { f: 'read' },
+    when: (charges, order) => Array.isArray(charges) && charges.includes(order.value),
+  },
   checker(operations) {
-    const charges = operations.find(({ final, type }) => final && type === 'ok').result;
+    const read = operations.find(({ final, type }) => final && type === 'ok');
+    const charges = /** @type {number[]} */ (read?.result);
+    /** @param {Operation} operation */
     const count = ({ value }) => charges.filter((order) => order === value).length;
     return operations
       .filter((one) => one.f === 'order' && one.type === 'ok' && count(one) !== 1)
@@ -14,12 +22,13 @@ const workload = {
   },
 };
 
+/** @type {Client} */
 const client = ({ url }) => ({
   async invoke({ f, value }, signal) {
     const [method, path] = f === 'order' ? ['PUT', `/orders/${value}`] : ['GET', '/charges'];
     const response = await fetch(url + path, { method, signal });
     if (!response.ok) throw new Error(await response.text());
-    return { type: 'ok', value: await response.json() };
+    return { type: 'ok', value: JSON.parse(await response.text()) };
   },
 });
 

@@ -5,6 +5,7 @@ const [id, clients, peers, first] = process.argv.slice(2);
 const isFirst = id === 'n1';
 const values = new Map();
 
+/** @param {{ f: string, key: string, value?: unknown, expected?: unknown }} operation */
 function apply({ f, key, value, expected }) {
   const current = values.get(key) ?? null;
   if (f === 'get') return current;
@@ -13,11 +14,13 @@ function apply({ f, key, value, expected }) {
   return true;
 }
 
+/** @param {string} body */
 async function forward(body) {
   const response = await fetch(`http://${first}`, { method: 'POST', body });
   return await response.json();
 }
 
+/** @type {(address: string, answer: (url: string | undefined, body: string) => unknown) => void} */
 function listen(address, answer) {
   const server = createServer(async (request, response) => {
     let body = '';

@@ -2,7 +2,7 @@ import type { Client } from '@seaworthy/client';
 import { startTestCluster } from '@seaworthy/kv-server/testing';
 import { expect, it } from 'vitest';
 
-import { startShop, type Shop } from './shop.ts';
+import { startShop, type Shop } from './shop.js';
 
 /** Deadlines that a busy machine meets. */
 const PATIENT = { timeoutMs: 60_000 };

@@ -7,8 +7,10 @@ import { db, log, redis } from './connections.mjs';
 
 const queue = new Queue('orders', { connection: redis }).on('error', log);
 
-async function answer({ method, url }) {
-  if (url === '/charges') return (await db.query('SELECT * FROM charges')).rows.map((row) => row.order_id);
+/** @param {import('node:http').IncomingMessage} request */
+async function answer({ method, url = '' }) {
+  if (url === '/charges')
+    return (await db.query('SELECT * FROM charges')).rows.map((/** @type {any} */ row) => row.order_id);
   const order = Number(url.split('/')[2]);
   const jobId = `order-${order}`;
   if (method === 'GET') return await queue.getJobState(jobId);

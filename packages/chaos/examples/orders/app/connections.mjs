@@ -1,5 +1,6 @@
 import pg from 'pg';
 
+/** @param {Error} error */
 export const log = (error) => console.error(error.message);
 
 export const redis = { host: 'queue', retryStrategy: () => 500 };

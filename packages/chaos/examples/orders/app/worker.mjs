@@ -7,6 +7,7 @@ import { db, log, redis } from './connections.mjs';
 /** Stands for the call of a mail service. */
 const sendReceipt = () => delay(200);
 
+/** @param {{ data: { order: number } }} job */
 async function charge(job) {
   const id = crypto.randomUUID();
   await db.query('INSERT INTO charges VALUES ($1, $2) ON CONFLICT DO NOTHING', [id, job.data.order]);

@@ -22,12 +22,27 @@ import { maelstromSchema, MAX_PROGRAMS, type MaelstromOptions } from './maelstro
 /** A number of seconds, or a text such as `'90s'` or `'6h'`. */
 export type Duration = number | string;
 
+/** A signature that every function of this many parameters has, and that no call matches. */
+type Overload<Parameters extends never[]> = <_Generic>(...parameters: Parameters) => unknown;
+
+/**
+ * Lets the functions of an inline system take their parameter types from `SystemDescription`. TypeScript infers none
+ * if two members of a union offer different ones, but skips a member that has both a generic and a plain overload.
+ * A function with more parameters than a description's still takes the types of `SystemUnderTest`.
+ */
+type WithoutContextualTypes = {
+  command: Overload<[never]>;
+  status: Overload<[never, never]> | Overload<[never, never, never]>;
+  setUp?: Overload<[never]> | Overload<[never, never]>;
+  form?: Overload<[never, never]>;
+};
+
 /** A whole test. Relative paths start at the working directory. */
 export interface TestDefinition<Port extends string = string> {
   /** Names the folder of its runs. Default: system and workload. */
   readonly name?: string;
   /** Optional with `compose`. */
-  readonly system?: SystemDescription<Port> | SystemUnderTest;
+  readonly system?: SystemDescription<Port> | (WithoutContextualTypes & SystemUnderTest);
   /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. Required without `maelstrom`. */
   readonly client?: Client<Port> | string | readonly string[];
   /** The nodes are processes of this program. It takes the place of `system` and `client`. */
