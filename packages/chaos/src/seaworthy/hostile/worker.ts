@@ -1,6 +1,4 @@
 import { setMaxListeners } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
 
 import { SeededRandom } from '@seaworthy/core/testing';
 
@@ -9,6 +7,7 @@ import { serveParent } from '../simulation/pool/serve-jobs.ts';
 import type { HostileAnswer, HostileJob } from './job.ts';
 import { KINDS } from './kinds/index.ts';
 import { Tally } from './tally.ts';
+import { yieldToOthers } from './yield-to-others.ts';
 
 yieldToOthers();
 
@@ -26,15 +25,3 @@ serveParent(async ({ kind, leader, followers, seed, forMs }: HostileJob): Promis
     return { error: error instanceof Error ? (error.stack ?? error.message) : messageOf(error) };
   }
 });
-
-/** Real clients would run on other computers, so the servers and the baseline client get the CPU first. */
-function yieldToOthers(): void {
-  const { PRIORITY_BELOW_NORMAL } = constants.priority;
-  setPriority(PRIORITY_BELOW_NORMAL);
-  try {
-    // With autogroup scheduling, Linux shares the CPU among sessions; then the session's priority counts.
-    writeFileSync('/proc/self/autogroup', String(PRIORITY_BELOW_NORMAL));
-  } catch {
-    // No autogroups, or not Linux.
-  }
-}

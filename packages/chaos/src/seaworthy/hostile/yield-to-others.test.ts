@@ -1,0 +1,19 @@
+import { spawn } from 'node:child_process';
+import { text } from 'node:stream/consumers';
+
+import { moduleOf, NODE_FLAGS } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+it('keeps a priority that is already lower', async () => {
+  const program = `
+    import { getPriority, setPriority } from 'node:os';
+    import { yieldToOthers } from '${moduleOf(new URL('yield-to-others.ts', import.meta.url)).href}';
+    setPriority(19);
+    yieldToOthers();
+    process.stdout.write(String(getPriority()));`;
+  // A session of its own, because the function also sets the priority of its session.
+  const child = spawn(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', program], {
+    detached: true,
+  });
+  expect(await text(child.stdout)).toBe('19');
+});
