@@ -8,9 +8,6 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The replica's examples, and the test that imports one, are JavaScript without type annotations. */
-const UNCHECKED = ['replica/examples', 'chaos/examples/job-queue'];
-
 /** The repository does not install these, so they have the type `any`. */
 const DRIVERS = [
   '@nats-io/*',
@@ -61,7 +58,6 @@ it(
       extends: './manual.json',
       compilerOptions: { noEmit: true, checkJs: true, rootDir: null, outDir: null },
       include: ['inline.mts', 'drivers.d.ts', join(root, 'packages/*/examples/**/*')],
-      exclude: UNCHECKED.map((folder) => join(root, 'packages', folder)),
     };
     await writeFile(
       join(project, 'manual.json'),

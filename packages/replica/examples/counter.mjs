@@ -2,13 +2,13 @@ import { startReplica } from '@seaworthy/replica';
 
 class Counter {
   total = 0;
-  apply(amount) {
+  apply(/** @type {number} */ amount) {
     return (this.total += amount);
   }
   snapshot() {
     return { total: this.total };
   }
-  restore({ total }) {
+  restore(/** @type {{ total: number }} */ { total }) {
     this.total = total;
   }
 }

@@ -1,4 +1,7 @@
-/** Mistakes that authors of replicated services make, as changes to the job queue: `[correct, mistaken]`. */
+/**
+ * Mistakes that authors of replicated services make, as changes to the job queue: `[correct, mistaken]`.
+ * @type {Record<string, { file: string, changes: [string, string][] }>}
+ */
 export const MISTAKES = {
   'forgotten-field': {
     file: 'queue.mjs',

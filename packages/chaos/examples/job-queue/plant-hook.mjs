@@ -1,10 +1,15 @@
+/** @type {(typeof import('./mistakes.mjs').MISTAKES)[string]} */
 let mistake;
 
+/** @param {typeof mistake} data */
 export function initialize(data) {
   mistake = data;
 }
 
-/** Changes one file of the job queue while Node loads it. The file on disk stays as it is. */
+/**
+ * Changes one file of the job queue while Node loads it. The file on disk stays as it is.
+ * @type {import('node:module').LoadHook}
+ */
 export async function load(url, context, nextLoad) {
   const loaded = await nextLoad(url, context);
   if (!url.endsWith(`/examples/job-queue/${mistake.file}`)) return loaded;

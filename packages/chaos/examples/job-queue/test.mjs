@@ -11,7 +11,10 @@ import { handle } from '../../../replica/examples/job-queue/service.mjs';
 
 const VISIBILITY_MS = 200;
 
-/** `enqueue` returns the next number, and `inspect` the last. An undefined output is an unknown outcome. */
+/**
+ * `enqueue` returns the next number, and `inspect` the last. An undefined output is an unknown outcome.
+ * @type {import('@seaworthy/porcupine').Model<number, string, unknown>}
+ */
 const model = {
   name: 'job numbers',
   init: () => 0,
@@ -22,6 +25,7 @@ const model = {
   },
 };
 
+/** @param {import('@seaworthy/chaos/simulator').SimulatedClient<JobQueue, { open: Set<string>, claims: Map<string, any> }>} client */
 async function workload({ id, replica, random, sleep, record, shared, isRunning }) {
   // Each attempt reaches another member, as behind a load balancer.
   const queue = new QueueClient([(request) => handle(replica(), request)], { sleep, attempts: Infinity });

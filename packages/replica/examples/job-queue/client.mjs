@@ -1,5 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 
+/** @import { Request, Response } from './service.mjs' */
+/** @typedef {(request: Request) => Promise<Response>} Send */
+
 /** A client of the queue. It tries one process after another, and each write takes effect at most once. */
 export class QueueClient {
   #processes;
@@ -9,23 +12,33 @@ export class QueueClient {
   #session = null;
   #sequence = 0;
 
-  /** @param processes for each process, a function from a request to its response, such as {@link overHttp}. */
+  /**
+   * @param {Send[]} processes one for each process, such as {@link overHttp}.
+   * @param {{ attempts?: number, sleep?: (ms: number) => Promise<void> }} [options]
+   */
   constructor(processes, { attempts = 30, sleep = setTimeout } = {}) {
     this.#processes = processes;
     this.#attempts = attempts;
     this.#sleep = sleep;
   }
 
+  /** @param {string} payload */
   async enqueue(payload) {
     return (await this.#write('POST /enqueue', { payload })).id;
   }
 
-  /** The next job, which other workers do not get for `visibilityMs`; null if there is none. */
+  /**
+   * The next job, which other workers do not get for `visibilityMs`; null if there is none.
+   * @param {number} visibilityMs
+   */
   async claim(visibilityMs) {
     return (await this.#write('POST /claim', { visibilityMs })).job;
   }
 
-  /** False if another worker has claimed the job since. */
+  /**
+   * False if another worker has claimed the job since.
+   * @param {{ id: string, attempt: number }} job
+   */
   async complete({ id, attempt }) {
     return (await this.#write('POST /complete', { id, attempt })).completed;
   }
@@ -34,12 +47,17 @@ export class QueueClient {
     return this.#send({ route: 'GET /jobs' });
   }
 
+  /**
+   * @param {string} route
+   * @param {object} body
+   */
   async #write(route, body) {
     this.#session ??= (await this.#send({ route: 'POST /sessions' })).session;
     // All attempts carry the same key, by which the cluster recognises a repetition.
     return this.#send({ route, body, key: `${this.#session}.${++this.#sequence}` });
   }
 
+  /** @param {Request} request */
   async #send(request) {
     for (let attempt = 1; ; attempt++) {
       const tried = this.#current;
@@ -54,7 +72,11 @@ export class QueueClient {
   }
 }
 
-/** Sends requests to the process at `url`. No answer counts as 503. */
+/**
+ * Sends requests to the process at `url`. No answer counts as 503.
+ * @param {string} url
+ * @returns {Send}
+ */
 export function overHttp(url) {
   return async ({ route, key, body }) => {
     const [method, path] = route.split(' ');
@@ -64,7 +86,7 @@ export function overHttp(url) {
       const response = await fetch(url + path, init);
       return { status: response.status, body: await response.json() };
     } catch (error) {
-      return { status: 503, body: { error: `${url}: ${error.message}` } };
+      return { status: 503, body: { error: `${url}: ${error}` } };
     }
   };
 }

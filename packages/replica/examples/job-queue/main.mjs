@@ -21,13 +21,14 @@ const replica = await startReplica({
   stateMachine: new JobQueue(),
   onEvent(event) {
     if (event.type === 'role') console.log(`${id} is ${event.role} in term ${event.term}`);
-    else if (event.message) console.error(`${id}: ${event.message}`);
+    else if ('message' in event) console.error(`${id}: ${event.message}`);
   },
 });
 
+/** @param {import('node:http').IncomingMessage} request */
 async function answer(request) {
   const { method, url, headers } = request;
-  if (headers['transfer-encoding'] || headers['content-length'] > MAX_BODY_BYTES)
+  if (headers['transfer-encoding'] || Number(headers['content-length']) > MAX_BODY_BYTES)
     return { status: 413, body: { error: `the body needs a content-length of at most ${MAX_BODY_BYTES}` } };
   let body;
   try {
@@ -35,15 +36,16 @@ async function answer(request) {
   } catch {
     return { status: 400, body: { error: 'the body is not JSON' } };
   }
-  return handle(replica, { route: `${method} ${url}`, key: headers['idempotency-key'], body });
+  return handle(replica, { route: `${method} ${url}`, key: headers['idempotency-key']?.toString(), body });
 }
 
 const server = createServer(async (request, response) => {
   const { status, body } = await answer(request);
   response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
 });
-await once(server.listen(firstPort + ids.indexOf(id), '127.0.0.1'), 'listening');
-console.log(`${id} listens at http://127.0.0.1:${server.address().port}`);
+const port = firstPort + ids.indexOf(id);
+await once(server.listen(port, '127.0.0.1'), 'listening');
+console.log(`${id} listens at http://127.0.0.1:${port}`);
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => replica.stop());
 await replica.closed; // Rejects if the replica fails, which ends the process.

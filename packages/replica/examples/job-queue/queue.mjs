@@ -15,11 +15,16 @@ export class JobQueue {
   /** The open jobs by id, in the order in which they are offered. */
   jobs = new Map();
 
+  /** @param {unknown} command */
   validate(command) {
     const { error } = COMMAND.safeParse(command);
     if (error) throw new Error(z.prettifyError(error));
   }
 
+  /**
+   * @param {z.infer<typeof COMMAND>} command
+   * @param {import('@seaworthy/replica').ApplyContext} context
+   */
   apply(command, context) {
     switch (command.type) {
       case 'enqueue':
@@ -35,6 +40,7 @@ export class JobQueue {
     return { enqueued: this.enqueued, jobs: [...this.jobs] };
   }
 
+  /** @param {ReturnType<JobQueue['snapshot']>} snapshot */
   restore(snapshot) {
     this.enqueued = snapshot.enqueued;
     this.jobs = new Map(snapshot.jobs);
@@ -44,6 +50,7 @@ export class JobQueue {
     return { enqueued: this.enqueued, jobs: [...this.jobs.values()] };
   }
 
+  /** @param {string} payload */
   #enqueue(payload) {
     if (this.jobs.size >= MAX_JOBS) return { error: 'the queue is full' };
     const id = String(++this.enqueued);
@@ -51,6 +58,10 @@ export class JobQueue {
     return { id };
   }
 
+  /**
+   * @param {number} visibilityMs
+   * @param {number} now
+   */
   #claim(visibilityMs, now) {
     for (const job of this.jobs.values()) {
       if (job.visibleAt > now) continue;
@@ -63,7 +74,11 @@ export class JobQueue {
     return { job: null };
   }
 
-  /** The attempt is a fencing token: a worker whose job has been claimed again cannot complete it. */
+  /**
+   * The attempt is a fencing token: a worker whose job has been claimed again cannot complete it.
+   * @param {string} id
+   * @param {number} attempt
+   */
   #complete(id, attempt) {
     return { completed: this.jobs.get(id)?.attempt === attempt && this.jobs.delete(id) };
   }

@@ -1,16 +1,25 @@
 import { ReplicaError } from '@seaworthy/replica';
 
+/** @import { CommandOf, Replica } from '@seaworthy/replica' */
+/** @import { JobQueue } from './queue.mjs' */
+/** @typedef {{ route: string, key?: string, body?: any }} Request `key` is `SESSION.SEQUENCE`. */
+/** @typedef {{ status: number, body: any }} Response */
+
 /** Shorter than the client's patience, so that the client hears why and tries another process. */
 const timeoutMs = 2000;
 
-/** Any other error of a replica is 503: the request may have taken effect, and another process may help. */
+/**
+ * Any other error of a replica is 503: the request may have taken effect, and another process may help.
+ * @type {Record<string, number>}
+ */
 const STATUS_OF = { invalid_argument: 400, proposal_conflict: 409, session_expired: 410 };
 
 /**
  * Answers one request. It touches no socket, so the same code runs behind HTTP and in the simulator.
  *
- * @param {{ route: string, key?: string, body?: object }} request `key` is `SESSION.SEQUENCE`.
- * @returns {Promise<{ status: number, body: object }>}
+ * @param {Replica<JobQueue>} replica
+ * @param {Request} request
+ * @returns {Promise<Response>}
  */
 export async function handle(replica, request) {
   try {
@@ -21,6 +30,7 @@ export async function handle(replica, request) {
   }
 }
 
+/** @type {typeof handle} */
 async function dispatch(replica, { route, key, body }) {
   switch (route) {
     case 'POST /sessions':
@@ -38,6 +48,11 @@ async function dispatch(replica, { route, key, body }) {
   }
 }
 
+/**
+ * @param {Replica<JobQueue>} replica
+ * @param {string | undefined} key
+ * @param {CommandOf<JobQueue>} command
+ */
 async function write(replica, key, command) {
   if (key !== undefined && !/^\d+\.\d+$/.test(key))
     return { status: 400, body: { error: 'the idempotency key must be SESSION.SEQUENCE' } };
@@ -46,6 +61,7 @@ async function write(replica, key, command) {
   return 'error' in result ? { status: 409, body: result } : ok(result);
 }
 
+/** @param {object} body */
 function ok(body) {
   return { status: 200, body };
 }

@@ -9,6 +9,7 @@ const SCHEMA = `CREATE TABLE tickets (seat TEXT PRIMARY KEY, buyer TEXT NOT NULL
 /**
  * A command names one of these, since SQL from a client could call `random()` or `datetime('now')`, which differ
  * between members. `:now` is the log's time.
+ * @type {Record<string, { sql: string, values: string[] }>}
  */
 const STATEMENTS = {
   sell: { sql: 'INSERT INTO tickets VALUES (:seat, :buyer, :now) RETURNING *', values: ['seat', 'buyer'] },
@@ -25,16 +26,20 @@ export class Tickets {
   /** Results are copies of rows, so `apply` can take many entries at a time. */
   takesBatches = true;
 
-  /** `folder` is emptied: the replica's log and snapshots are the durable copy, and bring the rows back. */
+  /**
+   * `folder` is emptied: the replica's log and snapshots are the durable copy, and bring the rows back.
+   * @param {string} folder
+   */
   constructor(folder) {
     this.#folder = folder;
     this.#file = join(folder, 'tickets.db');
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    this.#open();
+    this.#db = this.#open();
     this.#db.exec(SCHEMA);
   }
 
+  /** @param {Uint8Array} command */
   validate(command) {
     const { statement, values } = parse(command);
     if (!Object.hasOwn(STATEMENTS, statement)) throw new Error(`there is no statement ${statement}`);
@@ -43,7 +48,10 @@ export class Tickets {
         throw new Error(`${name} must be text`);
   }
 
-  /** One transaction for the whole batch. A statement that fails undoes only itself. */
+  /**
+   * One transaction for the whole batch. A statement that fails undoes only itself.
+   * @param {readonly { data: Uint8Array, time: number }[]} entries
+   */
   apply(entries) {
     this.#db.exec('BEGIN');
     const results = entries.map(({ data, time }) => this.#run(parse(data), time));
@@ -62,12 +70,13 @@ export class Tickets {
     }
   }
 
+  /** @param {AsyncIterable<Uint8Array>} chunks */
   async restore(chunks) {
     const received = join(this.#folder, 'received.db');
     await writeFile(received, chunks);
     this.#db.close();
     renameSync(received, this.#file);
-    this.#open();
+    this.#db = this.#open();
   }
 
   list() {
@@ -75,11 +84,16 @@ export class Tickets {
   }
 
   #open() {
-    this.#db = new sqlite.Database(this.#file);
+    const db = new sqlite.Database(this.#file);
     // Between two transactions the file is complete, and no crash has to leave it so.
-    this.#db.exec('PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF');
+    db.exec('PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF');
+    return db;
   }
 
+  /**
+   * @param {{ statement: string, values: Record<string, string | number> }} command
+   * @param {number} time
+   */
   #run({ statement, values }, time) {
     const { sql, values: names } = STATEMENTS[statement];
     const bound = Object.fromEntries(names.map((name) => [`:${name}`, values[name]]));
@@ -88,12 +102,13 @@ export class Tickets {
       return { rows: this.#db.all(sql, bound) };
     } catch (error) {
       // All members meet the same constraint. A full disk is this member's alone, and must stop it.
-      if (!error.message.includes('constraint failed')) throw error;
+      if (!(error instanceof Error) || !error.message.includes('constraint failed')) throw error;
       return { error: error.message };
     }
   }
 }
 
+/** @param {Uint8Array} bytes */
 function parse(bytes) {
   return JSON.parse(Buffer.from(bytes).toString());
 }

@@ -17,6 +17,10 @@ const replica = await startReplica({
   stateMachine: () => new Tickets(`data/sqlite/${id}/database`),
 });
 
+/**
+ * @param {import('node:http').IncomingMessage} request
+ * @returns {Promise<[status: number, body: object]>}
+ */
 async function answer({ method, url }) {
   const { pathname, searchParams } = new URL(`http://localhost${url}`);
   if (method === 'GET' && pathname === '/tickets')
@@ -28,15 +32,19 @@ async function answer({ method, url }) {
   return ['error' in result ? 409 : 200, result];
 }
 
+/** @type {(error: Error) => [status: number, body: object]} */
+const refuse = (error) => [
+  error instanceof ReplicaError && error.code !== 'invalid_argument' ? 503 : 400,
+  { error: error.message },
+];
+
 const server = createServer(async (request, response) => {
-  const [status, body] = await answer(request).catch((error) => [
-    error instanceof ReplicaError && error.code !== 'invalid_argument' ? 503 : 400,
-    { error: error.message },
-  ]);
+  const [status, body] = await answer(request).catch(refuse);
   response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
 });
-await once(server.listen(firstPort + ids.indexOf(id), '127.0.0.1'), 'listening');
-console.log(`${id} listens at http://127.0.0.1:${server.address().port}`);
+const port = firstPort + ids.indexOf(id);
+await once(server.listen(port, '127.0.0.1'), 'listening');
+console.log(`${id} listens at http://127.0.0.1:${port}`);
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => replica.stop());
 await replica.closed; // Rejects if the replica fails, which ends the process.
