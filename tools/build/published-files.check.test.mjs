@@ -11,6 +11,7 @@ const PACKAGES = fileURLToPath(new URL('../../packages', import.meta.url));
 /** Programs that a package starts as processes, by a path that is not written out in its sources. */
 const PROGRAMS = {
   chaos: [
+    'src/cli/test-instance-program.ts',
     'src/seaworthy/naive/naive-server.ts',
     'src/runner/environment/process/cleanup/watchdog.ts',
     'src/runner/test-file/resolve-hook.ts',
