@@ -151,7 +151,8 @@ export class Listener {
     await Promise.all([...this.#connections].map(({ ended }) => ended));
     // Node knows nothing to close of who has not finished its TLS handshake, and would wait for it.
     for (const socket of this.#sockets) socket.destroy();
-    await closed;
+    // Bun frees the port, but never calls back once the server has closed a WebSocket.
+    if (process.versions['bun'] === undefined) await closed;
   }
 
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
