@@ -16,7 +16,22 @@ export function atProcessEnd(cleanUp: () => void): () => void {
 
 /** Whether the program has a listener of its own for `signal`. */
 export function isHandledByProgram(signal: NodeJS.Signals): boolean {
-  return process.listeners(signal).some((listener) => listener !== onSignal);
+  const { reportOnSignal, signal: reportSignal } = process.report;
+  const ofNode = reportOnSignal && signal === reportSignal ? 1 : 0;
+  const listeners = process.listeners(signal).filter((listener) => listener !== onSignal);
+  return listeners.length > ofNode + (signal === 'SIGUSR1' ? 0 : signalExitListeners());
+}
+
+/**
+ * Many packages load `signal-exit`, which listens for all fatal signals and, like this file, leaves the decision to any other
+ * listener. Its versions 3 and 4 publish how many listeners they have.
+ */
+function signalExitListeners(): number {
+  const emitters = [
+    Reflect.get(process, '__signal_exit_emitter__'),
+    Reflect.get(globalThis, Symbol.for('signal-exit emitter')),
+  ] as ({ readonly count?: number } | undefined)[];
+  return emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0);
 }
 
 function runAll(): void {
@@ -25,7 +40,7 @@ function runAll(): void {
 
 function onSignal(signal: NodeJS.Signals): void {
   // Another listener decides whether the process exits.
-  if (process.listenerCount(signal) > 1) return;
+  if (isHandledByProgram(signal)) return;
   runAll();
   ignore();
   process.kill(process.pid, signal);
