@@ -31,8 +31,9 @@ export interface Note {
 
 /** Keeps the {@link MemberRecord} of a data directory. */
 export class MemberRecordStore {
-  /** Asked at each write, so that the digest is as new as the marks, and costs no write of its own. */
-  captureDigest: ((isLast: boolean) => AppliedDigest | undefined) | undefined;
+  /** Asked at each write for the digest that replaces the stored one. `isLast`: the node has stopped. */
+  captureDigest:
+    ((stored: AppliedDigest | undefined, isLast: boolean) => AppliedDigest | undefined) | undefined;
   readonly #note: Note;
   #record: MemberRecord;
   #nextWrite: Promise<void> | null = null;
@@ -86,9 +87,9 @@ export class MemberRecordStore {
     return this.#record.digest;
   }
 
-  /** Call once the node has stopped. Never rejects: without the digest, the next start only takes longer. */
-  async saveLastDigest(): Promise<void> {
-    const digest = this.captureDigest?.(true) ?? this.digest;
+  /** Stores the digest if it has changed. Never rejects: an older one serves too. */
+  async saveDigest(isLast: boolean): Promise<void> {
+    const digest = this.captureDigest?.(this.digest, isLast);
     if (digest !== this.digest) await this.#save({ digest }).catch(() => undefined);
   }
 
@@ -150,7 +151,7 @@ export class MemberRecordStore {
     this.#record = { ...this.#record, ...changes };
     this.#nextWrite ??= Promise.resolve().then(() => {
       this.#nextWrite = null;
-      this.#record = { ...this.#record, digest: this.captureDigest?.(false) ?? this.digest };
+      this.#record = { ...this.#record, digest: this.captureDigest?.(this.digest, false) };
       return this.#note.write(encodeRecord(this.#record));
     });
     await this.#nextWrite;

@@ -70,7 +70,8 @@ export class RollbackGuard {
     this.#node = node;
     this.#cancel = every(this.#options.clock, PERIOD_MS, () => {
       this.#options.onPeriod?.();
-      if (!this.#isSaving) void this.save();
+      // The digest follows what is applied, so it may change after the marks.
+      if (!this.#isSaving) void Promise.all([this.save(), this.#options.record.saveDigest(false)]);
       if (++this.#periods % PERIODS_PER_SENDING === 0) this.#distribute(node.inspect());
     });
   }

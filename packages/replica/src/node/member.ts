@@ -63,7 +63,7 @@ export interface MemberProgram<Result> {
   readonly applyGate?: NodeOptions<Result>['applyGate'];
   readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
-  /** The digest to store with the marks; undefined keeps the stored one. `isLast`: the node has stopped. */
+  /** Gives the digest to store with the marks. */
   readonly captureDigest?: MemberRecordStore['captureDigest'];
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
@@ -248,7 +248,7 @@ export class Member<Result> {
       // A node closes its transport itself.
       await (this.#node === null ? this.#transport?.close() : this.#node.stop());
       await this.#membership?.restartGuard.close();
-      await this.#record?.saveLastDigest();
+      await this.#record?.saveDigest(true);
     } finally {
       await this.#storage?.close();
     }

@@ -220,3 +220,11 @@ function peerTlsOf(tls: ReplicaTls, complain: Complain): PeerTls {
   }
   return { read, name: tls.name };
 }
+
+export function checkMember(method: string, member: unknown): void {
+  if (typeof member !== 'string')
+    throw new ReplicaError(
+      'invalid_argument',
+      `${method}() takes the name or id of a member; got ${describe(member)}`,
+    );
+}

@@ -11,7 +11,6 @@ import {
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
 import { digestOfMachine, resultsBeginApart } from '../digest/digest-of-machine.ts';
 import { messageOf, ReplicaError } from '../errors.ts';
-import { describe } from '../machine/check-machine.ts';
 import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
 import { StateHold } from '../machine/state-hold.ts';
@@ -30,11 +29,12 @@ import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { readBackup } from '../recovery/read-backup.ts';
 import { within } from '../util/deadline.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
+import { checkMember } from './check-options.ts';
 import { EventSink } from './event-sink.ts';
 import { formatOf, withFormat } from './format-hooks.ts';
 import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
-import { PostponedReplay, untilLed, type BaseState, type DoubtfulReplay } from './postponed-replay.ts';
+import { PostponedReplay, untilLed, type DoubtfulReplay } from './postponed-replay.ts';
 import { ReplayCheck } from './replay-check.ts';
 import { ReplayGate } from './replay-gate.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
@@ -72,7 +72,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #check: ReplayCheck | null;
   readonly #postponed: PostponedReplay | null;
   /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may be repeated. */
-  #initial: BaseState | null = null;
+  #initial: Uint8Array | null = null;
   #isOpen = false;
   #isClosing = false;
   #failure: Error | null = null;
@@ -97,7 +97,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#machine = machine;
     this.#hold = hold;
     this.#check = settings.replay === undefined ? new ReplayCheck(machine, clock) : null;
-    this.#postponed = first === undefined ? null : new PostponedReplay(this.#check ?? machine, first);
+    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first) : null;
     this.#pauses = new PauseAnnouncer(clock);
     this.#member = new Member(options, this.#program());
     this.#calls = new Calls({
@@ -126,7 +126,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#leaderWork = new LeaderWork(this.#calls, clock);
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
     // The other members must not see a state that is in doubt. The monitor asks for another checkpoint in place of a skipped one.
-    machine.onDigest = (index) => void (this.#gate.opened !== null || this.#digests.onCheckpoint(index));
+    machine.onDigest = (index) => void (this.#inDoubt() !== null || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
@@ -263,7 +263,23 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     }
     await (this.#stopped ??= this.#close());
     if (check === null) throw this.#failure as Error;
-    return { why, initial, machine: this.#machine, hold: this.#hold, through: check.through };
+    const [machine, stored] = [this.#machine, this.#member.storedDigest];
+    const after = this.#failure === null ? stateDigestOf(machine) : undefined;
+    return {
+      why,
+      initial,
+      machine,
+      hold: this.#hold,
+      through: check.through,
+      before: check.base,
+      after,
+      stored,
+    };
+  }
+
+  /** Null once the state may be stored and compared. */
+  #inDoubt(): Promise<void> | null {
+    return this.#postponed?.finished ?? this.#gate.opened;
   }
 
   /** Returns why the state cannot be trusted. */
@@ -325,9 +341,11 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         const admitted = gate.admit(entries);
         return admitted.length > 0 ? machine.gate(admitted) : (gate.opened as Promise<void>);
       },
-      wrapSnapshot: (take) => gate.opened?.then(() => announce(take)) ?? announce(take),
-      captureDigest: (isLast) =>
-        gate.opened === null && this.#failure === null ? check?.capture(isLast) : undefined,
+      wrapSnapshot: (take) => this.#inDoubt()?.then(() => announce(take)) ?? announce(take),
+      captureDigest: (stored, isLast) =>
+        check !== null && (this.#inDoubt() !== null || this.#failure !== null)
+          ? stored
+          : check?.capture(isLast),
       traits: {
         release: `replica of level ${machine.newestLevel}`,
         newestLevel: machine.newestLevel,
@@ -350,9 +368,11 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         const snapshot = await initial.reset(start);
         // A member that joins in the background replays nothing.
         if (this.#isOpen || gate.opened === null || this.#settings.replay === 'after') return;
-        gate.limit = this.#member.committed?.index ?? 0;
-        if (check !== null && snapshot !== null && gate.limit > 0)
-          this.#initial = { snapshot, digest: stateDigestOf(machine) };
+        const { committed, storedDigest } = this.#member;
+        // What the member had not applied yet, no digest can verify, so it is applied once the program has the replica.
+        gate.limit = ((check && storedDigest) ?? committed)?.index ?? 0;
+        this.#initial = snapshot;
+        if (gate.limit > 0) check?.beforeReplay(storedDigest);
       },
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
@@ -449,12 +469,4 @@ export async function openReplica<Machine extends AnyStateMachine>(
   const replica = new LocalReplica({ ...settings, replay: 'before' });
   await replica.openAndReplay();
   return replica;
-}
-
-function checkMember(method: string, member: unknown): void {
-  if (typeof member !== 'string')
-    throw new ReplicaError(
-      'invalid_argument',
-      `${method}() takes the name or id of a member; got ${describe(member)}`,
-    );
 }

@@ -9,6 +9,8 @@ import { freePort, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { AnyStateMachine } from '../machine/types.ts';
+import type { AppliedDigest } from '../membership/member-record.ts';
+import { ReplayCheck } from './replay-check.ts';
 import { startReplica } from './start-replica.ts';
 import type { ReplicaEvent, ReplicaOptions } from './types.ts';
 
@@ -145,10 +147,58 @@ it.each([
   },
 );
 
-it('stops if restore does not undo the first replay', async () => {
-  const start = await withThreeItems({ hasDigest: false });
-  await using replica = await start('a', { ...jsonList(quiet), restore: quiet });
-  await expect(replica.closed).rejects.toThrow('must replace the whole state');
+const FORWARD_ONLY = {
+  'merges the snapshot into its state': () => ({
+    ...jsonList(quiet),
+    restore(items: number[]): void {
+      Object.assign(this.items, items);
+    },
+  }),
+  'keeps an index of its items': () => ({
+    ...jsonList(quiet),
+    seen: new Set<number>(),
+    apply(item: number): void {
+      if (!this.seen.has(item)) this.items.push(item);
+      this.seen.add(item);
+    },
+  }),
+};
+
+for (const [habit, machine] of Object.entries(FORWARD_ONLY))
+  it.each([false, true])(
+    `stores nothing of a second replay if restore ${habit} (snapshot: %s)`,
+    async (hasSnapshot) => {
+      const start = await withThreeItems({ hasDigest: false, hasSnapshot });
+      await using stopped = await start('a', machine(), { snapshotEveryEntries: 1 });
+      await expect(stopped.closed).rejects.toThrow('must replace the whole state');
+      await using replica = await start('a', machine(), { replay: 'before' });
+      expect(replica.stateMachine.items).toEqual([1, 2, 3]);
+    },
+  );
+
+it('replays once if the member had committed more than it had applied', async () => {
+  const start = await withThreeItems();
+  const captured = vi.spyOn(ReplayCheck.prototype, 'capture');
+  onTestFinished(() => captured.mockRestore());
+  const behind = await start('a', jsonList(quiet));
+  captured.mockReturnValue(captured.mock.results.at(-1)?.value as AppliedDigest);
+  await behind.propose(4, LONG);
+  await behind.stop();
+  captured.mockRestore();
+  const convert = vi.fn((item: number) => (item < 4 ? item : item * rates.unit));
+  await using replica = await start('a', catchingList(convert));
+  const rates = { unit: 1 };
+  expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3, 4]);
+  expect(convert).toHaveBeenCalledTimes(4);
+});
+
+it('keeps no digest that a start with the option has outdated', async () => {
+  const start = await withThreeItems();
+  const declared = await start('a', jsonList(quiet), { replay: 'before' });
+  await declared.propose(4, LONG);
+  await declared.stop();
+  await using replica = await start('a', jsonList(quiet));
+  expect(replica.stateMachine.items).toEqual([1, 2, 3, 4]);
 });
 
 it.each([

@@ -5,16 +5,12 @@ import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.t
 import { chunksOf } from '../machine/snapshot.ts';
 import type { StateHold } from '../machine/state-hold.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
+import type { AppliedDigest } from '../membership/member-record.ts';
 import { pause } from '../util/pause.ts';
+import type { ReplayCheck } from './replay-check.ts';
 import { stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
-
-/** The state before the first command. */
-export interface BaseState {
-  readonly snapshot: Uint8Array;
-  readonly digest: string | undefined;
-}
 
 /** What a start leaves behind whose replay must be repeated. */
 export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachine> {
@@ -24,23 +20,34 @@ export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachin
   /** The index of the last entry that the machine was given. */
   readonly through: number;
   /** Null if the member has a snapshot on its disk. */
-  readonly initial: BaseState | null;
+  readonly initial: Uint8Array | null;
+  /** The digests of the state before and after that replay; the latter only if it ended without an error. */
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+  readonly stored: AppliedDigest | undefined;
 }
 
 /** Leaves the state of the first replay to the program until {@link reset}, after which the node applies the log again. */
 export class PostponedReplay implements StateMachine<Outcome> {
-  readonly #machine: StateMachine<Outcome>;
+  readonly #machine: ReplayCheck;
   readonly #first: DoubtfulReplay;
   /** Reads the snapshot to which the log is applied. Null once another has replaced the first replay. */
   #base: (() => AsyncIterable<Uint8Array>) | null = null;
   #skipsRestore = false;
   #resetting: Promise<unknown> = Promise.resolve();
-  /** The digest of a state that `restore` has failed to replace, which the second replay must then leave as it is. */
-  #unreplaced: string | undefined;
+  /** The digest of the state after the reset, if the replays can be compared. */
+  #afterReset: string | undefined;
+  #resolve: () => void = () => undefined;
+  #finished: Promise<void> | null = new Promise((resolve) => (this.#resolve = resolve));
 
-  constructor(machine: StateMachine<Outcome>, first: DoubtfulReplay) {
+  constructor(machine: ReplayCheck, first: DoubtfulReplay) {
     this.#machine = machine;
     this.#first = first;
+  }
+
+  /** Null once the second replay has come as far as the first. Until then, nothing may be stored of its state. */
+  get finished(): Promise<void> | null {
+    return this.#finished;
   }
 
   /** Call before the node starts, which restores the stored snapshot. */
@@ -48,24 +55,20 @@ export class PostponedReplay implements StateMachine<Outcome> {
     const { through, initial } = this.#first;
     const stored = await store.latest();
     this.#skipsRestore = stored !== null && stored.index < through;
-    this.#base = stored === null ? initial && (() => chunksOf(initial.snapshot)) : () => store.read(stored);
+    this.#base = stored === null ? initial && (() => chunksOf(initial)) : () => store.read(stored);
   }
 
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    const { through, machine } = this.#first;
-    const end = this.#unreplaced === undefined ? 0 : entries.findIndex(({ index }) => index === through) + 1;
+    const end =
+      this.#finished === null ? 0 : entries.findIndex(({ index }) => index >= this.#first.through) + 1;
     if (end === 0) return this.#machine.apply(entries);
     const outcomes = this.#machine.apply(entries.slice(0, end));
-    if (stateDigestOf(machine) !== this.#unreplaced)
-      throw invalidMachine(
-        "restore() has left the state as it was, so a second replay has applied commands twice. It must replace the whole state. With the option replay: 'before' or 'after', the log is applied once",
-      );
-    this.#unreplaced = undefined;
+    this.#checkReset();
+    this.#finish();
     return end === entries.length ? outcomes : [...outcomes, ...this.#machine.apply(entries.slice(end))];
   }
 
   snapshot(): SnapshotBytes {
-    if (this.#unreplaced !== undefined) throw invalidMachine('restore() has not replaced the state');
     return this.#machine.snapshot();
   }
 
@@ -78,18 +81,35 @@ export class PostponedReplay implements StateMachine<Outcome> {
     }
     this.#base = null;
     await this.#resetting;
-    this.#unreplaced = undefined;
     await this.#machine.restore(chunks);
+    this.#finish();
   }
 
   async reset(): Promise<void> {
     if (this.#base === null) return;
-    const { machine, initial } = this.#first;
-    const before = initial?.digest === undefined ? undefined : stateDigestOf(machine);
+    const { machine, after } = this.#first;
+    // A snapshot that holds the time has another digest at each call.
+    const isComparable = after !== undefined && after === stateDigestOf(machine);
     const restoring = this.#machine.restore(this.#base());
     this.#resetting = restoring.catch(() => undefined);
     await restoring;
-    if (before !== initial?.digest && before === stateDigestOf(machine)) this.#unreplaced = before;
+    if (isComparable) this.#afterReset = stateDigestOf(machine);
+  }
+
+  /** A `restore` that only adds to the state serves every other purpose, since it otherwise gets only later states. */
+  #checkReset(): void {
+    const { machine, before = this.#afterReset, after, stored } = this.#first;
+    if (this.#afterReset === undefined || this.#machine.doubt(stored) === null) return;
+    const now = stateDigestOf(machine);
+    if (now !== after && (this.#afterReset !== before || this.#afterReset === now))
+      throw invalidMachine(
+        "a second replay has given another state, and restore() seems not to have undone the first. It must replace the whole state. The data are intact: with the option replay: 'before' or 'after', the log is applied once",
+      );
+  }
+
+  #finish(): void {
+    this.#finished = null;
+    this.#resolve();
   }
 }
 

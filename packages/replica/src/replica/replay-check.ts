@@ -11,6 +11,9 @@ const SMALL = { bytes: 1_048_576, ms: 20 };
 export class ReplayCheck implements StateMachine<Outcome> {
   /** The index of the last entry that the machine was given. */
   through = 0;
+  /** The digest of the state to which the replay was applied, if that is known. */
+  base: string | undefined;
+  #takeBase: (() => string | undefined) | null = null;
   readonly #machine: ReplicatedMachine;
   readonly #clock: Clock;
   /** Undefined after a restore, and after a command that failed. */
@@ -26,7 +29,13 @@ export class ReplayCheck implements StateMachine<Outcome> {
     this.#clock = clock;
   }
 
+  /** Call before a first replay. A large state gets a {@link base} only if a second replay is certain. */
+  beforeReplay(stored: AppliedDigest | undefined): void {
+    this.#takeBase = () => (this.#isSmall || stored === undefined ? stateDigestOf(this.#machine) : undefined);
+  }
+
   apply(entries: readonly Entry[]): readonly Outcome[] {
+    if (this.through === 0) this.base = this.#takeBase?.();
     const { term, index } = entries.at(-1) as Entry;
     this.through = index;
     this.#applied = undefined;
@@ -73,7 +82,7 @@ export class ReplayCheck implements StateMachine<Outcome> {
   doubt(stored: AppliedDigest | undefined): string | null {
     if (!this.#hasCommands || (stored !== undefined && this.capture(true)?.value === stored.value))
       return null;
-    return (stored?.index ?? 0) < this.through
+    return stored === undefined
       ? 'no stored digest covers it'
       : 'it has not given the state and the results that this member had';
   }
