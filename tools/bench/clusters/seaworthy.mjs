@@ -34,20 +34,35 @@ export function spawnSeaworthy(
   );
 }
 
-/** Real server processes with their default settings, which sync every write. `flags` go to each of them. */
+/**
+ * Real server processes with their default settings, which sync every write. `flags` go to each of them, and
+ * `ownFlags` has further ones for each position.
+ */
 export async function startSeaworthy(
   directory,
-  { nodes = 3, nodeFlags = [], flags = [], checkout = REPOSITORY, name = 'seaworthy' } = {},
+  {
+    nodes = 3,
+    nodeFlags = [],
+    flags = /** @type {string[]} */ ([]),
+    ownFlags = /** @type {string[][]} */ ([]),
+    checkout = REPOSITORY,
+    name = 'seaworthy',
+  } = {},
 ) {
   const ports = await freePorts(2 * nodes);
   const members = Array.from({ length: nodes }, (_, position) => ({
     id: `n${position + 1}`,
     client: `127.0.0.1:${ports[position]}`,
     peer: `127.0.0.1:${ports[nodes + position]}`,
+    flags: ownFlags[position],
   }));
   const cluster = members.map(({ id, peer }) => `${id}=${peer}`).join(',');
   const start = (member, way = ['--cluster', cluster], tree = checkout) =>
-    spawnSeaworthy(directory, member, { nodeFlags, flags: [...way, ...flags], checkout: tree });
+    spawnSeaworthy(directory, member, {
+      nodeFlags,
+      flags: [...way, ...flags, ...(member.flags ?? [])],
+      checkout: tree,
+    });
   const processes = members.map((member) => start(member));
   const endpoints = members.map(({ client }) => client);
   const leader = () => findLeader(endpoints);

@@ -1,0 +1,80 @@
+// Checks that large work does not starve small requests; see docs/internals/scenarios.md.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { findEtcd } from '../../bench/clusters/etcd.mjs';
+import { killAll } from '../../bench/processes.mjs';
+import { inDirectory } from '../../bench/workplace.mjs';
+import { APIS } from './clients/client.ts';
+import { setUpNamespace } from './links.ts';
+import { LOADS, SHORT_LOADS } from './loads.ts';
+import { runLoad } from './run.ts';
+import { hasPassed, table } from './table.ts';
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+
+const { values: flags } = parseArgs({
+  options: {
+    load: { type: 'string' },
+    api: { type: 'string' },
+    checkout: { type: 'string', default: ROOT },
+    etcd: { type: 'string' },
+    'skip-etcd': { type: 'boolean', default: false },
+    short: { type: 'boolean', default: false },
+    'in-namespace': { type: 'boolean', default: false },
+  },
+});
+const loads = flags.short ? SHORT_LOADS : LOADS;
+const names = choose('load', Object.keys(loads));
+const chosenApis = choose('api', APIS);
+const plan = Object.entries(loads)
+  .map(([name, load]) => ({
+    name,
+    load,
+    runs: chosenApis?.filter((api) => (load.apis ?? APIS).includes(api)).map((api) => [api]) ?? load.runs,
+  }))
+  .filter(({ name, runs }) => (names?.includes(name) ?? true) && runs.length > 0);
+if (plan.length === 0) throw new Error('these APIs lack an operation of that load');
+
+process.once('exit', killAll);
+if (flags['in-namespace']) setUpNamespace();
+if (flags.short || flags['in-namespace']) await inDirectory(undefined, runAll);
+else await restartInNamespace();
+
+async function runAll(directory: string): Promise<void> {
+  const options = { directory, checkout: resolve(ROOT, flags.checkout), short: flags.short };
+  const etcd = flags['skip-etcd'] ? undefined : await findEtcd(flags.etcd ?? 'etcd');
+  const failed: string[] = [];
+  for (const { name, load, runs } of plan) {
+    const reference = etcd && (await runLoad(load, ['grpc'], { ...options, etcd: String(etcd.program) }));
+    if (reference) console.log(table(`${name} through grpc, on ${etcd.label}`, reference));
+    for (const apis of runs) {
+      const title = `${name} through ${apis.join(', ')}`;
+      const result = await runLoad(load, apis, options);
+      console.log(table(title, result, reference));
+      if (!hasPassed(result)) failed.push(title);
+    }
+  }
+  console.log(failed.length === 0 ? 'No call failed, and no lock was lost.' : `FAILED: ${failed.join('; ')}`);
+  process.exitCode = failed.length === 0 ? 0 : 1;
+}
+
+/** The slow link must not affect the machine's own loopback interface. */
+async function restartInNamespace(): Promise<void> {
+  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1), '--in-namespace'];
+  const child = spawn('unshare', [process.getuid?.() === 0 ? '-n' : '-rn', ...command], { stdio: 'inherit' });
+  process.on('SIGTERM', () => child.kill());
+  await once(child, 'exit');
+  process.exitCode = child.exitCode ?? 1;
+}
+
+function choose<Name extends string>(flag: 'load' | 'api', known: readonly Name[]): Name[] | undefined {
+  return flags[flag]?.split(',').map((given) => {
+    const name = known.find((each) => each === given);
+    if (name === undefined) throw new Error(`--${flag}: expected ${known.join(', ')}, found "${given}"`);
+    return name;
+  });
+}

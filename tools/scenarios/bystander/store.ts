@@ -1,0 +1,59 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { freePorts, until } from '@seaworthy/test-support';
+
+import { startEtcd } from '../../bench/clusters/etcd.mjs';
+import { startSeaworthy } from '../../bench/clusters/seaworthy.mjs';
+import { inBatches } from '../../bench/load/in-parallel.mjs';
+import { EtcdClient } from '../../bench/scaling/clients/etcd.mjs';
+import type { Load, Puts } from './loads.ts';
+
+export interface StoreOptions {
+  readonly directory: string;
+  readonly checkout: string;
+  /** The program to run in place of Seaworthy. */
+  readonly etcd?: string;
+}
+
+/** The ports are the leader's. */
+export interface Store {
+  readonly port: number;
+  readonly linePort: number;
+  stop(): Promise<void>;
+}
+
+/** Starts a new cluster that holds the data of `load`. */
+export async function startStore(
+  { nodes = 1, flags = [], data }: Load,
+  options: StoreOptions,
+): Promise<Store> {
+  const directory = await mkdtemp(join(options.directory, 'run-'));
+  const linePorts = await freePorts(nodes);
+  const ownFlags = linePorts.map((port) => ['--listen-lines', `127.0.0.1:${port}`]);
+  const cluster = await (options.etcd === undefined
+    ? startSeaworthy(directory, { nodes, flags: [...flags], ownFlags, checkout: options.checkout })
+    : startEtcd(directory, { nodes, program: options.etcd }));
+  for (const puts of data) await fill(String(cluster.endpoints[await cluster.leader()]), puts);
+  const leader = await cluster.leader();
+  return {
+    port: Number(cluster.endpoints[leader]?.split(':')[1]),
+    linePort: Number(linePorts[leader]),
+    async stop() {
+      await cluster.stop('SIGKILL');
+      await rm(directory, { recursive: true });
+    },
+  };
+}
+
+async function fill(endpoint: string, [count, put]: Puts): Promise<void> {
+  const client = new EtcdClient(endpoint);
+  await inBatches({ to: count, size: 100, width: 4 }, (indexes: number[]) => {
+    const success = indexes.map(put).map(([key, bytes]) => ({
+      request_put: { key: Buffer.from(key), value: Buffer.from(randomBytes(bytes / 2).toString('hex')) },
+    }));
+    return until('the store to take the data', () => client.call('Txn', { success }), { retryOnError: true });
+  });
+  client.close();
+}
