@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 
+import { remoteOf } from '../util/remote-address.ts';
 import { resetConnection, type SendQueues } from '../util/send-queues.ts';
 import { writeInSlices } from '../util/write-in-slices.ts';
 import type { OutputBudget } from './output-budget.ts';
@@ -7,11 +8,40 @@ import type { Waiter } from './semaphore.ts';
 
 /** A shorter answer is written at once, so it need not be held before it counts in its socket. */
 export const SHORT_ANSWER_BYTES = 4_096;
-/** The longest single write. */
+/** The longest single write. Long answers wait while this much is queued on their connection. */
 export const SLICE_BYTES = 262_144;
+/** Longer answers take turns on a multiplexed connection. */
+export const TURN_BYTES = 16_384;
+/** A client that takes less is not reading: its kernel also accepts pings and headers while it is stopped. */
+export const MIN_PROGRESS_BYTES = 4_096;
+/** How long a client may read nothing while the node is at its limit. */
 export const UNREAD_MS = 5_000;
+/** The same for a WebSocket, server-sent events and lines at any time. */
+export const SLOW_READER_MS = 30_000;
 /** A TLS connection keeps a buffer of this size anyway, and one as large as its longest write. */
 const MIN_TLS_SLICE_BYTES = 16_000;
+
+/**
+ * What is to be sent. A `piece` of a long message gets nothing from the reserve. The answer to a `write` does not wait for
+ * the link, because the history may be pinned meanwhile. A `query` may be the first page of a list.
+ */
+export type OutputKind = 'answer' | 'query' | 'piece' | 'write';
+
+/** Where the producer of an answer asks before it encodes. */
+export type OutputGate = Pick<OutputAccount, 'admits' | 'wait'>;
+
+/** A protocol whose answers share a connection and may overtake each other. */
+export interface Multiplexer {
+  /** The bytes that a new answer would wait behind. The protocol calls {@link OutputAccount.resume} when they shrink. */
+  readonly queuedBytes: () => number;
+  /** Called a few times a second while an answer waits for the work of other clients. */
+  readonly onDelay?: () => void;
+}
+
+interface WaitingAnswer {
+  readonly bytes: number;
+  readonly run: Waiter;
+}
 
 const accounts = new WeakMap<object, OutputAccount>();
 
@@ -24,16 +54,27 @@ export function outputOf(socket: object): OutputAccount | undefined {
   return accounts.get(socket);
 }
 
-/** The bytes that wait for one client, below all APIs: those in its socket, and those that an API holds for it. */
+/**
+ * The bytes that wait for one client, below all APIs: those in its socket, and those that an API holds for it. Long answers
+ * are admitted one after another as the link takes them, so a short one finds little ahead of it.
+ */
 export class OutputAccount {
   /** Set by a protocol whose own flow control stops the whole connection. */
   isBlocked = false;
+  multiplexer: Multiplexer | null = null;
+  /** The connection is closed when its client has read nothing for this long, even if the node has room. */
+  maxUnreadMs = Infinity;
+  /** How many reads wait for their turn to scan. */
+  delayedReads = 0;
   /** When a check last found that the client had sent something. */
   heardAt = -Infinity;
+  /** When a check last found that the client had taken some of the bytes that were waiting. */
+  progressAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
-  /** Answers that wait for the budget, the oldest first. */
-  readonly #waiting: { readonly bytes: number; readonly run: Waiter }[] = [];
+  /** Answers that wait for the budget, and those that also wait for the link; the oldest first. */
+  readonly #waiting: WaitingAnswer[] = [];
+  readonly #turns: WaitingAnswer[] = [];
   #bytes = 0;
   #held = 0;
   #inSocket = 0;
@@ -41,8 +82,13 @@ export class OutputAccount {
   /** The bytes that the kernel has taken, and those of them that count as unsent. */
   #written = 0;
   #inKernel = 0;
-  #expected: { readonly by: number; readonly sent: number } | null = null;
-  #isAdmitted = false;
+  /** What was taken from the budget's reserve. Every byte that leaves gives one back. */
+  #reserved = 0;
+  /** The value of `#written` at which the latest long answer has left. */
+  #turnEndsAt = 0;
+  #stalled: { readonly since: number; readonly sent: number } | null = null;
+  /** The queue whose answer was resumed, and has not asked again yet. */
+  #resumed: WaitingAnswer[] | null = null;
   #isClosed = false;
 
   constructor(socket: Socket, budget: OutputBudget) {
@@ -53,18 +99,47 @@ export class OutputAccount {
     writeInSlices(socket, 'encrypted' in socket ? tlsSlice : () => SLICE_BYTES, (bytes) => {
       this.#written += bytes;
       if (budget.countsKernel) this.#inKernel += bytes;
+      else this.#returnReserve(bytes);
       budget.onSent(bytes);
       this.hold(0);
+      // Over TLS, even a short write waits for a moment.
+      if (this.#inSocket > (this.maxUnreadMs < Infinity ? 0 : SHORT_ANSWER_BYTES)) budget.startChecks();
+      this.resume();
     });
     socket.once('close', () => this.#close());
   }
 
-  get isWaiting(): boolean {
-    return this.#waiting.length > 0;
+  /** The size of the answer that only the budget delays; undefined if there is none. */
+  get nextBytes(): number | undefined {
+    return this.#nextQueue[0]?.bytes;
+  }
+
+  get waitsForLink(): boolean {
+    return this.#turns.length > 0;
   }
 
   get isEmpty(): boolean {
     return this.#bytes <= this.budget.fairShare;
+  }
+
+  /** Whether bytes wait for the client, and not for the server. */
+  get waitsForClient(): boolean {
+    return this.isBlocked || this.#inSocket + this.#inKernel > 0;
+  }
+
+  get #nextQueue(): WaitingAnswer[] {
+    return this.#waiting.length === 0 && this.#isLinkFree ? this.#turns : this.#waiting;
+  }
+
+  /** Short answers may keep the queue full for ever, so the end of the previous turn also frees the link. */
+  get #isLinkFree(): boolean {
+    // An API may queue an answer some microtasks after it was admitted.
+    if (this.budget.turnBytesOf(this) >= SLICE_BYTES) return false;
+    return this.#written >= this.#turnEndsAt || this.#queuedBytes < SLICE_BYTES;
+  }
+
+  get #queuedBytes(): number {
+    return this.multiplexer?.queuedBytes() ?? 0;
   }
 
   /** Counts `bytes` that an API keeps for the client. A negative number releases them. */
@@ -78,60 +153,110 @@ export class OutputAccount {
   }
 
   /** Whether an answer of `bytes` may be encoded now. If not, its producer discards it and calls {@link wait}. */
-  admits(bytes: number): boolean {
-    const isAdmitted = this.#isAdmitted;
-    this.#isAdmitted = false;
-    return (
-      isAdmitted ||
-      this.#bytes + bytes <= this.budget.fairShare ||
-      (!this.#isClosed && this.budget.take(bytes))
-    );
+  admits(bytes: number, kind: OutputKind = 'answer'): boolean {
+    if (this.#isClosed) return bytes <= this.budget.fairShare;
+    const queue = this.#queueOf(bytes, kind);
+    if (this.#resumed === queue) {
+      this.#resumed = null;
+      return true;
+    }
+    const isNext = queue === this.#waiting || (queue.length === 0 && this.#isLinkFree);
+    if (isNext && (this.#bytes + bytes <= this.budget.fairShare || this.budget.take(bytes))) {
+      if (queue === this.#turns) this.#beginTurn(bytes);
+      return true;
+    }
+    if (kind === 'piece' || this.#reserved + bytes > this.budget.reserveShare) return false;
+    this.#reserved += bytes;
+    this.budget.reservedBytes += bytes;
+    this.budget.startChecks();
+    return true;
   }
 
   /** Calls `run(true)` when the producer should ask {@link admits} again, and `run(false)` if the client is gone. */
-  wait(bytes: number, run: Waiter): void {
+  wait(bytes: number, run: Waiter, kind: OutputKind = 'answer'): void {
     if (this.#isClosed) return run(false);
-    this.#waiting.push({ bytes, run });
+    this.#queueOf(bytes, kind).push({ bytes, run });
     this.budget.enqueue(this);
   }
 
-  /** Resolves when an answer of `bytes` may be encoded. */
-  async admitted(bytes: number): Promise<void> {
-    if (this.admits(bytes)) return;
-    await new Promise((resolve) => this.wait(bytes, () => resolve(this.admits(bytes))));
+  /** Resolves when a piece of `bytes` may be encoded. Null if it may be now. */
+  untilAdmitted(bytes: number): Promise<unknown> | null {
+    if (this.admits(bytes, 'piece')) return null;
+    return new Promise((resolve) => this.wait(bytes, () => resolve(this.admits(bytes, 'piece')), 'piece'));
   }
 
-  /** Resumes the answer that has waited longest, and returns its size. */
+  /** The link may have room for the next long answer. */
+  resume(): void {
+    if (this.#turns.length > 0 && this.#isLinkFree) this.budget.enqueue(this);
+  }
+
+  /** Resumes the next answer, and returns its size. */
   admitNext(): number {
-    const next = this.#waiting.shift();
-    this.#isAdmitted = next !== undefined;
-    next?.run(true);
-    return next?.bytes ?? 0;
+    const queue = this.#nextQueue;
+    const next = queue.shift();
+    if (next === undefined) return 0;
+    if (queue === this.#turns) this.#beginTurn(next.bytes);
+    this.#resumed = queue;
+    next.run(true);
+    return next.bytes;
   }
 
-  /** Notes what the client has sent and read. It is `unread` if it took neither a slice nor all that waited for `UNREAD_MS`. */
-  check(now: number, queues: SendQueues | null): 'reading' | 'unread' {
+  /** Notes what the client has sent, and what the kernel holds for it if that counts. */
+  refresh(now: number, queues: SendQueues | null): void {
     if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
+    const before = this.#inKernel;
     this.#inKernel = queues?.(this.#socket) ?? 0;
     this.hold(0);
-    const sent = this.#written - this.#inKernel;
-    const isBlocked = this.isBlocked || this.#inSocket + this.#inKernel > 0;
-    if (!isBlocked) this.#expected = null;
-    else if (this.#expected === null || sent >= this.#expected.sent)
-      this.#expected = { by: now + UNREAD_MS, sent: sent + Math.min(this.#bytes, SLICE_BYTES) };
-    return this.#expected !== null && now >= this.#expected.by ? 'unread' : 'reading';
+    // An answer may have been shorter than its estimate, or not sent at all.
+    this.#returnReserve(Math.max(before - this.#inKernel, this.#reserved - this.#bytes));
+    if (!this.waitsForClient) this.#stalled = null;
+  }
+
+  /** For how long the client has read nothing of what waits for it. */
+  measureUnreadMs(now: number, queues: SendQueues): number {
+    if (!this.waitsForClient) return 0;
+    // The kernel asks for more only when a third of its queue has left, which may be megabytes. This number also falls,
+    // when the kernel takes a part of a slice.
+    const sent = this.#written - queues(this.#socket);
+    this.#stalled ??= { since: now, sent };
+    if (Math.abs(sent - this.#stalled.sent) >= MIN_PROGRESS_BYTES)
+      this.#stalled = { since: (this.progressAt = now), sent };
+    return now - this.#stalled.since;
   }
 
   /** Every client takes a lost connection as the signal to reconnect and resume. */
-  drop(): void {
+  drop(why: string): void {
+    if (this.#socket.destroyed) return;
+    this.reportDrop(`the connection was closed: ${why}`);
     resetConnection(this.#socket);
+  }
+
+  /** Counts and logs that the server has given up on sending something to this client. */
+  reportDrop(what: string): void {
+    this.budget.reportDrop(`${remoteOf(this.#socket)}: ${what}`);
+  }
+
+  #queueOf(bytes: number, kind: OutputKind): WaitingAnswer[] {
+    return bytes > TURN_BYTES && kind !== 'write' && this.multiplexer !== null ? this.#turns : this.#waiting;
+  }
+
+  #beginTurn(bytes: number): void {
+    this.#turnEndsAt = this.#written + this.#queuedBytes + bytes;
+    this.budget.countTurn(this, bytes);
+  }
+
+  #returnReserve(bytes: number): void {
+    const returned = Math.max(0, Math.min(this.#reserved, bytes));
+    this.#reserved -= returned;
+    this.budget.reservedBytes -= returned;
   }
 
   #close(): void {
     this.#isClosed = true;
     this.budget.accounts.delete(this);
     this.hold(0);
+    this.#returnReserve(Infinity);
     // Short answers are still given: the server reads on a lost client's behalf to give up its lock.
-    for (const { run } of this.#waiting.splice(0)) run(true);
+    for (const { run } of [...this.#waiting.splice(0), ...this.#turns.splice(0)]) run(true);
   }
 }

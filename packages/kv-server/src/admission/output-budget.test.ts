@@ -41,7 +41,7 @@ it('lets short answers pass at the limit, and serves the long ones round robin w
   const { clock, connections } = await setUp(3);
   const [{ account: full }, { account: one }, { account: other }] = connections;
   full.hold(60 * MIB);
-  expect([one.admits(100), one.admits(2 * MIB), full.admits(100)]).toEqual([true, false, false]);
+  expect([one.admits(100), one.admits(2 * MIB), full.admits(MIB)]).toEqual([true, false, false]);
   const served: unknown[] = [];
   for (const [name, account] of [
     ['one', one],
@@ -58,6 +58,63 @@ it('lets short answers pass at the limit, and serves the long ones round robin w
     ['other', true],
     ['one', true],
   ]);
+});
+
+it('keeps room for shorter answers, however many longer ones have taken from the reserve', async () => {
+  const { clock, budget, connections } = await setUp(60);
+  const [{ account: full }, { account: bystander }, ...others] = connections;
+  full.hold(60 * MIB);
+  const admitted = others.filter(({ account }) => account.admits(300_000));
+  expect(admitted.length).toBeGreaterThan(10);
+  expect(admitted.length).toBeLessThan(40);
+  expect(bystander.admits(100_000, 'piece')).toBe(false);
+  expect([1, 2, 3].map(() => bystander.admits(100_000))).toEqual([true, true, false]);
+  // None of these answers was written.
+  clock.advance(1_000);
+  expect(budget.reservedBytes).toBe(0);
+});
+
+it('admits the long answers of a multiplexed connection one by one as its link takes them, and others at once', async () => {
+  const { clock, connections } = await setUp(1);
+  const [{ account }] = connections;
+  let queued = 0;
+  account.multiplexer = { queuedBytes: () => queued };
+  const send = (): void => (account.admits(MIB) ? void (queued += MIB) : account.wait(MIB, send));
+  for (let count = 0; count < 3; count++) send();
+  for (let count = 0; count < 3; count++) {
+    clock.advance(1_000);
+    expect(queued).toBe(MIB);
+    expect([account.admits(100), account.admits(100_000), account.admits(MIB, 'write')]).toEqual([
+      true,
+      true,
+      true,
+    ]);
+    queued = 0;
+    account.resume();
+  }
+  expect(account.waitsForLink).toBe(false);
+});
+
+it('gives a long answer its turn although short ones keep the link busy', async () => {
+  const { clock, connections } = await setUp(1);
+  const [{ account, socket, client }] = connections;
+  account.multiplexer = { queuedBytes: () => MIB };
+  expect([account.admits(MIB), account.admits(MIB)]).toEqual([true, false]);
+  account.wait(MIB, () => undefined);
+  client.resume();
+  await new Promise((resolve) => socket.write(Buffer.alloc(2 * MIB), resolve));
+  clock.runDeferred();
+  expect(account.waitsForLink).toBe(false);
+});
+
+it("sees a slow reader's progress in the kernel's send queue", async () => {
+  const { connections } = await setUp(1);
+  const [{ account }] = connections;
+  account.isBlocked = true;
+  const unreadMs = [900, 890, 880, 880, 880].map((kib, at) =>
+    account.measureUnreadMs(at * 4_000, () => kib * 1_024),
+  );
+  expect(unreadMs).toEqual([0, 0, 0, 4_000, 8_000]);
 });
 
 it('has no limit while little memory is in use, as when all watches wait for the same bytes', async () => {
@@ -104,6 +161,9 @@ it('closes the connections that are not read, and only while the node is at its 
   const { clock, budget, connections } = await setUp(3);
   const [unread, blocked, busy] = connections;
   const states = (): boolean[] => connections.map(({ socket }) => socket.destroyed);
+  const logged: string[] = [];
+  budget.onDrop = (message) => logged.push(message);
+  const addresses = [unread, blocked].map(({ client }) => `127.0.0.1:${client.localPort}`);
   unread.socket.write(Buffer.alloc(40 * MIB));
   blocked.account.isBlocked = true;
   blocked.account.hold(MIB);
@@ -113,6 +173,7 @@ it('closes the connections that are not read, and only while the node is at its 
   busy.account.hold(30 * MIB);
   clock.advance(1_000);
   expect(states()).toEqual([true, true, false]);
+  expect([budget.drops, logged.map((line) => line.split(': ')[0])]).toEqual([2, addresses]);
 });
 
 it.runIf(process.platform === 'linux')(

@@ -1,9 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
-import { sendQueues } from '../util/send-queues.ts';
+import { sendQueues, type SendQueues } from '../util/send-queues.ts';
 import type { Headroom } from './headroom.ts';
-import type { OutputAccount } from './output-account.ts';
+import { UNREAD_MS, type OutputAccount } from './output-account.ts';
 
 const MIB = 1_048_576;
 /** The bounds of a connection's fair share. */
@@ -15,21 +15,36 @@ const MAX_SHARE_BYTES = MIB;
  */
 const TICK_SHARE = 1 / 12;
 const MAX_TICK_BYTES = 8 * MIB;
-/** With fewer unsent bytes, no connection is checked. */
+/** The part of the memory that is kept for answers that would otherwise wait for longer ones. */
+const RESERVE_SHARE = 1 / 32;
+/**
+ * A connection may use this part of what is left of the reserve, as with the dynamic thresholds of a switch's shared buffer.
+ * However many answers of one size ask for it, shorter ones still fit.
+ */
+const SHARE_OF_FREE_RESERVE = 1 / 16;
+export const MAX_RESERVED_BYTES: number = MIB / 2;
+/** With more unsent bytes, the connections are checked even if no socket is full. */
 const FEW_BYTES = 4 * MIB;
 /** Reading the send queues takes milliseconds, so they count only when socket buffers take this share of the memory. */
 const KERNEL_SHARE = 1 / 16;
 const CHECK_MS = 250;
+const READERS_CHECK_MS = 1_000;
 const ACTIVE_MS = 5_000;
 
 /**
  * The memory for the bytes that wait for clients, on all connections of all APIs. A connection may always send within its
  * fair share. For more it waits, round robin, until the sum is below the limit, so a large fan-out gets slower and not
- * larger. While the sum is at the limit, connections that do not read are closed.
+ * larger. Shorter answers pass those that wait, from a reserve. While the sum is at the limit, connections that do not read
+ * are closed.
  */
 export class OutputBudget {
   /** The sum of all accounts. */
   bytes = 0;
+  /** The part of the reserve that is in use. */
+  reservedBytes = 0;
+  /** How many connections, streams and answers were given up. */
+  drops = 0;
+  onDrop: (message: string) => void = () => undefined;
   /** Whether the kernel's send queues count, because the memory limit covers them and they have grown large. */
   countsKernel = false;
   readonly accounts = new Set<OutputAccount>();
@@ -37,6 +52,9 @@ export class OutputBudget {
   readonly #headroom: Headroom;
   readonly #usedBytes: () => number;
   readonly #waiting = new Set<OutputAccount>();
+  /** The bytes of the long answers that each connection has begun in this tick. */
+  readonly #turnBytes = new Map<OutputAccount, number>();
+  #readersCheckedAt = -Infinity;
   #maxBytes = 0;
   /** Whether little memory is in use, whatever the accounts say: a thousand watches may wait for the same bytes. */
   #isAmple = false;
@@ -67,6 +85,17 @@ export class OutputBudget {
     return Math.min(MAX_SHARE_BYTES, Math.max(MIN_SHARE_BYTES, even));
   }
 
+  /** How much of the reserve one connection may use now. */
+  get reserveShare(): number {
+    const free = this.#headroom.usableBytes * RESERVE_SHARE - this.reservedBytes;
+    return Math.min(MAX_RESERVED_BYTES, free * SHARE_OF_FREE_RESERVE);
+  }
+
+  /** Whether little memory is in use beside the store. */
+  get hasSpareMemory(): boolean {
+    return this.#usedBytes() < this.#headroom.usableBytes * this.#headroom.sample.level.ampleShare;
+  }
+
   get #tickBytes(): number {
     return Math.min(MAX_TICK_BYTES, this.#maxBytes * TICK_SHARE);
   }
@@ -86,15 +115,30 @@ export class OutputBudget {
   }
 
   enqueue(account: OutputAccount): void {
+    if (account.nextBytes === undefined) return;
     this.#waiting.add(account);
     this.#onNextTick();
-    this.#startChecks();
+    this.startChecks();
+  }
+
+  turnBytesOf(account: OutputAccount): number {
+    return this.#turnBytes.get(account) ?? 0;
+  }
+
+  countTurn(account: OutputAccount, bytes: number): void {
+    this.#turnBytes.set(account, this.turnBytesOf(account) + bytes);
+    this.#onNextTick();
+  }
+
+  reportDrop(message: string): void {
+    this.drops++;
+    this.onDrop(message);
   }
 
   add(bytes: number): void {
     this.bytes += bytes;
     if (bytes < 0 && this.#waiting.size > 0) this.#onNextTick();
-    else if (this.bytes > FEW_BYTES) this.#startChecks();
+    else if (this.bytes > FEW_BYTES) this.startChecks();
   }
 
   /** The kernel has taken `bytes`, and may keep them for a long time. */
@@ -109,6 +153,8 @@ export class OutputBudget {
       this.#isTickDue = false;
       if (this.#admitted > 0) this.#sample();
       this.#admitted = 0;
+      for (const account of this.#turnBytes.keys()) if (account.waitsForLink) this.#waiting.add(account);
+      this.#turnBytes.clear();
       for (const account of this.#waiting) {
         if (!this.#hasRoom) break;
         this.#admitted += this.#admitNext(account);
@@ -120,7 +166,7 @@ export class OutputBudget {
   #admitNext(account: OutputAccount): number {
     this.#waiting.delete(account);
     const bytes = account.admitNext();
-    if (account.isWaiting) this.#waiting.add(account);
+    if (account.nextBytes !== undefined) this.#waiting.add(account);
     return bytes;
   }
 
@@ -142,30 +188,39 @@ export class OutputBudget {
     this.#maxBytes = this.#headroom.usableBytes * level.unsentShare;
     this.countsKernel =
       socketBytes > this.#headroom.usableBytes * KERNEL_SHARE * (this.countsKernel ? 0.5 : 1);
-    this.#isAmple =
-      this.bytes > this.#maxBytes / 2 &&
-      !this.countsKernel &&
-      this.#usedBytes() < this.#headroom.usableBytes * level.ampleShare;
-    if (this.countsKernel) this.#startChecks();
+    this.#isAmple = this.bytes > this.#maxBytes / 2 && !this.countsKernel && this.hasSpareMemory;
+    if (this.countsKernel) this.startChecks();
   }
 
-  #startChecks(): void {
+  startChecks(): void {
     this.#cancelChecks ??= every(this.#clock, CHECK_MS, () => this.#check());
   }
 
   #check(): void {
     this.#sample();
-    const queues = this.countsKernel ? sendQueues() : null;
+    const queues = sendQueues();
     const now = this.#clock.monotonicNow();
-    const unread = [...this.accounts].filter((account) => account.check(now, queues) === 'unread');
-    if (this.isOverLimit) {
-      for (const account of unread) account.drop();
-      this.#admitActive(now);
-    }
-    if (this.#waiting.size > 0) this.#onNextTick();
-    else if (this.bytes <= FEW_BYTES && (!this.countsKernel || this.accounts.size === 0)) {
-      this.#cancelChecks?.();
-      this.#cancelChecks = null;
+    for (const account of this.accounts) account.refresh(now, this.countsKernel ? queues : null);
+    if (now - this.#readersCheckedAt >= READERS_CHECK_MS) this.#dropUnread(now, queues);
+    if (this.isOverLimit) this.#admitActive(now);
+    const delayed = [...this.accounts].filter(
+      (account) => account.delayedReads > 0 || this.#waiting.has(account),
+    );
+    for (const account of delayed) if (!account.waitsForClient) account.multiplexer?.onDelay?.();
+    if (delayed.length + this.#waiting.size > 0) return this.#onNextTick();
+    if (this.bytes > FEW_BYTES || this.reservedBytes > 0) return;
+    if ([...this.accounts].some((account) => this.countsKernel || account.waitsForClient)) return;
+    this.#cancelChecks?.();
+    this.#cancelChecks = null;
+  }
+
+  #dropUnread(now: number, queues: SendQueues): void {
+    this.#readersCheckedAt = now;
+    const { isOverLimit } = this;
+    for (const account of this.accounts) {
+      const limitMs = isOverLimit ? UNREAD_MS : account.maxUnreadMs;
+      if (account.measureUnreadMs(now, queues) >= limitMs)
+        account.drop(`it read nothing for ${limitMs} ms${isOverLimit ? ' while memory was short' : ''}`);
     }
   }
 }

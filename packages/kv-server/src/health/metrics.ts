@@ -90,6 +90,9 @@ function observeService(registry: MetricRegistry, sources: MetricSources): void 
   addCounter(registry, 'seaworthy_connections_refused', 'Client connections refused at the limit', () => {
     return apis()?.turnedAway ?? 0;
   });
+  addCounter(registry, 'seaworthy_readers_dropped', 'Connections and streams ended for unread output', () => {
+    return service.memoryGuard.output.drops;
+  });
   const gauge = (name: string, help: string, read: () => number | undefined): void =>
     addGauge(registry, `seaworthy_${name}`, help, read);
   gauge('in_flight', 'Open requests', () => service.inFlight);

@@ -69,6 +69,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   });
   const onViolation = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });
+  service.memoryGuard.output.onDrop = (message) =>
+    onWarning({ component: 'clients', code: 'slow_reader', message });
   const meter = monitor.meters.grpc;
   const grpc = new GrpcApi({ service, clock, methods: etcd, meter, onViolation, onInternal });
   const seen = { monitor, service, machine };

@@ -74,6 +74,7 @@ export class Backups {
       cancel: () => undefined,
       unwatch: this.#service.memoryGuard.watchAnswer(() => {
         this.end(id);
+        caller.output?.reportDrop('a backup was ended: it kept old values in memory');
         this.onEnded();
       }),
     });

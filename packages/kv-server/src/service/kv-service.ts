@@ -243,9 +243,9 @@ export class KvService extends DeprecatedMethods {
     switch (op) {
       case 'get': {
         const { key, isSerializable } = this.#request;
-        const { delaysGets = false, isCancelled } = context;
+        const { delaysGets = false, isCancelled, gate } = context;
         const whenWritable = delaysGets ? context.whenWritable : undefined;
-        const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded };
+        const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded, gate };
         if (isSerializable) this.#reads.answer(read);
         else this.#batcher.read(read);
         return;
@@ -318,7 +318,8 @@ export class KvService extends DeprecatedMethods {
     }
     const whenWritable: WhenWritable = usesOrder ? (run) => this.scans.take(whenRead, run) : whenRead;
     const estimate = (): number => copyCostOf(transaction, this.#options.stateMachine.store);
-    const read = { key: body, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate };
+    const query = { key: body, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate };
+    const read = { ...query, gate: context.gate };
     const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();

@@ -1,7 +1,7 @@
 import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import type { MemoryGuard } from '../admission/memory-guard.ts';
-import type { OutputAccount } from '../admission/output-account.ts';
+import type { OutputGate, OutputKind } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
@@ -20,6 +20,7 @@ export interface Read {
   readonly whenWritable: WhenWritable | undefined;
   readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
+  readonly gate: OutputGate | undefined;
   /** About how many bytes a query would return now. */
   readonly estimate?: () => number;
   /** The whole command. */
@@ -58,36 +59,47 @@ export class Reads {
     this.#guard.judge(caller, encoded, (why) => {
       if (why !== null || whenWritable === undefined) return answer(why);
       const judgedAt = machine.lastIndex;
+      const output = caller === 'trusted' ? undefined : caller.output;
+      if (output !== undefined) output.delayedReads++;
       whenWritable((isWanted) => {
+        if (output !== undefined) output.delayedReads--;
         if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
         else if (machine.lastIndex === judgedAt) answer(null);
         // The client controls how long its query waits, and may have lost the permission meanwhile.
         else this.#guard.judge(caller, encoded, answer);
       });
+      if (output !== undefined && output.delayedReads > 0) output.budget.startChecks();
     });
   }
 
   #answerNow(read: Read): void {
     const { caller, respond, whenWritable } = read;
     const output = caller === 'trusted' ? undefined : caller.output;
+    const gate = read.gate ?? output;
+    const kind = read.isQuery ? 'query' : 'answer';
     // The estimate saves running a query whose answer would have to wait. It may be too low.
-    const expected = read.estimate !== undefined && output?.budget.isContended === true ? read.estimate() : 0;
-    if (expected > 0 && output?.admits(expected) === false) return this.#answerLater(read, output, expected);
+    const mayWait =
+      read.isQuery && output !== undefined && (output.waitsForLink || output.budget.isContended);
+    const expected = mayWait ? (read.estimate?.() ?? 0) : 0;
+    if (expected > 0 && gate?.admits(expected, kind) === false)
+      return this.#answerLater(read, gate, expected, kind);
     const reply = this.#replyTo(read);
     if (!reply.ok) return this.#refuse(read, reply.refusal);
     const bytes = storedBytesIn(reply.answer);
-    if ((expected === 0 || bytes > 2 * expected) && output?.admits(bytes) === false)
-      this.#answerLater(read, output, bytes);
+    if ((expected === 0 || bytes > 2 * expected) && gate?.admits(bytes, kind) === false)
+      this.#answerLater(read, gate, bytes, kind);
     else if (whenWritable === undefined || this.#memory.admitsCopies(bytes)) respond(reply);
     else this.#refuse(read, NO_MEMORY_FOR_ANSWER);
   }
 
   /** The read is repeated, so it takes no memory meanwhile. A later state is as valid an answer. */
-  #answerLater(read: Read, output: OutputAccount, bytes: number): void {
-    output.wait(bytes, (isWanted) => {
-      if (isWanted) this.answer(read);
+  #answerLater(read: Read, gate: OutputGate, bytes: number, kind: OutputKind): void {
+    const retry = (isWanted: boolean): void => {
+      // A low estimate would use up the turn, and the answer would wait again.
+      if (isWanted) this.answer({ ...read, estimate: () => bytes });
       else read.respond({ ok: false, refusal: CLIENT_GONE });
-    });
+    };
+    gate.wait(bytes, retry, kind);
   }
 
   /** A read changes nothing, so the node can go on after one that fails. */

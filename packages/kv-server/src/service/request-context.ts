@@ -1,3 +1,4 @@
+import type { OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
 import type { Caller } from './auth/caller.ts';
 
@@ -26,6 +27,8 @@ export interface RequestContext {
   readonly maxRevisionBytes?: () => number;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
+  /** @internal Admits the answer. Default: the account of the caller's connection. */
+  readonly gate?: OutputGate | undefined;
   /** @internal Whether a `get` waits for `whenWritable` as a query does. Default false. */
   readonly delaysGets?: boolean;
   /** @internal Whether the client no longer waits for the answer. A query that is still queued is then not run. */

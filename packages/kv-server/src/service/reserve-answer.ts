@@ -19,13 +19,14 @@ export function reserveAnswer(
   if (bytes < SHORT_ANSWER_BYTES || caller === 'trusted' || caller.output === undefined)
     return go(null, respond);
   const { output } = caller;
-  if (isOrdered && output.budget.isOverLimit) return go(NO_MEMORY_FOR_ANSWER, respond);
-  if (!isOrdered && !output.admits(bytes))
-    return output.wait(bytes, (isWanted) =>
-      isWanted && isCancelled?.() !== true
-        ? reserveAnswer(context, bytes, respond, go)
-        : go(CLIENT_GONE, respond),
-    );
+  if (isOrdered && output.budget.isOverLimit && !output.admits(bytes, 'write'))
+    return go(NO_MEMORY_FOR_ANSWER, respond);
+  const { gate = output } = context;
+  const retry = (isWanted: boolean): void =>
+    isWanted && isCancelled?.() !== true
+      ? reserveAnswer(context, bytes, respond, go)
+      : go(CLIENT_GONE, respond);
+  if (!isOrdered && !gate.admits(bytes, 'write')) return gate.wait(bytes, retry, 'write');
   output.hold(bytes);
   go(null, (reply) => {
     output.hold(-bytes);

@@ -16,8 +16,6 @@ import { encodeHeaders, type Header } from '../api/grpc/http2/hpack.ts';
 import { Http2Session } from '../api/grpc/http2/session.ts';
 import type { Http2Stream } from '../api/grpc/http2/stream.ts';
 
-const ANSWER = encodeFrame(FRAME.ping, FLAG.ack, 0, Buffer.alloc(8));
-
 /** Headers from lines such as `:path /`. */
 export function fields(...lines: readonly string[]): Header[] {
   return lines.map((line) => ({
@@ -60,8 +58,9 @@ export function connect({
     write: (piece: Buffer, _encoding, done) => {
       const read = [...reader.read(Buffer.from(piece))];
       frames.push(...read);
-      if (answersPings && read.some(({ type }) => type === FRAME.ping))
-        clock.defer(() => duplex.emit('data', ANSWER));
+      for (const { type, flags, payload } of read)
+        if (answersPings && type === FRAME.ping && flags === 0)
+          clock.defer(() => duplex.emit('data', encodeFrame(FRAME.ping, FLAG.ack, 0, payload)));
       done();
     },
   });
@@ -70,7 +69,12 @@ export function connect({
   const streams: Http2Stream[] = [];
   let aborted = 0;
   const heard: string[] = [];
-  const output = { bytes: 0, isBlocked: false, hold: (bytes: number) => void (output.bytes += bytes) };
+  const output = {
+    bytes: 0,
+    isBlocked: false,
+    reportDrop: () => undefined,
+    hold: (bytes: number) => void (output.bytes += bytes),
+  };
   const session = new Http2Session({
     socket,
     clock,

@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest';
 
 /**
  * Real time, whose timers end with the current test. A service on a `FakeNode` is never stopped, and its periodic timers
- * would otherwise go on in the worker while other files run. Timers fire `speed` times sooner than they are set.
+ * would otherwise go on in the worker while other files run. Timers and monotonic time run `speed` times as fast.
  */
 export function testClock(speed = 1): Clock {
   const cancels: (() => void)[] = [];
@@ -14,6 +14,7 @@ export function testClock(speed = 1): Clock {
   });
   return {
     ...systemClock,
+    monotonicNow: () => systemClock.monotonicNow() * speed,
     schedule: (delayMs, run) => {
       const cancel = systemClock.schedule(delayMs / speed, run);
       if (hasEnded) cancel();

@@ -10,13 +10,18 @@ export type SendQueues = (socket: Socket) => number;
 /** `tx_queue` and `inode` of a line. */
 const QUEUE = /^ *\d+: \S+ \S+ \S+ (?!0{8})(\w{8}):\S+(?: +\S+){4} +(\d+)/gm;
 
-/** The send queues of all TCP sockets at this moment, on Linux. Elsewhere they are all 0. */
+/** The send queues of all TCP sockets at the first call of the result, on Linux. Elsewhere they are all 0. */
 export function sendQueues(): SendQueues {
+  let byInode: ReadonlyMap<number, number> | undefined;
+  return (socket) => ((byInode ??= readQueues()).size === 0 ? 0 : (byInode.get(inodeOf(socket)) ?? 0));
+}
+
+function readQueues(): ReadonlyMap<number, number> {
   const byInode = new Map<number, number>();
   for (const path of ['/proc/self/net/tcp', '/proc/self/net/tcp6'])
     for (const [, bytes = '', inode] of readOrNothing(path).matchAll(QUEUE))
       byInode.set(Number(inode), parseInt(bytes, 16));
-  return (socket) => (byInode.size === 0 ? 0 : (byInode.get(inodeOf(socket)) ?? 0));
+  return byInode;
 }
 
 /** Closes with a reset, because after an orderly close the kernel would keep the send queue. */

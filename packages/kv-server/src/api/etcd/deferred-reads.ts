@@ -4,6 +4,7 @@ import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { sweepOf } from './key-ranges.ts';
 import { rangeRequest, type KeyValue, type TxnRequest, type TxnResponse } from './messages.ts';
+import { unread } from './range-scan.ts';
 import { RangePlan } from './range.ts';
 import { rangeOf, type EtcdStore } from './store.ts';
 
@@ -11,8 +12,6 @@ import { rangeOf, type EtcdStore } from './store.ts';
  * The store limits the answer to a transaction, since every replica builds it and sessions keep it. A transaction with a larger one
  * runs without its reads, which then follow page by page from the pinned history. It stays atomic, as they name its revision.
  */
-
-type Get = Extract<Action, { do: 'get' }>;
 
 /** Whether the store refused a transaction for the size of its answer. */
 export function isAnswerTooLarge(error: unknown): boolean {
@@ -41,11 +40,6 @@ export function withUnreadRanges(
     if (action.do !== 'choose' || outcome.did !== 'choose') return outcome;
     return { ...outcome, outcomes: withUnreadRanges(action, outcome.succeeded, outcome.outcomes) };
   });
-}
-
-function unread({ range: { key, end }, reverse }: Get): Outcome {
-  const next = reverse ? (end ?? key) : key;
-  return { did: 'get', items: [], count: 0, next };
 }
 
 /** Adds the previous keys to the response of a transaction that ran {@link withoutReads}. */

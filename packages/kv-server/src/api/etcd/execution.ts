@@ -120,7 +120,7 @@ export class Execution {
     // A write with an unknown outcome is retried past the client's deadline: a lock must know whether it
     // has a key to delete.
     const call = this.#unknown === null ? this.#call : pastDeadline(this.#call);
-    const { caller, whenWritable, isCancelled, isDivisible = false } = call;
+    const { caller, whenWritable, gate, isCancelled, isDivisible = false } = call;
     // The retry queue calls this from a timer, where an exception would end the process.
     try {
       if (isCancelled?.() === true) throw deadlineExceeded();
@@ -129,6 +129,7 @@ export class Execution {
         forwardWrites: true,
         isWide: !isDivisible,
         whenWritable,
+        gate,
         delaysGets: true,
         isCancelled,
       });

@@ -95,7 +95,7 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
 const MAX_STREAM_MESSAGES = 1_000;
 
 /** About the longest piece of a long answer. */
-const JSON_PIECE_BYTES = 1_048_576;
+const JSON_PIECE_BYTES = 524_288;
 
 export interface GatewayOptions {
   readonly service: KvService;
@@ -192,6 +192,7 @@ function answerInSteps(
     start: (controller) => {
       const end = (): void => {
         release();
+        output?.reportDrop('the connection was closed: its list kept old values in memory');
         // Hono's server would print the error of a stream between the lines of the log.
         const { outgoing } = (context.env ?? {}) as Partial<HttpBindings>;
         if (outgoing !== undefined) outgoing.destroy();
@@ -202,7 +203,7 @@ function answerInSteps(
     cancel: release,
     pull: async (controller) => {
       holdForResponse(context, 0);
-      await output?.admitted(JSON_PIECE_BYTES);
+      await output?.untilAdmitted(JSON_PIECE_BYTES);
       if (ended.signal.aborted) return;
       let step: IteratorResult<string, void>;
       try {

@@ -116,42 +116,6 @@ export async function range(
 ): Promise<messages.RangeResponse> {
   checkRange(request);
   const plan = new RangePlan(store, request);
-  if (request.range_end.length > 0 && call.hold !== undefined)
-    return await exclusively(call, call.hold, (whenWritable) => read(store, plan, request, whenWritable));
-  return await read(store, plan, request, call);
-}
-
-/**
- * Runs the multi-tick range reads of a connection one after another: if they were interleaved, none would
- * finish until all did.
- */
-async function exclusively<Result>(
-  call: CallContext,
-  hold: NonNullable<CallContext['hold']>,
-  run: (call: CallContext) => Promise<Result>,
-): Promise<Result> {
-  let release: (() => void) | undefined;
-  const whenWritable: CallContext['whenWritable'] = (begin) => {
-    // This call already holds the connection's queue.
-    if (release !== undefined) return begin(true);
-    call.whenWritable((isWanted) => {
-      release = hold();
-      begin(isWanted);
-    });
-  };
-  try {
-    return await run({ ...call, whenWritable });
-  } finally {
-    release?.();
-  }
-}
-
-async function read(
-  store: EtcdStore,
-  plan: RangePlan,
-  request: messages.RangeRequest,
-  call: CallContext,
-): Promise<messages.RangeResponse> {
   const { outcomes, revision } = await store.query(only(plan.action), request.serializable, call);
   return {
     header: store.header(revision),
@@ -232,8 +196,9 @@ async function deleteInPieces(
   for (let { key } = all; ;) {
     // A page of keys also ends by its bytes, so long keys make smaller batches.
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
+    // These keys are not sent, so they need no turn among the connection's lists.
     const found = await store
-      .query(only({ ...page, range: { key, end: all.end } }), false, attemptCall)
+      .query(only({ ...page, range: { key, end: all.end } }), false, { ...attemptCall, gate: undefined })
       .catch(fail);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
@@ -260,8 +225,7 @@ export async function txn(
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request);
   const { transaction: planned } = plan;
-  const expectedBytes = mayChange ? store.expectedBytes(planned) : 0;
-  const waiting = call.expected?.acquire(expectedBytes) ?? null;
+  const waiting = mayChange ? store.expectAnswer(planned, call) : null;
   if (waiting !== null) await waiting;
   // Pin the history first: the transaction may delete more than the history retains, and must still return
   // what it read before.
@@ -282,7 +246,6 @@ export async function txn(
     const response = await plan.respond(call, { succeeded, revision, outcomes: unread });
     return await new PreviousKeys(store, call, revision).addTo(response, request);
   } finally {
-    call.expected?.release(expectedBytes);
     if (pin !== null) store.history.unpin(pin);
   }
 }

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import { CallGate, CallQueues } from '../grpc/call-gate.ts';
 import type { CallContext, UnaryMethod } from '../grpc/method.ts';
 import { kvMethods } from './kv.ts';
 
@@ -42,16 +43,18 @@ it.each(WRITES)(
 
 it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', async (_, name, draft) => {
   const { store, call, respond, done } = await setUp();
-  let begin = (): void => undefined;
-  const acquire = vi.fn((_bytes: number) => new Promise<void>((resolve) => (begin = resolve)));
-  const release = vi.fn();
-  const answered = call(name, draft, { ...ANONYMOUS, expected: { acquire, release } });
+  let unsentBytes = Infinity;
+  const queues = new CallQueues(undefined, () => unsentBytes);
+  const gate = new CallGate(queues);
+  const answered = call(name, draft, { ...ANONYMOUS, gate });
   await respond();
-  expect(acquire.mock.calls[0]?.[0]).toBeGreaterThanOrEqual(VALUE_BYTES);
-  expect([store.machine.revision, store.machine.store.heldFrom]).toEqual([1, Infinity]);
-  begin();
+  expect([store.machine.revision, store.machine.store.heldFrom, gate.isWaiting]).toEqual([1, Infinity, true]);
+  unsentBytes = 0;
+  queues.writes.release();
   await done(answered);
-  expect([store.machine.revision, release.mock.calls]).toEqual([2, acquire.mock.calls]);
+  expect(queues.writes.taken).toBeGreaterThanOrEqual(VALUE_BYTES);
+  gate.close();
+  expect([store.machine.revision, queues.writes.taken, gate.isWaiting]).toEqual([2, 0, false]);
 });
 
 it('refuses a write that copies a value while memory is short, without carrying it out', async () => {

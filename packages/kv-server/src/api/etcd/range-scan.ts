@@ -1,4 +1,4 @@
-import type { Action, KeyRange } from '@seaworthy/client/wire';
+import type { Action, KeyRange, Outcome } from '@seaworthy/client/wire';
 
 import type { WhenWritable } from '../../admission/semaphore.ts';
 import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
@@ -14,6 +14,15 @@ type Get = Extract<Action, { do: 'get' }>;
 /** A millisecond or two of work. */
 const STEP: Budget = { keys: 4_000, bytes: Infinity, versions: 100_000 };
 
+const clients = new WeakMap<object, WhenWritable>();
+
+/** The scheduler takes turns by this function, so the scans of a connection share one. They never wait for the link. */
+function clientOf(connection: object): WhenWritable {
+  const client = clients.get(connection) ?? ((run) => run(true));
+  clients.set(connection, client);
+  return client;
+}
+
 /**
  * Goes through the rest of a range in steps, straight on the store. The query for the first page has checked the permission
  * for the whole range, and the caller pins the history.
@@ -26,8 +35,7 @@ export class RangeScan {
   readonly #action: Get;
   /** What is left of the range; null at its end. */
   #range: KeyRange | null;
-  /** The scheduler takes turns by this function, so each scan has its own. */
-  readonly #whenWritable: WhenWritable = (run) => run(true);
+  readonly #client: WhenWritable;
 
   constructor(store: EtcdStore, call: CallContext, action: Get) {
     this.#store = store;
@@ -35,6 +43,7 @@ export class RangeScan {
     this.#call = call;
     this.#action = action;
     this.#range = action.range;
+    this.#client = clientOf(call.caller.output ?? call);
   }
 
   get isDone(): boolean {
@@ -73,8 +82,13 @@ export class RangeScan {
       this.#call.onProgress?.();
       return count;
     };
-    return new Promise((resolve) => this.#store.service.scans.take(this.#whenWritable, () => resolve(run())));
+    return new Promise((resolve) => this.#store.service.scans.take(this.#client, () => resolve(run())));
   }
+}
+
+/** The outcome that says that all of a range is yet to be read. */
+export function unread({ range: { key, end }, reverse }: Get): Extract<Outcome, { did: 'get' }> {
+  return { did: 'get', items: [], count: 0, next: reverse ? (end ?? key) : key };
 }
 
 /** What is left of a range after a page that ended at `next`. */

@@ -9,7 +9,7 @@ import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
 import { segmentsOf } from './key-ranges.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
-import { RangeScan, restOf } from './range-scan.ts';
+import { RangeScan, restOf, unread } from './range-scan.ts';
 import { isReversed, rangeOf, type EtcdStore } from './store.ts';
 import { nearestWhole } from './whole-number.ts';
 
@@ -135,11 +135,14 @@ export class RangePlan {
   async #complete(
     store: EtcdStore,
     call: CallContext,
-    first: Got,
+    page: Got,
     revision: number,
     written: readonly KeyRange[] | null,
   ): Promise<{ items: List<KeyItem>; count: number }> {
     const { revision: requested, want, limit, reverse } = this.action;
+    const hasAllItems = want === 'count' || (limit > 0 && page.items.length >= limit);
+    // The first page is a copy, which a slow reader would keep in memory. References replace it.
+    const first = hasAllItems ? page : unread(this.action);
     const segments = segmentsOf(
       restOf(this.action, first.next) as KeyRange,
       requested === 0 ? (written ?? []) : [],
@@ -151,14 +154,11 @@ export class RangePlan {
       // The store is empty at revision 0.
       if (at === 0) continue;
       const scan = new RangeScan(store, call, { ...this.action, range, revision: at });
-      if (want !== 'count') await this.#select(store, scan, rest, (limit || Infinity) - first.items.length);
+      if (!hasAllItems) await this.#select(store, scan, rest, limit || Infinity);
       unselected += await scan.count();
     }
     this.bytesPerKey = rest.bytes / Math.max(1, rest.length);
-    const { length } = first.items;
-    const items = new LazyList(length + rest.length, (at) =>
-      at < length ? (first.items[at] as KeyItem) : rest.at(at - length),
-    );
+    const items = hasAllItems ? page.items : new LazyList(rest.length, (at) => rest.at(at));
     return { items, count: first.count + rest.length + unselected };
   }
 
@@ -190,7 +190,7 @@ function keyValuesOf(
     if (!leaseIds.has(item.lease)) leaseIds.set(item.lease, kv.lease as Int);
     return { ...kv, lease: leaseIds.get(item.lease) };
   });
-  return length > KEYS_PER_TICK ? kvs : kvs.slice();
+  return length > KEYS_PER_TICK || items instanceof LazyList ? kvs : kvs.slice();
 }
 
 /** Yields to the event loop, and gives up if the call has ended meanwhile. */

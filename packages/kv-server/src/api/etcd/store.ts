@@ -176,19 +176,14 @@ export class EtcdStore {
 
   /** Executes a transaction that may write. */
   async transact(transaction: Transaction, call: CallContext): Promise<Done> {
-    const bytes = this.expectedBytes(transaction);
-    const waiting = call.expected?.acquire(bytes) ?? null;
+    const waiting = this.expectAnswer(transaction, call);
     if (waiting !== null) await waiting;
-    try {
-      return await transact((operation) => this.execute(operation, call), transaction);
-    } finally {
-      call.expected?.release(bytes);
-    }
+    return await transact((operation) => this.execute(operation, call), transaction);
   }
 
-  /** What a write reserves in {@link CallContext.expected}. */
-  expectedBytes(transaction: Transaction): number {
-    return copyCostOf(transaction, this.machine.store);
+  /** Backpressure: resolves when the connection has room for the stored values that a write returns. Null if it has now. */
+  expectAnswer(transaction: Transaction, call: CallContext): Promise<void> | null {
+    return call.gate?.expect(copyCostOf(transaction, this.machine.store)) ?? null;
   }
 
   /** Executes a read-only transaction. */

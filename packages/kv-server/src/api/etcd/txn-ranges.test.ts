@@ -42,6 +42,6 @@ it('a range with a limit sees the writes before it in its transaction, and reads
       all.slice(0, limit),
     );
     expect(rest).toMatchObject({ count: all.length, more: all.length > limit });
-    expect(refer.mock.calls.length).toBeLessThan(limit);
+    expect(refer.mock.calls.length).toBeLessThanOrEqual(limit);
   }
 });

@@ -76,9 +76,14 @@ const methods = new Map<string, Method>([
   ],
   [
     '/test/Long',
-    unaryWithResponder(text, text, (_, { whenWritable }, responder) =>
-      whenWritable(() => responder.respond({ text: Buffer.alloc(1_200_000, ++longAnswers) })),
-    ),
+    unaryWithResponder(text, text, (_, { gate }, responder) => {
+      const answer = (isWanted: boolean): void => {
+        if (!isWanted) return;
+        if (gate?.admits(1_200_000, 'query') === false) return gate.wait(1_200_000, answer, 'query');
+        responder.respond({ text: Buffer.alloc(1_200_000, ++longAnswers) });
+      };
+      answer(true);
+    }),
   ],
   [
     '/test/Closed',
@@ -215,7 +220,7 @@ describe('calls', () => {
     expect([status, data.length > LARGE]).toEqual(['0', true]);
   });
 
-  it('with long answers finish one after another', async () => {
+  it('with long answers begin a few at a time', async () => {
     const first = call(client, '/test/Long', framed(text.encode({})));
     for (let count = 0; count < 60; count++)
       void call(client, '/test/Long', framed(text.encode({}))).catch(() => undefined);

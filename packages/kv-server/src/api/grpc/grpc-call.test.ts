@@ -18,6 +18,7 @@ it.each([
     let trailers = '';
     const call = new GrpcCall({
       api: { clock, service: { memory: new RequestMemory(clock, 1_000) } },
+      context: {},
       stream: { end: (bytes: Buffer) => (trailers = bytes.toString('latin1')) },
       method: { kind: 'unary', isLongRunning: false },
       meter: new MethodMeter('/a/b', { kind: 'unary' }),
@@ -40,6 +41,7 @@ it('sends its status only after the frame in which the client ends its side', ()
   const stream = { isHalfClosed: false, begin: vi.fn(), write: vi.fn(), end: vi.fn(), answer: vi.fn() };
   const call = new GrpcCall({
     api: { clock, service: { limitScale: 1 } },
+    context: {},
     stream,
     method: unaryWithResponder(empty, empty, (_request, _context, responder) => responder.respond({})),
     meter: new MethodMeter('/a/b', { kind: 'unary' }),

@@ -171,7 +171,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     if (this.#isOver) return false;
     if (stream.unsentBytes > MAX_UNREAD_BYTES + this.#sharedBytes) {
       // Reset the stream: a client that does not read would not read a status either.
-      stream.drop();
+      stream.drop(`more than ${MAX_UNREAD_BYTES} bytes were not read`);
       return false;
     }
     this.#begin();
@@ -205,12 +205,18 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
 
   /** Fails the call if the client's deadline or the server's timeout has passed. */
   check(now: number): void {
+    if (this.#options.context.gate?.isWaiting === true) this.extendDeadline();
     if (now < this.#endsAt) return;
     this.fail(
       this.#endsAt === this.#deadline
         ? deadlineExceeded()
         : new GrpcError('unavailable', 'etcdserver: request timed out'),
     );
+  }
+
+  /** The call's stream, if other calls wait until the client has read it. */
+  get blockingStream(): Http2Stream | null {
+    return this.#options.context.gate?.delaysOthers === true ? this.#options.stream : null;
   }
 
   /** Whether the call is a stream, or may wait for as long as the client likes. */
@@ -314,18 +320,14 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     }
   }
 
-  /** The connection starts no other query while this answer can advance, or none of many would finish until all did. */
+  /** Encodes each piece of a long answer when the link has taken most of the one before. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
     const { api, context, method, stream, untilDrained } = this.#options;
     const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
-    const unwatch = api.service.memoryGuard.watchAnswer(() => stream.drop());
+    const unwatch = api.service.memoryGuard.watchAnswer(() =>
+      stream.drop('its list kept old values in memory'),
+    );
     const { output } = context.caller;
-    let release = context.hold?.();
-    const meanwhileOthers = async (waiting: Promise<void>): Promise<void> => {
-      release?.();
-      await waiting;
-      release = context.hold?.();
-    };
     try {
       const work = encodeLong(method.response, response);
       let step = work.next();
@@ -338,20 +340,20 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
       this.#isMidMessage = true;
       // The client decides how fast it reads.
       this.#endsAt = this.#deadline;
+      context.gate?.beginSending();
       for (const piece of step.value) {
-        if (output?.admits(piece.length) === false) await meanwhileOthers(output.admitted(piece.length));
+        const admitted = output?.untilAdmitted(piece.length) ?? null;
+        if (admitted !== null) await admitted;
         if (this.#isOver) return;
         this.#writePiece(piece);
-        // Short pieces share a tick. The answer thus counts as unsent before the next one is allowed to begin.
+        // Short pieces share a tick.
         if (stream.unsentBytes < SHORT_PIECES_BYTES) continue;
         await nextTick();
-        const drained = untilDrained(stream);
-        if (drained !== null) await meanwhileOthers(drained);
+        await untilDrained(stream);
         if (this.#isOver) return;
       }
       this.end();
     } finally {
-      release?.();
       unwatch();
     }
   }
@@ -369,6 +371,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     if (!this.#isOver) meter.end(code, api.clock.monotonicNow() - this.#begunAt);
     this.#isOver = true;
     this.#reader?.close();
+    this.#options.context.gate?.close();
     this.#options.onOver(this);
   }
 }

@@ -6,8 +6,10 @@ import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import { rememberLast } from '../../util/remember-last.ts';
+import { CallGate, CallQueues } from './call-gate.ts';
 import type { Header } from './http2/hpack.ts';
 import { encodeHeaders } from './http2/hpack.ts';
+import { STREAM_SHARE_BYTES } from './http2/outbox.ts';
 import type { Http2Session } from './http2/session.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
@@ -15,10 +17,10 @@ import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
 import { GrpcError, noMemoryForStream } from './status.ts';
 
-/** High-water mark: queries wait while this many bytes are unsent. */
-const FULL_BYTES = 1_048_576;
-/** The same for writes, with their expected answers. They need several in flight to share a sync. */
-const FULL_FOR_WRITES_BYTES = 4 * FULL_BYTES;
+/** High-water mark: all reads wait while this many bytes are queued. Long answers stop far below it. */
+const FULL_BYTES = 4 * 1_048_576;
+/** The same for the messages of one stream. */
+const FULL_STREAM_BYTES = 1_048_576;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
@@ -48,15 +50,12 @@ export class GrpcConnection implements TrackedConnection {
   readonly #streams: { count: number };
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: Semaphore;
-  /** Writes have their own queue, so that they do not wait for long reads. */
-  readonly #writes: Semaphore;
-  #writesResumedAtCheck = 0;
-  /** Work that is postponed until the client reads more of their stream. */
-  readonly #postponed = new Map<Http2Stream, (() => void)[]>();
+  readonly #queues: CallQueues;
+  /** Work that is postponed until its stream has fewer than `fullBytes` unsent. */
+  readonly #postponed = new Map<Http2Stream, { readonly fullBytes: number; readonly runs: (() => void)[] }>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
   #session: Http2Session | null = null;
   #lastRequestAt: number | null = null;
-  #holds = 0;
   #cancelCheck: Cancel | null = null;
   /** The caller with the most recent credentials; a client sends the same ones with each call. */
   #lastCaller: Caller;
@@ -68,12 +67,11 @@ export class GrpcConnection implements TrackedConnection {
     this.#socket = socket;
     this.#caller = callerAt(socket, 'grpc');
     this.#lastCaller = this.#caller;
-    this.#backpressure = new Semaphore(() => this.#holds === 0 && this.#unsentBytes < FULL_BYTES);
-    this.#writes = new Semaphore((expected) => expected + this.#unsentBytes < FULL_FOR_WRITES_BYTES);
-  }
-
-  get #unsentBytes(): number {
-    return this.#session?.outbox.unsentBytes ?? 0;
+    const { output } = this.#caller;
+    const queuedBytes = (): number => this.#session?.outbox.queuedBytes ?? 0;
+    if (output !== undefined) output.multiplexer = { queuedBytes };
+    this.#backpressure = new Semaphore(() => queuedBytes() < FULL_BYTES);
+    this.#queues = new CallQueues(output, () => this.#session?.outbox.unsentBytes ?? 0);
   }
 
   attach(session: Http2Session): void {
@@ -126,9 +124,9 @@ export class GrpcConnection implements TrackedConnection {
         ? (run: Waiter) => this.#whenStreamWritable(stream, run)
         : this.#backpressure.take;
     const isCancelled = (): boolean => begun.isCancelled;
-    const hold = this.#hold;
-    const expected = this.#writes;
-    const context = { caller, needsLeader, whenWritable, expected, hold, onProgress, isCancelled };
+    // A call that waits for a lock must not keep a place in the queues.
+    const gate = isLongRunning ? undefined : new CallGate(this.#queues);
+    const context = { caller, needsLeader, whenWritable, gate, onProgress, isCancelled };
     const begun: GrpcCall = new GrpcCall({
       api: this.#options,
       stream,
@@ -150,30 +148,35 @@ export class GrpcConnection implements TrackedConnection {
   /** Applies backpressure per stream, so that a stream that the client does not read blocks no other call. */
   #whenStreamWritable(stream: Http2Stream, run: Waiter): void {
     this.#backpressure.take((isWanted) => {
-      if (isWanted && isFull(stream)) this.#postpone(stream, () => this.#whenStreamWritable(stream, run));
+      if (isWanted && isFull(stream, FULL_STREAM_BYTES))
+        this.#postpone(stream, FULL_STREAM_BYTES, () => this.#whenStreamWritable(stream, run));
       else run(isWanted);
     });
   }
 
   readonly #untilDrained = (stream: Http2Stream): Promise<void> | null =>
-    isFull(stream) ? new Promise((resolve) => this.#postpone(stream, resolve)) : null;
+    isFull(stream, STREAM_SHARE_BYTES)
+      ? new Promise((resolve) => this.#postpone(stream, STREAM_SHARE_BYTES, resolve))
+      : null;
 
-  #postpone(stream: Http2Stream, run: () => void): void {
+  #postpone(stream: Http2Stream, fullBytes: number, run: () => void): void {
     const postponed = this.#postponed.get(stream);
-    if (postponed === undefined) this.#postponed.set(stream, [run]);
-    else postponed.push(run);
+    if (postponed === undefined) this.#postponed.set(stream, { fullBytes, runs: [run] });
+    else postponed.runs.push(run);
   }
 
   /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
-    if (this.#backpressure.waiting + this.#writes.waiting > 0 || this.#session?.withholdsWindow === true)
-      this.#session?.outbox.resetStalled();
+    const { output, writes } = this.#queues;
+    const hasWaiters = this.#backpressure.waiting + writes.waiting > 0 || output?.waitsForLink === true;
+    if (hasWaiters || this.#session?.withholdsWindow === true) this.#session?.outbox.resetStalled();
     this.#backpressure.release();
-    this.#writes.release();
-    for (const [stream, postponed] of this.#postponed) {
-      if (isFull(stream)) continue;
+    writes.release();
+    output?.resume();
+    for (const [stream, { fullBytes, runs }] of this.#postponed) {
+      if (isFull(stream, fullBytes)) continue;
       this.#postponed.delete(stream);
-      for (const run of postponed) run();
+      for (const run of runs) run();
     }
   }
 
@@ -201,17 +204,10 @@ export class GrpcConnection implements TrackedConnection {
   close(): void {
     this.#cancelCheck?.();
     this.#backpressure.close();
-    this.#writes.close();
+    this.#queues.lists.close();
+    this.#queues.writes.close();
     this.onWritable();
   }
-
-  readonly #hold = (): (() => void) => {
-    this.#holds++;
-    return () => {
-      this.#holds--;
-      this.#backpressure.release();
-    };
-  };
 
   readonly #onMessage = (bytes: number): void =>
     this.#options.service.rates?.charge(this.#socket.remoteAddress ?? '', bytes);
@@ -219,17 +215,17 @@ export class GrpcConnection implements TrackedConnection {
   readonly #onOver = (call: GrpcCall): void => {
     if (this.#calls.delete(call) && call.isLongRunning) this.#streams.count--;
     this.#backpressure.release();
-    this.#writes.release();
   };
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
-    // The client decides how fast the queue of writes moves, so the server's timeout must not end them.
-    if (this.#writes.waiting > 0 && this.#writes.resumed > this.#writesResumedAtCheck)
-      for (const call of this.#calls) call.extendDeadline();
-    this.#writesResumedAtCheck = this.#writes.resumed;
+    // The client decides how fast that queue moves, so the server's timeout must not end the calls in it.
+    if (this.#backpressure.waiting > 0) for (const call of this.#calls) call.extendDeadline();
     for (const call of [...this.#calls]) call.check(now);
-    this.#session?.outbox.resetUnread(() => this.#options.service.memoryGuard.output.isOverLimit);
+    this.#queues.lists.release();
+    const blocking = new Set([...this.#calls].map((call) => call.blockingStream));
+    const { output } = this.#options.service.memoryGuard;
+    this.#session?.outbox.resetUnread((stream) => output.isOverLimit || blocking.has(stream));
     this.onWritable();
     const isIdle = this.#calls.size === 0 && this.#session?.outbox.holdsData !== true;
     this.#cancelCheck = isIdle ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
@@ -284,8 +280,8 @@ export class GrpcConnection implements TrackedConnection {
   }
 }
 
-function isFull({ isOver, unsentBytes }: Http2Stream): boolean {
-  return !isOver && unsentBytes >= FULL_BYTES;
+function isFull({ isOver, unsentBytes }: Http2Stream, fullBytes: number): boolean {
+  return !isOver && unsentBytes >= fullBytes;
 }
 
 const UNITS: Readonly<Record<string, number>> = {

@@ -11,7 +11,7 @@ type AnyDraft = Readonly<Record<string, unknown>>;
  */
 const PIECE = 1_048_576;
 /** The weight of a piece of a long message. */
-const GROUP = PIECE / 2;
+const GROUP = PIECE / 4;
 /** The cost of encoding a message in addition to its bytes. */
 const MESSAGE = 256;
 const writer = new ProtoWriter();

@@ -1,5 +1,6 @@
-import type { Semaphore, WhenWritable } from '../../admission/semaphore.ts';
+import type { WhenWritable } from '../../admission/semaphore.ts';
 import type { Caller } from '../../service/auth/caller.ts';
+import type { CallGate } from './call-gate.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 
 /** The caller of a gRPC call, with its backpressure and cancellation. */
@@ -12,13 +13,8 @@ export interface CallContext {
   readonly needsLeader: boolean;
   /** Backpressure: delays a response until the client has read earlier ones. */
   readonly whenWritable: WhenWritable;
-  /** Backpressure for writes that return stored values: each takes the size of its expected answer. */
-  readonly expected?: Pick<Semaphore, 'acquire' | 'release'>;
-  /**
-   * Blocks the connection's other queries until the returned function is called, for a response that takes
-   * several ticks.
-   */
-  readonly hold?: () => () => void;
+  /** Admits the call's answers. Default: the account of the caller's connection. */
+  readonly gate?: CallGate | undefined;
   /** Whether a transaction has the limits of a native one, because the caller can do a refused one in parts. */
   readonly isDivisible?: boolean;
   /** Reports progress of a long call, which extends the server's timeout for it. */

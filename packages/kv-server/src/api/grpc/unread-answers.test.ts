@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   connect,
   constants,
@@ -25,6 +26,8 @@ let client: ClientHttp2Session;
 /** Each finishes a write that has begun. */
 let writes: (() => void)[];
 let echoes: number;
+/** Added to the time of the API's clock. */
+let skippedMs: number;
 
 const methods = new Map<string, Method>([
   [
@@ -43,28 +46,36 @@ const methods = new Map<string, Method>([
     ),
   ],
   [
+    '/test/List',
+    unary(text, text, async (_, { gate }) => {
+      while (gate?.admits(2 * MIB, 'query') === false)
+        await new Promise((resolve) => gate.wait(2 * MIB, resolve, 'query'));
+      return { text: Buffer.alloc(2 * MIB) };
+    }),
+  ],
+  [
     '/test/Write',
-    unary(text, text, async (_, { expected }) => {
-      await expected?.acquire(MIB);
+    unary(text, text, async (_, { gate }) => {
+      await gate?.expect(MIB);
       await new Promise<void>((finish) => writes.push(finish));
-      expected?.release(MIB);
       return {};
     }),
   ],
 ]);
 
 beforeEach(async () => {
-  [writes, echoes] = [[], 0];
+  [writes, echoes, skippedMs] = [[], 0, 0];
   const grpc = {
     take: (socket: Socket) => api.take(socket),
     close: () => api.close(),
     closeNow: () => api.closeNow(),
   } as unknown as GrpcApi;
   apis = await openApis({ grpc, headroom: fakeMemory(testClock(), { resident: 380, used: 300 }).headroom });
+  const clock = testClock();
   const api: GrpcApi = new GrpcApi({
     meter: new GrpcMeter(),
     service: apis.service,
-    clock: testClock(),
+    clock: { ...clock, monotonicNow: () => clock.monotonicNow() + skippedMs },
     methods,
     onViolation: (_, error) => expect.unreachable(String(error)),
     onInternal: (error) => expect.unreachable(String(error)),
@@ -133,4 +144,21 @@ it('lets the queries of a connection go on while a long answer waits for memory,
   for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Query'))).toBe('0');
   long.close(constants.NGHTTP2_CANCEL);
   expect(await statusOf(begin('/test/Query'))).toBe('0');
+});
+
+it("does not count the wait for room towards the server's timeout", async () => {
+  const release = exhaustBudget();
+  const lists = [statusOf(begin('/test/List')), statusOf(begin('/test/List'))];
+  const timedOut = once(begin('/test/Write'), 'response');
+  await until('the write to begin', () => writes[0]);
+  skippedMs = 10_000;
+  expect((await timedOut)[0]).toMatchObject({ 'grpc-status': '14' });
+  release();
+  expect(await Promise.all(lists)).toEqual(['0', '0']);
+});
+
+it('resets a list that is not read when another waits for its end, and counts that', async () => {
+  await once(begin('/test/List'), 'response');
+  expect(await statusOf(begin('/test/List'))).toBe('0');
+  expect(apis.service.memoryGuard.output.drops).toBe(1);
 });

@@ -20,7 +20,7 @@ const COUNT = 24;
 const MEGABYTE = 'x'.repeat(1_000_000);
 
 async function open(options: Parameters<typeof openApis>[0] = {}): Promise<OpenApis> {
-  const settings = { ...INITIAL_SETTINGS, historyBytes: 2 * COUNT * MEGABYTE.length };
+  const settings = { ...INITIAL_SETTINGS, historyBytes: 2 * COUNT * MEGABYTE.length, historyMs: 2 ** 31 };
   const apis = await openApis({ settings, ...options });
   await until('the newest feature level', () => apis.machine.level === NEWEST_LEVEL);
   await until(

@@ -1,9 +1,8 @@
-import type { ServerResponse } from 'node:http';
-
+import type { HttpBindings } from '@hono/node-server';
 import type { KeyRange } from '@seaworthy/client/wire';
-import type { Cancel, Clock } from '@seaworthy/core';
 import type { Context } from 'hono';
 
+import { SLOW_READER_MS } from '../../admission/output-account.ts';
 import type { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from '../shared/api-error.ts';
@@ -13,18 +12,16 @@ import { refuseBoth } from '../shared/key-range.ts';
 import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-text.ts';
 import { admitWatch, WatchFeed, type FeedPage } from '../shared/watch-feed.ts';
 import { abortable } from '../shared/work.ts';
-import { executorOf, throttleOf } from './dispatch.ts';
+import { callerIn, executorOf, throttleOf } from './dispatch.ts';
 import { bytesInQuery, rangeInQuery } from './range-query.ts';
 import type { Handler, Router } from './router.ts';
 import { streamHeaders } from './stream-headers.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
-/** A client that reads nothing for this long is disconnected. It can resume with `Last-Event-ID`. */
-export const SLOW_READER_MS = 30_000;
 
 /** The watch route, which streams changes as server-sent events. */
-export function addWatchRoutes(router: Router, service: KvService, watchers: Semaphore, clock: Clock): void {
+export function addWatchRoutes(router: Router, service: KvService, watchers: Semaphore): void {
   router.add(
     {
       method: 'get',
@@ -38,11 +35,11 @@ export function addWatchRoutes(router: Router, service: KvService, watchers: Sem
       errors: ['compacted', 'future_revision', 'key_too_long', 'not_leader', 'upgrade_incomplete'],
       responses: { 200: { description: 'Events', content: { [EVENTS]: { schema: watchEvent } } } },
     },
-    watchHandler(service, watchers, clock),
+    watchHandler(service, watchers),
   );
 }
 
-function watchHandler(service: KvService, watchers: Semaphore, clock: Clock): Handler {
+function watchHandler(service: KvService, watchers: Semaphore): Handler {
   return async (context) => {
     const { previous, only, encoding, since } = checked(watchQuery, context.req.query(), 'query');
     const last = lastSeen(context);
@@ -66,7 +63,7 @@ function watchHandler(service: KvService, watchers: Semaphore, clock: Clock): Ha
         ended.abort();
         leave();
       };
-      return new Response(streamOf(context, texts, onEnd, clock), { headers });
+      return new Response(streamOf(context, texts, onEnd), { headers });
     } catch (error) {
       leave();
       throw error;
@@ -117,26 +114,25 @@ function* pageText({ through, changes }: FeedPage, form: Form, withPrevious: boo
   if (changes.length === 0 || last < through) yield `id: ${through}\n\n`;
 }
 
-/** Streams the texts with backpressure, and disconnects a slow reader. */
+/** Streams the texts with backpressure, and disconnects a client that reads nothing. It can resume with `Last-Event-ID`. */
 function streamOf(
-  { env }: Context,
+  context: Context,
   texts: AsyncGenerator<string, void>,
   leave: () => void,
-  clock: Clock,
 ): ReadableStream<Uint8Array> {
-  const { outgoing } = (env ?? {}) as { outgoing?: ServerResponse };
+  const { output } = callerIn(context);
+  if (output !== undefined) output.maxUnreadMs = SLOW_READER_MS;
+  // The connections of an embedding program's own server have no account.
+  else (context.env as Partial<HttpBindings> | undefined)?.outgoing?.setTimeout(SLOW_READER_MS);
   const encoder = new TextEncoder();
   let isOver = false;
-  let cancelWait: Cancel = () => undefined;
   const end = (): void => {
     isOver = true;
-    cancelWait();
     leave();
   };
   return new ReadableStream(
     {
       pull: async (controller) => {
-        cancelWait();
         const { done, value } = await texts.next().catch((error: unknown) => {
           // A failed stream is not cancelled, so its watch slot must be released here.
           end();
@@ -146,10 +142,7 @@ function streamOf(
         if (done === true) {
           end();
           controller.close();
-        } else {
-          controller.enqueue(encoder.encode(value));
-          cancelWait = clock.schedule(SLOW_READER_MS, () => outgoing?.destroy());
-        }
+        } else controller.enqueue(encoder.encode(value));
       },
       cancel: end,
     },

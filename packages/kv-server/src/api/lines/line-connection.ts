@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 
 import { type Answer, commandBytes, encodeCommand, NO_SESSION } from '@seaworthy/client/wire';
-import type { Cancel, Clock } from '@seaworthy/core';
+import type { Clock } from '@seaworthy/core';
 
+import { SLOW_READER_MS } from '../../admission/output-account.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Semaphore } from '../../admission/semaphore.ts';
 import { callerAt, type Caller } from '../../service/auth/caller.ts';
@@ -31,8 +32,6 @@ const LIGHT_CLIENT_REQUESTS = 32;
 /** A longer line runs alone: it is processed in steps, so later requests of its batch could overtake it. */
 const SMALL_BYTES = 16_384;
 const MAX_ID_CHARACTERS = 64;
-/** A client that reads nothing for this long is disconnected. */
-export const SLOW_READER_MS = 30_000;
 /** Lingering close: time for the client to read the last response, during which its input is discarded. */
 const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;
@@ -97,6 +96,8 @@ export class LineConnection {
       isOrdered: true,
       isCancelled,
     };
+    const { output } = this.#context.caller;
+    if (output !== undefined) output.maxUnreadMs = SLOW_READER_MS;
     this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>
       this.#fail(new ApiError('busy', 'the line arrived too slowly while other requests waited for memory')),
     );
@@ -333,14 +334,12 @@ export class LineConnection {
   }
 
   #drained(): Promise<void> {
-    const { socket, clock } = this.#options;
+    const { socket } = this.#options;
     return new Promise((resolve) => {
       const done = (): void => {
-        cancel();
         socket.off('drain', done).off('close', done);
         resolve();
       };
-      const cancel: Cancel = clock.schedule(SLOW_READER_MS, () => socket.destroy());
       socket.on('drain', done).on('close', done);
     });
   }

@@ -77,7 +77,7 @@ export function createHttpApi({
   addKvRoutes(router, service);
   addStoreRoutes(router, service);
   addLeaseRoutes(router, service);
-  addWatchRoutes(router, service, watchers, clock);
+  addWatchRoutes(router, service, watchers);
   addSessionRoutes(router, service);
   addOperationsRoutes(router, operations);
   if (changeMembers !== undefined) addMemberRoutes(router, changeMembers, service);

@@ -1,6 +1,7 @@
 import type { Context, Hono } from 'hono';
 
 import type { NodeReport } from '../../health/node-report.ts';
+import { callerIn } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
 import { streamHeaders } from '../http/stream-headers.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
@@ -41,8 +42,11 @@ function streamTo(context: Context, feed: LiveFeed): Response {
           controller.close();
         };
         const send = (lines: string): void => {
-          if ((controller.desiredSize ?? 0) > 0) controller.enqueue(encoder.encode(lines));
-          else end();
+          if ((controller.desiredSize ?? 0) > 0) return controller.enqueue(encoder.encode(lines));
+          callerIn(context).output?.reportDrop(
+            `a console was closed: it did not read ${MAX_UNREAD_BYTES} bytes`,
+          );
+          end();
         };
         const forget = feed.join({ send, end });
         leave = () => void forget();

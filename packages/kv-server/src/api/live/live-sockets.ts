@@ -5,6 +5,7 @@ import type { Clock } from '@seaworthy/core';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { outputOf } from '../../admission/output-account.ts';
 import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
@@ -48,7 +49,7 @@ export class LiveSockets {
     socket.on('error', () => socket.destroy());
     const refused = this.#whyRefused(request);
     if (refused !== null) return void socket.end(rawResponse(refused));
-    this.#server.handleUpgrade(request, socket, head, (webSocket) => onOpen(this.#serve(webSocket)));
+    this.#server.handleUpgrade(request, socket, head, (webSocket) => onOpen(this.#serve(webSocket, socket)));
   }
 
   #whyRefused(request: IncomingMessage): HttpError | null {
@@ -60,7 +61,7 @@ export class LiveSockets {
     return new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
   }
 
-  #serve(webSocket: WebSocket): TrackedConnection {
+  #serve(webSocket: WebSocket, socket: Duplex): TrackedConnection {
     const end = (): void => {
       leave();
       webSocket.close(GOING_AWAY);
@@ -68,8 +69,9 @@ export class LiveSockets {
       webSocket.once('close', cancel);
     };
     const send = (lines: string): void => {
-      if (webSocket.bufferedAmount < MAX_UNREAD_BYTES) webSocket.send(lines);
-      else webSocket.terminate();
+      if (webSocket.bufferedAmount < MAX_UNREAD_BYTES) return webSocket.send(lines);
+      outputOf(socket)?.drop(`a console did not read ${MAX_UNREAD_BYTES} bytes`);
+      webSocket.terminate();
     };
     // `ws` closes the connection itself.
     webSocket.on('error', () => undefined);

@@ -23,6 +23,8 @@ export interface ClientSocket {
   send(frame: Uint8Array): void;
   /** Sends replies as one frame, where the socket can do that at less cost than {@link send}. */
   sendReplies?(replies: readonly OutgoingReply[]): void;
+  /** @internal Tells the client that its requests are making progress, so that it does not give up on this server. */
+  reportProgress?(): void;
   /** Sends a ping; the pong triggers `onAlive`. */
   ping(): void;
   /** Reports no more messages until {@link resume}. */

@@ -212,13 +212,36 @@ describe('the native API', () => {
     expect(native.connections).toBe(0);
   });
 
+  it('lets a short reply overtake the long ones that the link has not taken', async () => {
+    const { listener, machine } = await serve({
+      ...LIMITS,
+      valueBytes: 1_000_000,
+      frameBytes: 4_000_000,
+      inFlight: 100,
+    });
+    const peer = await new Peer(listener).welcomed();
+    peer.send([0, { op: 'put', key: text('a'), value: new Uint8Array(1_000_000) }]);
+    await until('a reply', () => peer.replies.size === 1);
+    peer.socket.pause();
+    for (let id = 1; id <= 40; id++) peer.send([id, get('a')]);
+    peer.send([41, put('b', 'x')]);
+    await until('the put', () => machine.keys === 2);
+    peer.socket.resume();
+    await until('all replies', () => peer.replies.size === 42);
+    expect([...peer.replies.values()].filter(({ ok }) => !ok)).toEqual([]);
+    // The kernels hold a few megabytes.
+    expect([...peer.replies.keys()].indexOf(41)).toBeLessThan(20);
+  });
+
   it('stops reading from a client that does not take its replies, and serves it again when it does', async () => {
     const { listener, machine } = await serve({ ...LIMITS, valueBytes: 1_000_000, frameBytes: 4_000_000 });
     const peer = await new Peer(listener).welcomed();
     peer.send([0, { op: 'put', key: text('a'), value: new Uint8Array(1_000_000) }]);
     await until('a reply', () => peer.replies.size === 1);
     peer.socket.pause();
-    for (let id = 1; id <= 60; id++) peer.send([id, get('a')]);
+    // Reads would wait for the link. A refused compare-and-set returns the value at once.
+    for (let id = 1; id <= 60; id++)
+      peer.send([id, { op: 'cas', key: text('a'), expected: null, value: text('x') }]);
     // Rounds of another client show that the server had the time to read what it would read.
     const other = await new Peer(listener).welcomed();
     let rounds = 0;

@@ -20,6 +20,7 @@ import {
 } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
+import { SLOW_READER_MS } from '../../admission/output-account.ts';
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Caller } from '../../service/auth/caller.ts';
@@ -41,7 +42,6 @@ const RESUME_BYTES = 1_048_576;
 export const BUSY_BYTES = 16_777_216;
 /** Above this many unsent bytes, the connection is closed. */
 export const ABANDON_BYTES = 67_108_864;
-export const SLOW_READER_MS = 30_000;
 export const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
 /** The close timeout of an evicted connection, whose slot is already in use again. */
@@ -159,6 +159,9 @@ export class NativeConnection extends DeprecatedMembers {
       isOrdered: true,
       whenWritable: this.#backpressure.take,
     };
+    const queuedBytes = (): number => this.#outgoingBytes + socket.bufferedAmount;
+    const { output } = options.caller;
+    if (output !== undefined) output.multiplexer = { queuedBytes, onDelay: () => socket.reportProgress?.() };
     socket.listen({
       onMessage: (data, isBinary) => this.#onMessage(data, isBinary),
       onAlive: () => this.#markAlive(),
@@ -201,14 +204,14 @@ export class NativeConnection extends DeprecatedMembers {
   check(): void {
     const now = this.#options.clock.monotonicNow();
     if (this.#closing) return;
+    // A ping waits behind the replies on a slow link.
+    const progressAt = this.#options.caller.output?.progressAt ?? -Infinity;
+    const quietMs = now - Math.max(progressAt, this.#pausedSince ?? this.#lastAliveAt);
     if (this.#pausedSince !== null) {
-      if (now - this.#pausedSince > SLOW_READER_MS)
-        this.#closeForViolation(CLOSE.policy, `the client did not read its replies for ${SLOW_READER_MS} ms`);
-    } else if (now - this.#lastAliveAt > SILENCE_MS) {
-      this.#closeForViolation(CLOSE.policy, `no response to pings for ${SILENCE_MS} ms`);
-    } else {
-      this.#options.socket.ping();
-    }
+      if (quietMs > SLOW_READER_MS)
+        this.#drop(`the client did not read its replies for ${SLOW_READER_MS} ms`);
+    } else if (quietMs > SILENCE_MS) this.#drop(`no response to pings for ${SILENCE_MS} ms`);
+    else this.#options.socket.ping();
   }
 
   /** Closes this idle connection to free its slot. */
@@ -387,10 +390,7 @@ export class NativeConnection extends DeprecatedMembers {
     this.#outgoing.push(outgoing);
     this.#setOutgoingBytes(this.#outgoingBytes + replyBytes(outgoing));
     if (this.#unsentBytes() > ABANDON_BYTES)
-      return this.#closeForViolation(
-        CLOSE.policy,
-        `more than ${ABANDON_BYTES} bytes of replies were not read`,
-      );
+      return this.#drop(`more than ${ABANDON_BYTES} bytes of replies were not read`);
     this.#flushSoon();
   }
 
@@ -425,6 +425,7 @@ export class NativeConnection extends DeprecatedMembers {
     if (this.#closing) return;
     this.#bufferedBytes = socket.bufferedAmount;
     this.#backpressure.release();
+    this.#options.caller.output?.resume();
     if (this.#bufferedBytes <= PAUSE_BYTES) {
       if (this.#outgoing.length > 0) this.#flushSoon();
     } else if (this.#pausedSince === null) {
@@ -484,6 +485,11 @@ export class NativeConnection extends DeprecatedMembers {
 
   #markAlive(): void {
     this.#lastAliveAt = this.#options.clock.monotonicNow();
+  }
+
+  #drop(why: string): void {
+    if (this.#unsentBytes() > 0) this.#options.caller.output?.reportDrop(`the connection was closed: ${why}`);
+    this.#closeForViolation(CLOSE.policy, why);
   }
 
   #closeForViolation(code: number, reason: string): void {

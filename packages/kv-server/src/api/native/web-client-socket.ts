@@ -45,8 +45,12 @@ export function webClientSocket(
   for (const event of ['ping', 'pong'])
     webSocket.on(event, (data: Buffer) => frames.passOver(CONTROL_HEADER_BYTES + data.length));
   answerPings(webSocket, pauses, scheduler);
+  // Any client ignores a pong that it did not ask for (RFC 6455 §5.5.3), but a page cannot see it.
+  const reportProgress = (): void =>
+    takesParts ? webSocket.send(Uint8Array.of(FRAME_PART)) : webSocket.pong();
   return {
     remote,
+    reportProgress,
     get bufferedAmount() {
       return webSocket.bufferedAmount;
     },
@@ -59,9 +63,7 @@ export function webClientSocket(
       watchUploads(webSocket, stream, clock, () => {
         // The client's pongs wait behind its upload.
         handlers.onAlive();
-        // Any client ignores a pong that it did not ask for (RFC 6455 §5.5.3), but a page cannot see it.
-        if (takesParts) webSocket.send(Uint8Array.of(FRAME_PART));
-        else webSocket.pong();
+        reportProgress();
       });
       // `ws` has closed the connection with the right code by then, 1009 for a frame that is too large among
       // them.

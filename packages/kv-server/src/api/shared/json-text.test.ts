@@ -33,7 +33,7 @@ it('writes bytes that are no text in base64, and all of them if asked to', async
   expect(await response.json()).toEqual({ value: text.toString('base64'), encoding: 'base64' });
 });
 
-it('yields to the event loop between chunks', async () => {
+it('yields to the event loop between chunks, from the fourth on', async () => {
   let steps = 0;
   const throttle = async (): Promise<void> => void steps++;
   const items = Array.from({ length: 20_000 }, (_, number) => ({ number }));
@@ -44,5 +44,5 @@ it('yields to the event loop between chunks', async () => {
   ))
     length += chunk.length;
   expect(length).toBe(JSON.stringify(items).length);
-  expect(steps).toBeGreaterThanOrEqual(Math.floor(length / 70_000));
+  expect(steps).toBe(Math.floor(length / 65_536) - 3);
 });

@@ -8,6 +8,8 @@ export type JsonText = Generator<string, void, undefined>;
 
 /** Characters generated before yielding to the event loop. */
 export const CHUNK_CHARACTERS = 65_536;
+/** The throttle has one queue, in which a short answer would wait for a chunk of every long one. */
+const UNTHROTTLED_CHUNKS = 4;
 /** Longer values are encoded in chunks of this size: a multiple of 3, for base64. */
 const PIECE_BYTES = 49_152;
 
@@ -82,16 +84,16 @@ function holdsText(value: unknown): value is object {
   return Object.values(value).some((member) => isText(member) || holdsText(member));
 }
 
-/** Joins text into chunks large enough to send, and waits for the throttle after each full chunk. */
+/** Joins text into chunks large enough to send, and waits for the throttle between the chunks of a long text. */
 export async function* chunksOf(text: Iterable<string>, throttle: Throttle): AsyncGenerator<string, void> {
-  let chunk = '';
+  let [chunk, count] = ['', 0];
   for (const piece of text) {
     chunk += piece;
     if (chunk.length < CHUNK_CHARACTERS) continue;
     yield chunk;
     chunk = '';
     // Generating JSON costs more per byte than reading it.
-    await throttle(4 * CHUNK_CHARACTERS);
+    if (++count >= UNTHROTTLED_CHUNKS) await throttle(4 * CHUNK_CHARACTERS);
   }
   if (chunk !== '') yield chunk;
 }

@@ -81,7 +81,9 @@ it.each(Object.entries(WATCHES))(
     output.add(2 ** 33);
     // The largest value exceeds the largest fair share of a connection.
     await kv.put('key', VALUE);
-    await until('the event to wait', () => [...output.accounts].some((account) => account.isWaiting));
+    await until('the event to wait', () =>
+      [...output.accounts].some((account) => account.nextBytes !== undefined),
+    );
     await kv.put('small', 'passes');
     expect(received).toBeLessThan(1_000);
 

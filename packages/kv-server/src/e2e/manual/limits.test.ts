@@ -2,7 +2,7 @@ import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH, WIDE_SHAPE } from '@seaworthy/c
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-import { UNREAD_MS } from '../../admission/output-account.ts';
+import { SLOW_READER_MS, UNREAD_MS } from '../../admission/output-account.ts';
 import { MAX_WATCHERS } from '../../api/shared/watch-feed.ts';
 import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
 import { MAX_NESTED_OPERATIONS, MAX_OPERATIONS } from '../../api/etcd/txn.ts';
@@ -10,8 +10,6 @@ import * as http2 from '../../api/grpc/http2/session.ts';
 import * as stalled from '../../api/grpc/http2/stalled-streams.ts';
 import { MAX_MESSAGE_BYTES } from '../../api/grpc/message-reader.ts';
 import { MAX_REQUEST_FIELDS } from '../../api/grpc/message-type.ts';
-import * as events from '../../api/http/watch-routes.ts';
-import * as lines from '../../api/lines/line-connection.ts';
 import * as listener from '../../api/listener/client-listener.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS } from '../../api/live/live-feed.ts';
 import * as native from '../../api/native/native-connection.ts';
@@ -68,14 +66,9 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'writes waiting for replication': null,
   'time for range reads and for watches that replay history': null,
   connections: [flag('max-connections')],
-  'unread WebSocket replies': [
-    native.PAUSE_BYTES,
-    native.BUSY_BYTES,
-    native.ABANDON_BYTES,
-    native.SLOW_READER_MS,
-  ],
-  'unread server-sent events': [events.SLOW_READER_MS],
-  'unread lines': [lines.SLOW_READER_MS],
+  'unread WebSocket replies': [native.PAUSE_BYTES, native.BUSY_BYTES, native.ABANDON_BYTES, SLOW_READER_MS],
+  'unread server-sent events': [SLOW_READER_MS],
+  'unread lines': [SLOW_READER_MS],
   'unread gRPC answers of a connection': [stalled.MAX_BYTES, stalled.UNREAD_MS],
   'unsent bytes of a node': [stalled.UNREAD_MS, UNREAD_MS],
   'unanswered WebSocket ping': [native.SILENCE_MS],

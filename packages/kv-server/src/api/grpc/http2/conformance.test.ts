@@ -430,6 +430,6 @@ describe('the server', () => {
     const flush = vi.spyOn(stream, 'flush');
     say(...Array<Buffer>(1_000).fill(widen(0, 1)));
     say(encodeSettings(Array.from({ length: 1_000 }, (_, at) => [SETTING.initialWindow, at])));
-    expect(flush).toHaveBeenCalledTimes(2);
+    expect(flush).toHaveBeenCalledTimes(1);
   });
 });

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { OutputAccount } from '../../../admission/output-account.ts';
+import { SLICE_BYTES, type OutputAccount } from '../../../admission/output-account.ts';
 import { FLAG, FRAME, MAX_FRAME_BYTES } from './frames.ts';
 import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
@@ -10,16 +10,21 @@ import { StalledStreams } from './stalled-streams.ts';
 import type { Http2Stream } from './stream.ts';
 
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
-const HIGH_WATER_BYTES = 1_048_576;
+const HIGH_WATER_BYTES = SLICE_BYTES;
+const WRITES_PER_TICK = 4;
+/** Streams take turns, so one counts as queued with no more than this, and leaves room for the long answers of others. */
+export const STREAM_SHARE_BYTES: number = SLICE_BYTES / 2;
+/** The client acknowledges this PING when it has received all that was sent before. */
+const RECEIPT_PING = Buffer.from('received');
 
 /** The connection's account of unsent bytes. */
-export type Output = Pick<OutputAccount, 'hold' | 'isBlocked'>;
+export type Output = Pick<OutputAccount, 'hold' | 'isBlocked' | 'reportDrop'>;
 
 const SENT = new Uint8Array(0);
 
 /**
- * The send side of an HTTP/2 connection. Applies flow control (RFC 9113, section 5.2), serves blocked streams
- * round robin, and coalesces the frames of each tick of the event loop into one write.
+ * The send side of an HTTP/2 connection. Applies flow control (RFC 9113, section 5.2), sends one frame of
+ * each stream in turn, and coalesces the frames of each tick of the event loop into one write.
  */
 export class Outbox {
   /** The connection's send window. */
@@ -31,15 +36,14 @@ export class Outbox {
   readonly #onWritable: () => void;
   readonly #bytes = new OutgoingBytes();
   #isScheduled = false;
-  #isWidened = false;
   /** The state of the table size update which tells the client that responses use no dynamic table. */
   #tableUpdate: 'unasked' | 'due' | 'sent' = 'unasked';
-  /** Streams that were written to in this tick. */
+  /** Streams that have data and a window of their own; the first one is next. */
   readonly #ready = new Set<Http2Stream>();
-  /** Streams that are blocked by flow control or the socket, the longest waiting first. */
-  readonly #held = new Set<Http2Stream>();
-  /** Unsent bytes of the streams in `#ready` and `#held`. */
+  /** Unsent bytes of all streams. */
   #heldBytes = 0;
+  /** The sum of {@link shareOf} all streams. */
+  #sharesBytes = 0;
   readonly #stalled: StalledStreams;
   readonly #output: Output;
 
@@ -48,12 +52,12 @@ export class Outbox {
     this.#output = output;
     this.#socket = socket;
     this.#clock = clock;
-    this.#stalled = new StalledStreams(clock);
-    this.#onWritable = onWritable;
-    socket.on('drain', () => {
-      this.#pumpAll();
-      this.#onWritable();
+    this.#stalled = new StalledStreams(clock, () => {
+      this.send(FRAME.ping, 0, 0, RECEIPT_PING);
+      this.#updateBlocked();
     });
+    this.#onWritable = onWritable;
+    socket.on('drain', () => this.#flushSoon());
   }
 
   /** Framed bytes that wait only for the socket to drain. */
@@ -62,6 +66,12 @@ export class Outbox {
   }
 
   /** Bytes that a new response would wait behind. */
+  get queuedBytes(): number {
+    // The socket is kept full for as long as any stream has data.
+    return Math.max(0, this.unreadBytes - HIGH_WATER_BYTES) + this.#sharesBytes + this.#stalled.excessBytes;
+  }
+
+  /** All unsent bytes but those that a few stalled streams may hold. */
   get unsentBytes(): number {
     return this.unreadBytes + this.#heldBytes - this.#stalled.exemptBytes;
   }
@@ -82,8 +92,13 @@ export class Outbox {
   }
 
   /** Resets the streams that their client does not read, for as long as `isNeeded`. */
-  resetUnread(isNeeded: () => boolean): void {
+  resetUnread(isNeeded: (stream: Http2Stream) => boolean): void {
     this.#stalled.resetUnread(isNeeded);
+  }
+
+  onPingAck(payload: Buffer): void {
+    if (RECEIPT_PING.equals(payload)) this.#stalled.onReceipt();
+    this.#updateBlocked();
   }
 
   send(type: number, flags: number, stream: number, payload: Uint8Array): void {
@@ -105,8 +120,7 @@ export class Outbox {
   /** Applies a WINDOW_UPDATE for the connection. */
   widen(bytes: number): void {
     this.window += bytes;
-    // Deferred to the end of the tick: a frame of 13 bytes must not cost a pass over all streams.
-    this.#isWidened = true;
+    this.#updateBlocked();
     this.#flushSoon();
   }
 
@@ -118,30 +132,31 @@ export class Outbox {
     if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
   }
 
-  /** Sends a stream's pending data, as far as flow control allows. */
+  /** Sends a stream's headers, and a frame of its data unless other streams wait. The rest takes turns with those. */
   pump(stream: Http2Stream): void {
-    this.#ready.delete(stream);
-    this.#send(stream);
-    this.#count(stream);
-    if (stream.unsentBytes > 0) this.#held.add(stream);
-    else this.#held.delete(stream);
+    const { id, head, tail } = stream;
+    if (head !== null) {
+      stream.head = null;
+      this.#sendHeaders(id, 0, head);
+    }
+    if (this.#ready.size === 0) this.#sendData(stream);
+    this.pumpSoon(stream);
+    if (tail === null || stream.unsentBytes > 0) return;
+    stream.isOver = true;
+    this.#sendHeaders(id, FLAG.endStream, tail);
   }
 
-  /** {@link pump} at the end of the tick, so that later writes share its frames. */
+  /** Sends a stream's data from the end of the tick on, so that later writes share its frames. */
   pumpSoon(stream: Http2Stream): void {
-    this.#count(stream);
-    // A blocked stream is flushed when a window opens or the socket drains.
-    if (this.#held.has(stream)) return;
+    this.#count(stream, stream.unsentBytes);
+    if (stream.unsentBytes === 0 || stream.window <= 0) return;
     this.#ready.add(stream);
-    this.#flushSoon();
+    if (this.#hasCapacity) this.#flushSoon();
   }
 
   forget(stream: Http2Stream): void {
     this.#ready.delete(stream);
-    this.#held.delete(stream);
-    this.#addHeld(-stream.heldBytes);
-    this.#stalled.update(stream, 0);
-    stream.heldBytes = 0;
+    this.#count(stream, 0);
     // Other streams may have waited for the capacity that this frees.
     this.#flushSoon();
   }
@@ -149,59 +164,58 @@ export class Outbox {
   close(): void {
     this.#bytes.take();
     this.#ready.clear();
-    this.#held.clear();
     this.#addHeld(-this.#heldBytes);
   }
 
   #addHeld(bytes: number): void {
     this.#heldBytes += bytes;
     if (bytes !== 0) this.#output.hold(bytes);
-    this.#output.isBlocked = this.window <= 0;
+    this.#updateBlocked();
   }
 
-  #count(stream: Http2Stream): void {
-    this.#addHeld(stream.unsentBytes - stream.heldBytes);
-    stream.heldBytes = stream.unsentBytes;
-    this.#stalled.update(stream, stream.window <= 0 ? stream.unsentBytes : 0);
+  #updateBlocked(): void {
+    this.#output.isBlocked = this.#heldBytes > 0 && (this.window <= 0 || this.#stalled.awaitsReceipt);
+  }
+
+  #count(stream: Http2Stream, bytes: number): void {
+    this.#sharesBytes -= shareOf(stream);
+    this.#addHeld(bytes - stream.heldBytes);
+    stream.heldBytes = bytes;
+    this.#stalled.update(stream, stream.window <= 0 ? bytes : 0);
+    this.#sharesBytes += shareOf(stream);
   }
 
   #flushSoon(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#clock.defer(() => {
+      let writes = 0;
+      do {
+        this.#takeTurns();
+        this.flush();
+      } while (this.#canSend && ++writes < WRITES_PER_TICK);
       this.#isScheduled = false;
-      if (this.#isWidened) this.#pumpAll();
-      for (const stream of this.#ready) stream.flush();
-      this.flush();
+      if (this.#canSend) this.#flushSoon();
       this.#onWritable();
     });
   }
 
-  #pumpAll(): void {
-    this.#isWidened = false;
-    for (const stream of [...this.#held]) {
+  #takeTurns(): void {
+    for (const stream of this.#ready) {
       if (!this.#hasCapacity) return;
-      // Round robin: move the stream to the back.
-      this.#held.delete(stream);
-      this.#held.add(stream);
+      this.#ready.delete(stream);
+      this.#sendData(stream);
+      // Ends the stream, or puts it at the back.
       stream.flush();
     }
   }
 
-  get #hasCapacity(): boolean {
-    return this.window > 0 && this.unreadBytes < HIGH_WATER_BYTES;
+  get #canSend(): boolean {
+    return this.#ready.size > 0 && this.#hasCapacity;
   }
 
-  #send(stream: Http2Stream): void {
-    const { id, head, tail } = stream;
-    if (head !== null) {
-      stream.head = null;
-      this.#sendHeaders(id, 0, head);
-    }
-    while (stream.unsentBytes > 0 && stream.window > 0 && this.#hasCapacity) this.#sendData(stream);
-    if (tail === null || stream.unsentBytes > 0) return;
-    stream.isOver = true;
-    this.#sendHeaders(id, FLAG.endStream, tail);
+  get #hasCapacity(): boolean {
+    return this.window > 0 && this.unreadBytes < HIGH_WATER_BYTES;
   }
 
   #sendHeaders(id: number, flags: number, encoded: Buffer): void {
@@ -218,10 +232,11 @@ export class Outbox {
     this.send(type, flags | FLAG.endHeaders, id, rest);
   }
 
-  /** Sends one DATA frame, filled from as many chunks as fit. */
+  /** Sends one DATA frame if flow control allows it, filled from as many chunks as fit. */
   #sendData(stream: Http2Stream): void {
     const { body } = stream;
     const length = Math.min(stream.unsentBytes, MAX_FRAME_BYTES, stream.window, this.window);
+    if (length <= 0 || !this.#hasCapacity) return;
     this.#bytes.begin(length, FRAME.data, 0, stream.id);
     for (let left = length; left > 0;) {
       const first = body[stream.firstUnsent] as Uint8Array;
@@ -237,4 +252,8 @@ export class Outbox {
     this.dataFrames++;
     this.#flushSoon();
   }
+}
+
+function shareOf({ heldBytes, stalledBytes }: Http2Stream): number {
+  return Math.min(heldBytes - stalledBytes, STREAM_SHARE_BYTES);
 }

@@ -76,7 +76,7 @@ describe('data written in one tick', () => {
 });
 
 it('resets as many unread streams as hold up the others, after two seconds', async () => {
-  const { session, streams, say, after, aborted } = connect();
+  const { session, streams, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   for (let id = 3; id < 60; id += 2) say(headersFrame(id));
   for (const stream of streams) {
@@ -88,12 +88,13 @@ it('resets as many unread streams as hold up the others, after two seconds', asy
     session.outbox.resetStalled();
     return { aborted: aborted(), holdsUp: session.outbox.unsentBytes >= 1_048_576 };
   };
+  expect(await resetAfter(0)).toEqual({ aborted: 0, holdsUp: true });
   expect(await resetAfter(1_900)).toEqual({ aborted: 0, holdsUp: true });
   expect(await resetAfter(100)).toEqual({ aborted: 14, holdsUp: false });
 });
 
 it('resets unread streams below its own limit while the server holds too many answers', async () => {
-  const { session, output, streams, frames, say, after, aborted } = connect();
+  const { session, output, streams, frames, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
   const resetAfter = async (ms: number, isOverLimit: boolean): Promise<unknown> => {
@@ -109,11 +110,34 @@ it('resets unread streams below its own limit while the server holds too many an
   expect(frames.at(-1)).toMatchObject({ type: FRAME.reset, payload: numbers(HTTP2_CODES.internal) });
 });
 
+it('keeps a stalled stream whose data has not reached the client yet', async () => {
+  const { session, output, streams, say, after, aborted } = connect();
+  say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
+  streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576), Buffer.alloc(1));
+  for (let count = 0; count < 10; count++) {
+    await after(1_000);
+    session.outbox.resetUnread(() => true);
+  }
+  // The account closes the connection if nothing at all is read.
+  expect([aborted(), output.isBlocked]).toEqual([0, true]);
+});
+
+it('sends one frame of each stream in turn', () => {
+  const { streams, frames, say } = connect();
+  say(headersFrame(3), headersFrame(5));
+  for (const [at, stream] of streams.entries()) stream.write(Buffer.alloc(at === 2 ? 10 : 1_048_576));
+  say();
+  expect(frames.filter(({ type }) => type === FRAME.data).map(({ stream }) => stream)).toEqual([
+    1, 3, 5, 1, 3,
+  ]);
+});
+
 it('tells the account of a connection that its window is used up', () => {
   const { output, streams, say } = connect();
   // The stream has window left, and the connection has none.
   say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(100_000), Buffer.alloc(1));
+  say();
   expect(output).toMatchObject({ bytes: 100_000 - 65_535, isBlocked: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   expect(output).toMatchObject({ bytes: 0, isBlocked: false });

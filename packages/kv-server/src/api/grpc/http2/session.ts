@@ -129,7 +129,7 @@ export class Http2Session implements StreamLink {
   }
 
   /** The send side, for the connection's backpressure. */
-  get outbox(): Pick<Outbox, 'unsentBytes' | 'holdsData' | 'resetStalled' | 'resetUnread'> {
+  get outbox(): Pick<Outbox, 'unsentBytes' | 'queuedBytes' | 'holdsData' | 'resetStalled' | 'resetUnread'> {
     return this.#outbox;
   }
 
@@ -183,6 +183,11 @@ export class Http2Session implements StreamLink {
     this.#sendReset(stream.id, code);
     this.#forget(stream);
     stream.listener?.onAbort();
+  }
+
+  /** @internal */
+  reportDrop(what: string): void {
+    this.#options.output.reportDrop(what);
   }
 
   #sendReset(id: number, code: Http2Code): void {
@@ -449,7 +454,7 @@ export class Http2Session implements StreamLink {
   #onPing(frame: Frame): void {
     if ((frame.flags & FLAG.ack) !== 0) {
       if (this.#isDraining && DRAIN_PING.equals(frame.payload)) this.close();
-      return;
+      return this.#outbox.onPingAck(frame.payload);
     }
     // gRPC clients ping after each response to estimate the bandwidth-delay product; such pings are not a
     // flood.

@@ -6,8 +6,9 @@ import type { Http2Stream } from './stream.ts';
 export const MAX_BYTES: number = 16 * 1_048_576;
 /** One stream counts with no more than this, since a watch gets a revision of any size in one message. */
 const MAX_BYTES_EACH = 4 * 1_048_576;
-/** A stream that has been stalled for this long is taken for unread. */
+/** A stream is taken for unread if it is still stalled this long after its data has reached the client. */
 export const UNREAD_MS = 2_000;
+const UNREAD = 'it was not read while other answers waited';
 
 /**
  * The streams of a connection that wait for their own window. A proxy shares one connection among its clients, so the
@@ -22,14 +23,33 @@ export class StalledStreams {
   #bytes = 0;
   #countedBytes = 0;
   #lastResetAt = -Infinity;
+  readonly #requestReceipt: () => void;
+  #receipt: { readonly requestedAt: number; arrivedAt: number } | null = null;
+  /** Streams that have been stalled since this time are unread. */
+  #unreadSince = -Infinity;
 
-  constructor(clock: Clock) {
+  /** After `requestReceipt`, {@link onReceipt} is called once the client has received all that was sent until then. */
+  constructor(clock: Clock, requestReceipt: () => void) {
     this.#clock = clock;
+    this.#requestReceipt = requestReceipt;
+  }
+
+  get awaitsReceipt(): boolean {
+    return this.#receipt?.arrivedAt === Infinity;
+  }
+
+  onReceipt(): void {
+    if (this.#receipt?.arrivedAt === Infinity) this.#receipt.arrivedAt = this.#clock.monotonicNow();
+  }
+
+  /** The stalled bytes beyond the limit. */
+  get excessBytes(): number {
+    return Math.max(0, this.#countedBytes - MAX_BYTES);
   }
 
   /** The stalled bytes that other requests do not wait for. */
   get exemptBytes(): number {
-    return this.#bytes - Math.max(0, this.#countedBytes - MAX_BYTES);
+    return this.#bytes - this.excessBytes;
   }
 
   /** The same for the receive window, where every byte counts: the requests of a stream make it send more. */
@@ -51,11 +71,9 @@ export class StalledStreams {
   }
 
   /** Resets unread streams, the oldest first, for as long as `isNeeded`. */
-  resetUnread(isNeeded: () => boolean): void {
-    for (const [stream, since] of this.#since) {
-      if (this.#clock.monotonicNow() - since < UNREAD_MS || !isNeeded()) return;
-      stream.drop();
-    }
+  resetUnread(isNeeded: (stream: Http2Stream) => boolean): void {
+    for (const [stream, since] of this.#since)
+      if (isNeeded(stream) && this.#isUnread(since)) stream.drop(UNREAD);
   }
 
   /**
@@ -66,10 +84,23 @@ export class StalledStreams {
     for (const [stream, since] of this.#since) {
       if (this.#countedBytes <= MAX_BYTES) return;
       const now = this.#clock.monotonicNow();
-      if (now - since >= UNREAD_MS) this.#lastResetAt = now;
+      if (this.#isUnread(since)) this.#lastResetAt = now;
       else if (now - this.#lastResetAt > UNREAD_MS) return;
       else if (this.#read.has(stream)) continue;
-      stream.drop();
+      stream.drop(UNREAD);
     }
+  }
+
+  /** On a slow link, a stream's window is also closed while its data is on the way. */
+  #isUnread(since: number): boolean {
+    const now = this.#clock.monotonicNow();
+    if (this.#receipt !== null && now - this.#receipt.arrivedAt >= UNREAD_MS)
+      [this.#unreadSince, this.#receipt] = [this.#receipt.requestedAt, null];
+    if (since <= this.#unreadSince) return true;
+    if (this.#receipt === null) {
+      this.#receipt = { requestedAt: now, arrivedAt: Infinity };
+      this.#requestReceipt();
+    }
+    return false;
   }
 }

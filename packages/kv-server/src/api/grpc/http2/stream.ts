@@ -7,6 +7,7 @@ export interface StreamLink {
   /** Like `pump`, at the end of the tick. */
   pumpSoon(stream: Http2Stream): void;
   reset(stream: Http2Stream, code: Http2Code): void;
+  reportDrop(what: string): void;
 }
 
 /** Receives the client's side of one stream. */
@@ -106,7 +107,8 @@ export class Http2Stream {
    * Resets a stream that the client reads too slowly. etcd's clients resume a watch after INTERNAL_ERROR, and give it up
    * after ENHANCE_YOUR_CALM or CANCEL. REFUSED_STREAM would tell them that a write had no effect.
    */
-  drop(): void {
+  drop(why: string): void {
+    if (!this.isOver) this.#link.reportDrop(`a gRPC stream was reset: ${why}`);
     this.reset('internal');
   }
 
