@@ -76,6 +76,12 @@ export class Journal {
     this.#cost += ENTRY_COST + bytes;
   }
 
+  /** Uses up a position for a change of which no history is kept. */
+  skip(): void {
+    if (this.#pieces.length > 0) throw new Error('a change is left out of the history');
+    this.#base = this.#start = this.#horizon = ++this.#end;
+  }
+
   /** Takes the newest entry back. */
   undo(): void {
     this.#end--;
@@ -125,6 +131,7 @@ export class Journal {
   capture(): CapturedChanges {
     const [pieces, from, to] = [[...this.#pieces], this.#horizon - this.#base, this.#end - this.#base];
     return {
+      start: this.#horizon,
       length: to - from,
       *[Symbol.iterator]() {
         for (let at = from; at < to; at++)

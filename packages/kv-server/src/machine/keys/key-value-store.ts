@@ -10,14 +10,7 @@ import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
 import { CHANGE_OVERHEAD_BYTES, KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
 import { changesToForget, compactSome, releaseOldest } from './reclaim.ts';
 import type { RecordList } from './record-list.ts';
-import {
-  bornAt,
-  deletedAt,
-  MAX_VERSION,
-  recordBytes,
-  type KeyHistory,
-  type KeyRecord,
-} from './record-page.ts';
+import { bornAt, deletedAt, MAX_VERSION, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 import type { RevisionGap } from './revision-gap.ts';
 
@@ -33,7 +26,7 @@ export class KeyValueStore {
   #since: number;
   /** Reads before this revision are refused, though the changes of the revision itself are kept: see {@link compact}. */
   #compacted = 0;
-  /** The records that only older revisions need are given back up to this one. */
+  /** The records that only older revisions need are given back up to this one, which may be under way. */
   #forgotten: number;
   #keepsHistory = false;
   #size = 0;
@@ -244,7 +237,7 @@ export class KeyValueStore {
     if (modRevision === revision) return { changed: false, reason: 'twice' };
     if (version === 0) return { changed: false, reason: 'absent' };
     if (this.#keepsHistory) this.#replace(hash, number, key.length, [key], deletedAt(revision));
-    else this.#drop(hash, number, revision);
+    else this.#drop(hash, number);
     this.#changed();
     return { changed: true, revision };
   }
@@ -370,7 +363,7 @@ export class KeyValueStore {
   }
 
   /** The changes that are remembered, oldest first. */
-  get journal(): Omit<Journal, 'add' | 'undo' | 'setPrevious' | 'pass' | 'shift'> {
+  get journal(): Omit<Journal, 'add' | 'skip' | 'undo' | 'setPrevious' | 'pass' | 'shift'> {
     return this.#journal;
   }
 
@@ -449,7 +442,7 @@ export class KeyValueStore {
     const wasThere = page.versionAt(offset) > 0;
     const bytesBefore = wasThere ? page.contentBytesAt(offset) : 0;
     const leaseBefore = wasThere ? page.leaseAt(offset) : 0;
-    page.end(offset, modRevision);
+    page.end(offset, this.#journal.end);
     const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
     this.keys.move(number, location, version === 0 || !wasThere);
     // Equivalent to calling `#count` for both records, which would slow a put by a few percent.
@@ -458,7 +451,7 @@ export class KeyValueStore {
     if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.peekKey(offset));
     if (lease !== 0) this.#leases.attach(lease, page.peekKey(offset));
     if (this.#keepsHistory) this.#journal.add(modRevision, location, before + 1, bytesBefore, version === 0);
-    else records.release(before, recordBytes(bytesBefore, 0));
+    else this.#discard(before);
     if (this.#undo !== null) this.#noteUndo(hash, number, before + 1);
   }
 
@@ -473,7 +466,7 @@ export class KeyValueStore {
       } else {
         this.#count(before - 1, 1);
         this.keys.move(number, before - 1, records.deletedAt(location) !== records.deletedAt(before - 1));
-        records.pageAt(before - 1).end(offsetOf(before - 1), 0);
+        records.pageAt(before - 1).undoEnd(offsetOf(before - 1));
       }
       records.pageAt(location).undo(offsetOf(location));
       records.release(location);
@@ -495,11 +488,17 @@ export class KeyValueStore {
   }
 
   /** Removes a key of which no history is kept. */
-  #drop(hash: number, number: KeyNumber, revision: number): void {
+  #drop(hash: number, number: KeyNumber): void {
     const location = this.keys.locationOf(number);
     this.#count(location, -1);
     this.keys.remove(hash, number);
-    this.#records.pageAt(location).end(offsetOf(location), revision);
+    this.#records.pageAt(location).end(offsetOf(location), this.#journal.end);
+    this.#discard(location);
+  }
+
+  /** Releases a record that was just ended, in a store without history. */
+  #discard(location: RecordLocation): void {
+    this.#journal.skip();
     this.#records.release(location);
   }
 
@@ -510,10 +509,9 @@ export class KeyValueStore {
   reclaim(changes: number): boolean {
     const { start, horizon } = this.#journal;
     if (start < horizon) this.#forgetSome(changes);
-    const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;
     const hasMore =
       this.#records.isWasteful &&
-      compactSome(this.#records, this.keys, this.#journal, forgotten, changes, this.#writtenBytes);
+      compactSome(this.#records, this.keys, this.#journal, changes, this.#writtenBytes);
     this.#writtenBytes = 0;
     return hasMore || this.#journal.start > start;
   }
@@ -522,11 +520,10 @@ export class KeyValueStore {
     const journal = this.#journal;
     const atMost = changesToForget(changes, Math.max(this.#writtenBytes, journal.bytesAt(journal.end - 1)));
     // Keys keep their numbers as long as they are put in order.
-    for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering;) {
+    for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering; left--) {
       if (journal.revisionAt(journal.start) > this.heldFrom) return;
       this.#forgotten = journal.revisionAt(journal.start);
-      for (; journal.start < journal.horizon && journal.revisionAt(journal.start) === this.#forgotten; left--)
-        releaseOldest(this.#records, this.keys, journal, this.#forgotten);
+      releaseOldest(this.#records, this.keys, journal);
     }
   }
 }

@@ -59,3 +59,46 @@ it('searches few pages for a small write while none can be compacted, and still 
   writeSmallValues(200);
   expect(records.heldBytes).toBeLessThan(before - 50 * value.length);
 });
+
+/** Keys whose pages are mostly garbage, deleted at one revision. */
+function afterLargeDeletion(keys: number): ReturnType<typeof setUp> {
+  const { store, records } = setUp(0, new Uint8Array(0));
+  for (let number = 0; number < keys; number++) {
+    store.write(keyOf(number), keyOf(number), 0);
+    store.write(Buffer.from('status'), new Uint8Array(500), 0);
+  }
+  store.begin();
+  for (let number = 0; number < keys; number++) store.delete(keyOf(number));
+  store.commit();
+  return { store, records };
+}
+
+it('moves the last versions of keys that were deleted together without searching the deletion', () => {
+  const { store, records } = afterLargeDeletion(1_000);
+  const { journal, revision } = store;
+  const before = records.heldBytes;
+  const read = vi.spyOn(journal, 'previousAt');
+  store.compact(revision);
+  while (store.reclaim(1));
+  expect(records.heldBytes).toBeLessThan(before * 0.7);
+  expect(read.mock.calls.length).toBeLessThanOrEqual(journal.end);
+  for (let number = 0; number < 1_000; number++) {
+    const { value } = store.itemAt(journal.previousAt(journal.horizon + number) - 1);
+    expect(Buffer.from(value)).toEqual(keyOf(number));
+  }
+});
+
+it('releases a large revision in steps, while its keys are written again', () => {
+  const { store } = afterLargeDeletion(10_000);
+  const { journal } = store;
+  store.forgetBefore(store.revision);
+  let written = 0;
+  for (; journal.start < journal.horizon; written++) {
+    const { start } = journal;
+    store.write(keyOf(written * 20), keyOf(written), 0);
+    expect(journal.start - start).toBeLessThan(100);
+  }
+  expect(store.keys.size).toBe(written + 1);
+  for (let at = 0; at < written; at++)
+    expect(Buffer.from(store.get(keyOf(at * 20))?.value ?? [])).toEqual(keyOf(at));
+});

@@ -23,30 +23,27 @@ export function changesToForget(changes: number, bytes: number): number {
   return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
 }
 
-/** Compacts pages in proportion to the `changes` and `bytes` of a revision. History is released up to `forgotten`. Returns whether more could be compacted. */
+/** Compacts pages in proportion to the `changes` and `bytes` of a revision. Returns whether more could be compacted. */
 export function compactSome(
   records: RecordPages,
   keys: KeyDirectory,
   journal: Journal,
-  forgotten: number,
   changes: number,
   bytes: number,
 ): boolean {
   const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
   const maxMisses = changes * SEARCHED_EACH + Math.ceil(bytes / BYTES_SEARCHED_EACH);
+  // The records of the changes in the journal stay where they are.
+  const since = journal.start < journal.end ? journal.revisionAt(journal.start) - 1 : Infinity;
+  const onMoved = (from: RecordLocation, to: RecordLocation): void =>
+    followMove(records, keys, journal, from, to);
   for (let left = pages; left > 0 && records.isWasteful; left--)
-    if (!records.compact(forgotten, maxMisses, (from, to) => followMove(records, keys, journal, from, to)))
-      return false;
+    if (!records.compact(since, journal.start, maxMisses, onMoved)) return false;
   return records.isWasteful;
 }
 
-/** Removes the oldest change from the journal, and releases the records that only it needed. `forgotten` is its revision. */
-export function releaseOldest(
-  records: RecordPages,
-  keys: KeyDirectory,
-  journal: Journal,
-  forgotten: number,
-): void {
+/** Removes the oldest change from the journal, and releases the records that only it needed. */
+export function releaseOldest(records: RecordPages, keys: KeyDirectory, journal: Journal): void {
   const at = journal.start;
   const location = journal.locationAt(at);
   const previous = journal.previousAt(at);
@@ -59,7 +56,7 @@ export function releaseOldest(
     const number = keys.find(hash, key);
     if (number !== undefined && keys.locationOf(number) === location) {
       keys.remove(hash, number);
-      records.pageAt(location).end(offsetOf(location), forgotten);
+      records.pageAt(location).end(offsetOf(location), at);
       records.release(location);
     }
   }
@@ -74,15 +71,14 @@ function followMove(
   from: RecordLocation,
   to: RecordLocation,
 ): void {
-  const ended = records.pageAt(to).endedAt(offsetOf(to));
-  if (ended === 0) {
+  const at = records.pageAt(to).endedAt(offsetOf(to));
+  if (at === null) {
     const key = records.pageAt(to).peekKey(offsetOf(to));
     keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
     return;
   }
   // The change that ended the record refers to it as its previous version.
-  let at = journal.find(ended);
-  while (journal.previousAt(at) !== from + 1) at++;
+  if (journal.previousAt(at) !== from + 1) throw new RangeError(`change ${at} did not end record ${from}`);
   journal.setPrevious(at, to + 1);
   const next = journal.locationAt(at);
   records.pageAt(next).setPrevious(offsetOf(next), to + 1);

@@ -39,9 +39,9 @@ export function keyOf({ keyLength, keyAndValue }: KeyRecord): Uint8Array {
 export const ALIGNMENT = 8;
 
 /*
- * A record in memory: the revision that ended it, or 0; createRevision; modRevision; lease; version; the
- * location of the record that it took the place of, plus one, or 0 (8 bytes each); the lengths of key and value (4 each); key; value. Numbers
- * are as the processor has them, for a page never leaves its process.
+ * A record in memory: the journal position of the change that ended it, plus one, or 0; createRevision; modRevision; lease;
+ * version; the location of the record that it took the place of, plus one, or 0 (8 bytes each); the lengths of key and value
+ * (4 each); key; value. Numbers are as the processor has them, for a page never leaves its process.
  */
 const HEADER_BYTES = 56;
 const ENDED = 0;
@@ -52,7 +52,7 @@ const VERSION = 4;
 const PREVIOUS = 5;
 const KEY_LENGTH = 12;
 const VALUE_LENGTH = 13;
-/** The end revision of a record that was rolled back. */
+/** The end of a record that was rolled back. */
 const NEVER = -1;
 const NOTHING = new Uint8Array(0);
 /** Keys that are alike for longer are compared natively, which has a fixed cost but is far faster for each byte. */
@@ -64,7 +64,7 @@ export function recordBytes(keyLength: number, valueLength: number): number {
 }
 
 /**
- * An append-only page of records. Only a record's end revision and its link to the previous record change
+ * An append-only page of records. Only a record's end and its link to the previous record change
  * later, so a view of a value or a captured page stays valid. A page's memory is reused only if no view of it
  * was handed out.
  */
@@ -167,14 +167,19 @@ export class RecordPage {
     return copied;
   }
 
-  /** Says that the record at `offset` has not been current since `revision`; 0: it is current again. */
-  end(offset: number, revision: number): void {
-    this.#numbers[(offset >> 3) + ENDED] = revision;
+  /** Says that the change at `position` of the journal ended the record at `offset`. */
+  end(offset: number, position: number): void {
+    this.#numbers[(offset >> 3) + ENDED] = position + 1;
+  }
+
+  /** Says that the record at `offset` is current again. */
+  undoEnd(offset: number): void {
+    this.#numbers[(offset >> 3) + ENDED] = 0;
   }
 
   /** Says that the record at `offset` was never current. */
   undo(offset: number): void {
-    this.end(offset, NEVER);
+    this.#numbers[(offset >> 3) + ENDED] = NEVER;
   }
 
   /** Marks `bytes` of records as garbage. */
@@ -182,8 +187,10 @@ export class RecordPage {
     this.#needed -= bytes;
   }
 
-  endedAt(offset: number): number {
-    return this.#numbers[(offset >> 3) + ENDED] as number;
+  /** The journal position of the change that ended the record at `offset`; null if it is current. */
+  endedAt(offset: number): number | null {
+    const ended = this.#numbers[(offset >> 3) + ENDED] as number;
+    return ended === 0 ? null : ended - 1;
   }
 
   modRevisionAt(offset: number): number {
@@ -296,14 +303,14 @@ export class RecordPage {
   }
 
   /**
-   * The offset of the first record from `offset` on that is current, or was after `since`; `end` if there is
-   * none.
+   * The offset of the first record from `offset` on that is current, or was ended at `position` of the journal
+   * or later; `end` if there is none.
    */
-  nextAfter(since: number, offset: number, end: number): number {
+  nextAfter(position: number, offset: number, end: number): number {
     let next = offset;
     while (next < end) {
       const ended = this.#numbers[(next >> 3) + ENDED] as number;
-      if (ended === 0 || ended > since) return next;
+      if (ended === 0 || ended > position) return next;
       next += this.bytesAt(next);
     }
     return end;

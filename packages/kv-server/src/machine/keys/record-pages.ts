@@ -7,8 +7,8 @@ import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-pa
 /** A record's page number and offset, packed into one number. It may have more than 32 bits. */
 export type RecordLocation = number;
 
-/** Where changes are, in their order. */
-export type CapturedChanges = Iterable<RecordLocation> & { readonly length: number };
+/** Where changes are, in their order. `start` is the journal position of the first. */
+export type CapturedChanges = Iterable<RecordLocation> & { readonly start: number; readonly length: number };
 
 /** A record is elsewhere from now on. */
 type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
@@ -168,12 +168,13 @@ export class RecordPages {
    * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
    * locations stay valid until all are moved. Pages with records newer than `since` are left alone. Returns
    * whether a page was worth it. The search gives up after `maxMisses` pages that are not, and the next one continues there.
+   * `start` is the position of the oldest change that the journal keeps.
    */
-  compact(since: number, maxMisses: number, onMoved: OnMoved): boolean {
+  compact(since: number, start: number, maxMisses: number, onMoved: OnMoved): boolean {
     const number = this.#emptiest(since, maxMisses);
     if (number === null) return false;
     const page = this.pageOf(number);
-    for (const offset of offsetsAfter(page, since, page.filled))
+    for (const offset of offsetsAfter(page, start, page.filled))
       onMoved(locationOf(number, offset), this.#copy(page, offset));
     this.#needed -= page.needed;
     this.#drop(number);
@@ -265,7 +266,7 @@ export class CapturedRecords {
       // Going through a long history for nothing would hold everything up.
       if (captured === null || captured.page.oldest > this.#since) continue;
       const { page, filled } = captured;
-      for (const offset of offsetsAfter(page, this.#since, filled))
+      for (const offset of offsetsAfter(page, this.#changes.start, filled))
         if (page.modRevisionAt(offset) <= this.#since && page.versionAt(offset) > 0)
           yield locationOf(number, offset);
       if (isLastPass && page.newest <= this.#since) this.#release(number);
@@ -308,12 +309,12 @@ export class CapturedRecords {
   }
 }
 
-/** The offsets of the records below `filled` that are current, or were after `since`. */
-function* offsetsAfter(page: RecordPage, since: number, filled: number): Generator<number, void, undefined> {
-  let offset = page.nextAfter(since, 0, filled);
+/** The offsets of the records below `filled` that are current, or were ended at `start` of the journal or later. */
+function* offsetsAfter(page: RecordPage, start: number, filled: number): Generator<number, void, undefined> {
+  let offset = page.nextAfter(start, 0, filled);
   while (offset < filled) {
     yield offset;
-    offset = page.nextAfter(since, offset + page.bytesAt(offset), filled);
+    offset = page.nextAfter(start, offset + page.bytesAt(offset), filled);
   }
 }
 
