@@ -3,6 +3,7 @@ import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seawort
 import { detached, lengthOf, sameBytes } from '../bytes.ts';
 import type { ChangeOutcome } from './change-outcome.ts';
 import type { HashSecret } from './key-hash.ts';
+import { JournalIndex } from './journal-index.ts';
 import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
@@ -39,6 +40,8 @@ export class KeyValueStore {
   /** The keys that exist, and those that were deleted as long as that is remembered. */
   readonly keys: KeyDirectory;
   readonly #journal = new Journal();
+  /** @internal */
+  readonly journalIndex: JournalIndex;
   readonly #leases: LeasedKeys;
   /** The limit for the bytes of keys and values; 0 means no limit. */
   quotaBytes = 0;
@@ -70,6 +73,7 @@ export class KeyValueStore {
     this.#records = records;
     this.#leases = leases;
     this.keys = new KeyDirectory(secret, records);
+    this.journalIndex = new JournalIndex(this.#journal, records);
   }
 
   /** The number of changes so far. */
@@ -354,12 +358,8 @@ export class KeyValueStore {
   }
 
   /** Whether the key at `location` is one of a range. */
-  isIn(location: RecordLocation, { key, end }: KeyRange): boolean {
-    const records = this.#records;
-    if (end === null) return records.isKeyAt(location, key, key.length);
-    return (
-      records.compareKey(location, key) >= 0 && (end.length === 0 || records.compareKey(location, end) < 0)
-    );
+  isIn(location: RecordLocation, range: KeyRange): boolean {
+    return this.#records.isIn(location, range);
   }
 
   /** The changes that are remembered, oldest first. */
@@ -509,6 +509,7 @@ export class KeyValueStore {
   reclaim(changes: number): boolean {
     const { start, horizon } = this.#journal;
     if (start < horizon) this.#forgetSome(changes);
+    if (this.#journal.start > start) this.journalIndex.trim(start);
     const hasMore =
       this.#records.isWasteful &&
       compactSome(this.#records, this.keys, this.#journal, changes, this.#writtenBytes);

@@ -1,4 +1,4 @@
-import type { KeyState } from '@seaworthy/client/wire';
+import type { KeyRange, KeyState } from '@seaworthy/client/wire';
 
 import { lengthOf } from '../bytes.ts';
 import { PageMemory } from './page-memory.ts';
@@ -87,6 +87,12 @@ export class RecordPages {
 
   isKeyAt(location: RecordLocation, key: Uint8Array, length: number): boolean {
     return this.pageAt(location).isKeyAt(offsetOf(location), key, length);
+  }
+
+  /** Whether the key at `location` is one of a range. */
+  isIn(location: RecordLocation, { key, end }: KeyRange): boolean {
+    if (end === null) return this.isKeyAt(location, key, key.length);
+    return this.compareKey(location, key) >= 0 && (end.length === 0 || this.compareKey(location, end) < 0);
   }
 
   historyAt(location: RecordLocation): KeyHistory {

@@ -14,8 +14,8 @@ export interface ChangePage {
 
 /** A page ends with the revision that makes it longer than this. */
 const PAGE_BYTES = 524_288;
-/** The changes scanned for one page, so that a read does not block the event loop. */
-const MAX_SCANNED = 20_000;
+/** The keys compared for one page, so that a read does not block the event loop. */
+const MAX_COMPARED = 20_000;
 /** Native clients take no longer messages. One deletion may have the whole store as its previous values. */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
@@ -51,34 +51,37 @@ function pageOf<Piece extends { readonly length: number }>(
   const { journal, revision: newest } = store;
   const pieces: Piece[] = [];
   let bytes = 0;
-  const start = journal.find(since);
-  let through = newest;
+  let compared = 0;
+  /** The position before which the page ends. */
+  let { end } = journal;
   /** The revision of the last piece, and where its pieces begin. */
   let current = 0;
   let first = 0;
-  for (let at = start; at < journal.end; at++) {
-    const revision = journal.revisionAt(at);
-    const isFull = bytes > PAGE_BYTES || at - start > MAX_SCANNED;
-    if (isFull && revision > journal.revisionAt(at - 1)) {
-      through = revision - 1;
-      break;
+  const endWith = (revision: number): void => {
+    if (journal.revisionAt(end - 1) > revision) end = journal.find(revision + 1);
+  };
+  for (let from = journal.find(since); from < end;) {
+    const { positions, next, work } = store.journalIndex.search(range, from);
+    for (const at of positions) {
+      if (at >= end) break;
+      if (only !== 'all' && journal.isDeletionAt(at) !== (only === 'deletes')) continue;
+      const revision = journal.revisionAt(at);
+      const location = journal.locationAt(at);
+      const before = previous && journal.bytesAt(at) > 0 ? store.itemAt(journal.previousAt(at) - 1) : null;
+      const piece = pieceOf({ item: store.itemAt(location), previous: before });
+      if (revision > current) {
+        current = revision;
+        first = pieces.length;
+      }
+      pieces.push(piece);
+      bytes += piece.length;
+      if (bytes > PAGE_BYTES) endWith(revision);
+      if (bytes <= (revision === since ? maxFirstBytes : MAX_REVISION_BYTES)) continue;
+      return revision === since ? null : { pieces: pieces.slice(0, first), through: current - 1 };
     }
-    const location = journal.locationAt(at);
-    if (!store.isIn(location, range)) continue;
-    if (only !== 'all' && journal.isDeletionAt(at) !== (only === 'deletes')) continue;
-    const before = previous && journal.bytesAt(at) > 0 ? store.itemAt(journal.previousAt(at) - 1) : null;
-    const piece = pieceOf({ item: store.itemAt(location), previous: before });
-    if (revision > current) {
-      current = revision;
-      first = pieces.length;
-    }
-    pieces.push(piece);
-    bytes += piece.length;
-    if (bytes <= (revision === since ? maxFirstBytes : MAX_REVISION_BYTES)) continue;
-    if (revision === since) return null;
-    pieces.length = first;
-    through = current - 1;
-    break;
+    compared += work;
+    if (compared > MAX_COMPARED) endWith(journal.revisionAt(next - 1));
+    from = next;
   }
-  return { pieces, through };
+  return { pieces, through: end < journal.end ? journal.revisionAt(end) - 1 : newest };
 }

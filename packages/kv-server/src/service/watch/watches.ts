@@ -35,6 +35,8 @@ interface WantedWatch extends WatchRequest {
 interface Waiter {
   /** The first revision whose changes it lacks. */
   since: number;
+  /** The revision of the store when it was opened. */
+  readonly openedAt: number;
   readonly stays: boolean;
   readonly waitMs: number;
   readonly onChanges: OnChanges;
@@ -63,7 +65,7 @@ const MAX_WAIT_MS = 30_000;
 const MIN_QUEUED_MS = 20;
 /** Comparisons of keys with ranges per tick of the event loop. */
 const COMPARED_AT_ONCE = 50_000;
-/** A watch that lags by more revisions is catching up, and goes through the scan scheduler. */
+/** A watch that lags by more revisions, or begins more changes back, is catching up and goes through the scan scheduler. */
 const FAR_BEHIND = 256;
 /** A server without a leader for this long may be partitioned, and miss changes. */
 const LEADERLESS_MS = 2_000;
@@ -133,6 +135,7 @@ export class Watches {
     const group = this.#groupOf(request);
     const waiter: Waiter = {
       since: since === 0 ? revision + 1 : since,
+      openedAt: revision,
       stays,
       waitMs: Math.min(waitMs, MAX_WAIT_MS),
       onChanges,
@@ -308,8 +311,16 @@ export class Watches {
   #notify(waiter: Waiter): void {
     if (waiter.isQueued) return;
     waiter.isQueued = true;
-    if (this.#machine.revision - waiter.since > FAR_BEHIND) this.#scans.take(waiter.whenWritable, waiter.run);
+    if (this.#isCatchingUp(waiter)) this.#scans.take(waiter.whenWritable, waiter.run);
     else waiter.whenWritable(waiter.run);
+  }
+
+  /** A large revision does not delay a watch that has kept up, as it may be compacted in the same tick. */
+  #isCatchingUp({ since, openedAt }: Waiter): boolean {
+    const { journal, revision } = this.#machine.store;
+    return (
+      revision - since > FAR_BEHIND || (since <= openedAt && journal.end - journal.find(since) > FAR_BEHIND)
+    );
   }
 
   /** The waiter keeps only its cursor until the node has memory for its page. */

@@ -1,0 +1,117 @@
+import type { KeyRange } from '@seaworthy/client/wire';
+
+import type { Journal } from './journal.ts';
+import type { RecordLocation, RecordPages } from './record-pages.ts';
+
+/** The changes in a block. Sorting them takes a few milliseconds. */
+const BLOCK = 4_096;
+/** About the comparisons that sorting takes for each change, and a binary search in all. */
+const DEPTH = Math.log2(BLOCK);
+/** Fewer changes are scanned. Watches that keep up read so few, and must not cause sorting. */
+const MIN_INDEXED = 64;
+
+interface Block {
+  /** The position of the first change that is sorted. */
+  readonly start: number;
+  /** Positions relative to `start`, in the order of their keys. The block may have grown since. */
+  readonly byKey: Uint16Array;
+  /** Changes that were scanned and did not match, since the block was last sorted. */
+  misses: number;
+}
+
+export interface FoundChanges {
+  /** In ascending order. */
+  readonly positions: readonly number[];
+  /** The position at which the search goes on. */
+  readonly next: number;
+  /** About how many keys were compared. */
+  readonly work: number;
+}
+
+const UNSORTED = new Uint16Array(0);
+
+/**
+ * Finds the changes of a range of keys in the journal. A block of changes is sorted by key once scans have wasted as
+ * much on it as sorting takes. All later readers share that work, wherever they begin and however fast they read.
+ */
+export class JournalIndex {
+  readonly #journal: Journal;
+  readonly #records: RecordPages;
+  /** By their numbers. */
+  readonly #blocks = new Map<number, Block>();
+
+  constructor(journal: Journal, records: RecordPages) {
+    this.#journal = journal;
+    this.#records = records;
+  }
+
+  /** Searches from position `from` on, at most to the end of its block. Not for use within a transaction. */
+  search(range: KeyRange, from: number): FoundChanges {
+    const number = Math.floor(from / BLOCK);
+    const start = Math.max(number * BLOCK, this.#journal.start);
+    const end = Math.min((number + 1) * BLOCK, this.#journal.end);
+    if (from < start || from >= end) throw new RangeError(`change ${from} is not in the journal`);
+    if (end - from < MIN_INDEXED) return this.#scan(range, from, end);
+    let block = this.#blocks.get(number);
+    if (block === undefined) this.#blocks.set(number, (block = { start, byKey: UNSORTED, misses: 0 }));
+    if (from < block.start + block.byKey.length) return this.#lookUp(block, range, from);
+    const found = this.#scan(range, from, end);
+    block.misses += end - from - found.positions.length;
+    const sortWork = (end - start) * DEPTH;
+    if (block.misses < sortWork) return found;
+    this.#blocks.set(number, { start, byKey: this.#sort(start, end), misses: 0 });
+    return { ...found, work: found.work + sortWork };
+  }
+
+  /** Drops the blocks that have lost changes since the journal began at `start`, as their keys cannot be read any more. */
+  trim(start: number): void {
+    if (this.#blocks.size === 0) return;
+    for (let number = Math.floor(start / BLOCK); number * BLOCK < this.#journal.start; number++)
+      this.#blocks.delete(number);
+  }
+
+  #scan(range: KeyRange, from: number, end: number): FoundChanges {
+    const positions: number[] = [];
+    for (let at = from; at < end; at++)
+      if (this.#records.isIn(this.#journal.locationAt(at), range)) positions.push(at);
+    return { positions, next: end, work: end - from };
+  }
+
+  #lookUp({ start, byKey }: Block, range: KeyRange, from: number): FoundChanges {
+    const records = this.#records;
+    const locationAt = (slot: number): RecordLocation =>
+      this.#journal.locationAt(start + (byKey[slot] as number));
+    const isIn = (slot: number): boolean => records.isIn(locationAt(slot), range);
+    const next = start + byKey.length;
+    const first = partitionPoint(
+      0,
+      byKey.length,
+      (slot) => records.compareKey(locationAt(slot), range.key) < 0,
+    );
+    if (first === byKey.length || !isIn(first)) return { positions: [], next, work: DEPTH };
+    const offsets = byKey.slice(first, partitionPoint(first, byKey.length, isIn)).sort();
+    const positions: number[] = [];
+    for (const offset of offsets) if (start + offset >= from) positions.push(start + offset);
+    return { positions, next, work: 2 * DEPTH + offsets.length };
+  }
+
+  #sort(start: number, end: number): Uint16Array {
+    const journal = this.#journal;
+    // Unlike a typed array, an array is sorted in linear time if it is in order, as the deletion of a range is.
+    const offsets = Array.from({ length: end - start }, (_, offset) => offset);
+    offsets.sort((a, b) =>
+      this.#records.compareKeys(journal.locationAt(start + a), journal.locationAt(start + b)),
+    );
+    return new Uint16Array(offsets);
+  }
+}
+
+/** The first slot from `low` on for which `isBefore` is false; `high` if there is none. */
+function partitionPoint(low: number, high: number, isBefore: (slot: number) => boolean): number {
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
