@@ -16,6 +16,8 @@ const ENTRY_COST = 24;
 interface Piece {
   readonly revisions: Float64Array;
   readonly words: Float64Array;
+  /** The total cost of its entries. */
+  cost: number;
 }
 
 /**
@@ -65,14 +67,20 @@ export class Journal {
   ): void {
     const at = this.#end - this.#base;
     if (at === this.#pieces.length * PIECE)
-      this.#pieces.push({ revisions: new Float64Array(PIECE), words: new Float64Array(PIECE * WORDS) });
-    const { revisions, words } = this.#pieceAt(this.#end);
+      this.#pieces.push({
+        revisions: new Float64Array(PIECE),
+        words: new Float64Array(PIECE * WORDS),
+        cost: 0,
+      });
+    const piece = this.#pieceAt(this.#end);
+    const { revisions, words } = piece;
     const slot = this.#slotOf(this.#end);
     revisions[slot] = revision;
     words[slot * WORDS + LOCATION] = location;
     words[slot * WORDS + PREVIOUS] = previous;
     words[slot * WORDS + BYTES] = bytes * 2 + (isDeletion ? 1 : 0);
     this.#end++;
+    piece.cost += ENTRY_COST + bytes;
     this.#cost += ENTRY_COST + bytes;
   }
 
@@ -85,7 +93,9 @@ export class Journal {
   /** Takes the newest entry back. */
   undo(): void {
     this.#end--;
-    this.#cost -= ENTRY_COST + this.bytesAt(this.#end);
+    const cost = ENTRY_COST + this.bytesAt(this.#end);
+    this.#pieceAt(this.#end).cost -= cost;
+    this.#cost -= cost;
   }
 
   revisionAt(position: number): number {
@@ -112,11 +122,14 @@ export class Journal {
     this.#pieceAt(position).words[this.#slotOf(position) * WORDS + PREVIOUS] = previous;
   }
 
-  /** Moves the horizon past its oldest entry, and returns that entry's revision. */
-  pass(): number {
-    const position = this.#horizon++;
-    this.#cost -= ENTRY_COST + this.bytesAt(position);
-    return this.revisionAt(position);
+  /** Moves the horizon past the entries up to `revision`. There may be millions, so whole pieces are passed at once. */
+  pass(revision: number): void {
+    while (this.#isUpTo(this.#horizon, revision)) {
+      const at = this.#horizon;
+      const isWhole = this.#slotOf(at) === 0 && this.#isUpTo(at + PIECE - 1, revision);
+      this.#cost -= isWhole ? this.#pieceAt(at).cost : ENTRY_COST + this.bytesAt(at);
+      this.#horizon += isWhole ? PIECE : 1;
+    }
   }
 
   /** Forgets the oldest entry, which is behind the horizon. */
@@ -149,6 +162,10 @@ export class Journal {
       else high = middle;
     }
     return low;
+  }
+
+  #isUpTo(position: number, revision: number): boolean {
+    return position < this.#end && this.revisionAt(position) <= revision;
   }
 
   #wordAt(position: number, word: number): number {

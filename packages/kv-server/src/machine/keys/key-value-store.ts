@@ -285,8 +285,7 @@ export class KeyValueStore {
   /** Makes the revisions before `revision` unreadable. */
   forgetBefore(revision: number): void {
     this.onForget(revision);
-    const journal = this.#journal;
-    while (journal.horizon < journal.end && journal.revisionAt(journal.horizon) <= revision) journal.pass();
+    this.#journal.pass(revision);
     this.#since = Math.max(this.#since, revision);
   }
 

@@ -102,3 +102,20 @@ it('releases a large revision in steps, while its keys are written again', () =>
   for (let at = 0; at < written; at++)
     expect(Buffer.from(store.get(keyOf(at * 20))?.value ?? [])).toEqual(keyOf(at));
 });
+
+it('compacts a long history without visiting each change, and counts what is left', () => {
+  const { store } = setUp(1, new Uint8Array(5));
+  const write = (): unknown => store.write(keyOf(0), new Uint8Array(5), 0);
+  store.forgetBefore(1);
+  for (let count = 0; count < 10_000; count++) {
+    store.begin();
+    write();
+    store.rollback();
+    write();
+  }
+  const bytesEach = store.historyBytes / 10_000;
+  const read = vi.spyOn(store.journal, 'bytesAt');
+  store.forgetBefore(store.revision - 7);
+  expect(read.mock.calls.length).toBeLessThan(2_500);
+  expect(store.historyBytes).toBe(7 * bytesEach);
+});
