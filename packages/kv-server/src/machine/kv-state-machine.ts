@@ -42,6 +42,7 @@ import { readKey } from './read-key.ts';
 import { refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
+import { captureLeases } from './snapshot/capture-leases.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { finishHash, hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
@@ -295,7 +296,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       sessionBase: this.#sessionBase,
       marks: this.#marks.all.slice(),
       chosenLease: this.#leases.chosen,
-      leases: this.#leases.all().map(({ keys: _keys, ...lease }) => lease),
+      leases: captureLeases(this.#leases.all()),
     };
   }
 

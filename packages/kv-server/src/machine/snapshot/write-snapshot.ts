@@ -42,7 +42,7 @@ export interface Captured {
   readonly marks: readonly HistoryCheckpoint[];
   readonly chosenLease: number;
   /** In the order of their ids. */
-  readonly leases: readonly CapturedLease[];
+  readonly leases: Iterable<CapturedLease> & { readonly length: number };
 }
 
 export interface CapturedLease {

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+
+import { Leases } from '../leases/leases.ts';
+import { captureLeases } from './capture-leases.ts';
+
+it('keeps the leases as they were, whatever happens before they are read', () => {
+  const leases = new Leases();
+  const first = leases.add(1, 10, 0);
+  leases.inherit(5);
+  const second = leases.add(6, 20, 0.5);
+  const captured = captureLeases(leases.all());
+  leases.inherit(9);
+  leases.renew(first, 99);
+  leases.remove(second);
+  expect([...captured]).toEqual([
+    { id: 1, ttlMs: 10, alias: null, endsAt: null, isInherited: true },
+    { id: 6, ttlMs: 20, alias: null, endsAt: 20.5, isInherited: false },
+  ]);
+});
