@@ -1,75 +1,105 @@
-interface Entry<Item> {
+interface Node<Item> {
   readonly item: Item;
   at: number;
-  index: number;
+  /** The earliest deadline in its subtree. */
+  earliest: number;
+  height: number;
+  left: Tree<Item>;
+  right: Tree<Item>;
 }
 
-/** A priority queue by deadline, with update and removal. */
-export class Deadlines<Item> {
-  /** A binary min-heap. */
-  readonly #heap: Entry<Item>[] = [];
-  readonly #entries = new Map<Item, Entry<Item>>();
+type Tree<Item> = Node<Item> | null;
+
+interface Numbered {
+  readonly id: number;
+}
+
+/**
+ * Items with deadlines, in an AVL tree by id whose nodes know the earliest deadline below them. So the due items with
+ * the lowest ids are found without a look at the others, however many are due.
+ */
+export class Deadlines<Item extends Numbered> {
+  #root: Tree<Item> = null;
 
   get earliest(): number {
-    return this.#heap[0]?.at ?? Infinity;
-  }
-
-  /** An item with the earliest deadline. */
-  get first(): Item | undefined {
-    return this.#heap[0]?.item;
+    return earliestOf(this.#root);
   }
 
   set(item: Item, at: number): void {
-    let entry = this.#entries.get(item);
-    if (entry === undefined) {
-      entry = { item, at, index: this.#heap.length };
-      this.#entries.set(item, entry);
-      this.#heap.push(entry);
-    }
-    entry.at = at;
-    this.#settle(entry);
+    this.#root = withItem(this.#root, item, at);
   }
 
-  delete(item: Item): void {
-    const entry = this.#entries.get(item);
-    if (entry === undefined) return;
-    this.#entries.delete(item);
-    const last = this.#heap.at(-1) as Entry<Item>;
-    this.#swap(entry, last);
-    this.#heap.pop();
-    if (last !== entry) this.#settle(last);
+  delete({ id }: Item): void {
+    this.#root = without(this.#root, id);
   }
 
-  /** In no particular order. */
-  dueBy(now: number): Item[] {
+  /** At most `limit` items, the lowest id first. */
+  dueBy(now: number, limit: number = Infinity): Item[] {
     const due: Item[] = [];
-    const visit = (index: number): void => {
-      const entry = this.#heap[index];
-      if (entry === undefined || entry.at > now) return;
-      due.push(entry.item);
-      visit(2 * index + 1);
-      visit(2 * index + 2);
+    const visit = (node: Tree<Item>): void => {
+      if (node === null || node.earliest > now) return;
+      visit(node.left);
+      if (due.length === limit) return;
+      if (node.at <= now) due.push(node.item);
+      visit(node.right);
     };
-    visit(0);
+    visit(this.#root);
     return due;
   }
+}
 
-  #settle(entry: Entry<Item>): void {
-    const heap = this.#heap;
-    for (;;) {
-      const parent = entry.index === 0 ? undefined : heap[(entry.index - 1) >> 1];
-      const left = heap[2 * entry.index + 1];
-      const right = heap[2 * entry.index + 2];
-      const child = left !== undefined && right !== undefined && right.at < left.at ? right : left;
-      if (parent !== undefined && entry.at < parent.at) this.#swap(entry, parent);
-      else if (child !== undefined && child.at < entry.at) this.#swap(entry, child);
-      else return;
-    }
-  }
+function withItem<Item extends Numbered>(node: Tree<Item>, item: Item, at: number): Node<Item> {
+  if (node === null) return { item, at, earliest: at, height: 1, left: null, right: null };
+  if (item.id < node.item.id) node.left = withItem(node.left, item, at);
+  else if (item.id > node.item.id) node.right = withItem(node.right, item, at);
+  else if (item === node.item) node.at = at;
+  else throw new RangeError(`two items have the id ${item.id}`);
+  return balanced(node);
+}
 
-  #swap(a: Entry<Item>, b: Entry<Item>): void {
-    [a.index, b.index] = [b.index, a.index];
-    this.#heap[a.index] = a;
-    this.#heap[b.index] = b;
+function without<Item extends Numbered>(node: Tree<Item>, id: number): Tree<Item> {
+  if (node === null) return null;
+  if (id < node.item.id) node.left = without(node.left, id);
+  else if (id > node.item.id) node.right = without(node.right, id);
+  else {
+    if (node.right === null) return node.left;
+    let next = node.right;
+    while (next.left !== null) next = next.left;
+    next.right = without(node.right, next.item.id);
+    next.left = node.left;
+    return balanced(next);
   }
+  return balanced(node);
+}
+
+function balanced<Item>(node: Node<Item>): Node<Item> {
+  const excess = heightOf(node.left) - heightOf(node.right);
+  if (Math.abs(excess) < 2) return updated(node);
+  const [high, low] = excess > 0 ? (['left', 'right'] as const) : (['right', 'left'] as const);
+  const child = node[high] as Node<Item>;
+  if (heightOf(child[low]) > heightOf(child[high])) node[high] = rotated(child, low);
+  return rotated(node, high);
+}
+
+/** Makes the child on one side the root of the subtree. */
+function rotated<Item>(node: Node<Item>, side: 'left' | 'right'): Node<Item> {
+  const other = side === 'left' ? 'right' : 'left';
+  const child = node[side] as Node<Item>;
+  node[side] = child[other];
+  child[other] = updated(node);
+  return updated(child);
+}
+
+function updated<Item>(node: Node<Item>): Node<Item> {
+  node.height = 1 + Math.max(heightOf(node.left), heightOf(node.right));
+  node.earliest = Math.min(node.at, earliestOf(node.left), earliestOf(node.right));
+  return node;
+}
+
+function heightOf(tree: Tree<unknown>): number {
+  return tree === null ? 0 : tree.height;
+}
+
+function earliestOf(tree: Tree<unknown>): number {
+  return tree === null ? Infinity : tree.earliest;
 }

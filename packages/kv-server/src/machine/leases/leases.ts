@@ -34,9 +34,8 @@ export class Leases implements LeasedKeys {
   readonly #byId = new Map<number, Lease>();
   /** The highest number that the store chose. */
   #chosen = 0;
+  /** All leases; the deadline of an untimed one is Infinity. */
   readonly #ends = new Deadlines<Lease>();
-  /** Leases that are over and wait to be ended, the lowest id first. Sorting them for each entry would take quadratic time. */
-  readonly #overdue = new Deadlines<Lease>();
   /** Leases renewed by an entry without a timestamp. */
   readonly #untimed = new Set<Lease>();
   /** For display only, not replicated state: other replicas may know more or fewer. */
@@ -55,9 +54,9 @@ export class Leases implements LeasedKeys {
     return this.#chosen;
   }
 
-  /** The log time at which {@link advance} next has work; 0 if a lease is overdue or lacks a timestamp. */
+  /** The log time at which {@link advance} next has work; 0 if a lease lacks a timestamp. */
   get dueAt(): number {
-    return this.#untimed.size > 0 || this.#overdue.first !== undefined ? 0 : this.#ends.earliest;
+    return this.#untimed.size > 0 ? 0 : this.#ends.earliest;
   }
 
   get(id: number): Lease | undefined {
@@ -66,7 +65,7 @@ export class Leases implements LeasedKeys {
 
   /** In the order of their ids. */
   all(): readonly Lease[] {
-    return [...this.#byId.values()].sort((a, b) => a.id - b.id);
+    return this.#ends.dueBy(Infinity);
   }
 
   /** A number for the next lease. */
@@ -105,21 +104,15 @@ export class Leases implements LeasedKeys {
   /** Lets a lease end at `endsAt`, be it later or earlier than before. */
   renew(lease: Lease, endsAt: number | null): void {
     lease.endsAt = endsAt;
-    this.#overdue.delete(lease);
-    if (endsAt === null) {
-      this.#untimed.add(lease);
-      this.#ends.delete(lease);
-    } else {
-      this.#untimed.delete(lease);
-      this.#ends.set(lease, endsAt);
-    }
+    this.#ends.set(lease, endsAt ?? Infinity);
+    if (endsAt === null) this.#untimed.add(lease);
+    else this.#untimed.delete(lease);
   }
 
-  /** Removes a lease. The caller deletes its keys. */
+  /** Removes a lease. The caller deletes its keys afterwards, which saves taking each out of the lease. */
   remove(lease: Lease): void {
     this.#byId.delete(lease.id);
     this.#ends.delete(lease);
-    this.#overdue.delete(lease);
     this.#untimed.delete(lease);
     if (lease.alias === null) return;
     this.#endedAliases.set(lease.id, lease.alias);
@@ -142,22 +135,17 @@ export class Leases implements LeasedKeys {
    */
   advance(now: number, level: number): readonly Lease[] {
     for (const lease of this.#untimed) this.renew(lease, now + lease.ttlMs);
-    for (const lease of this.#ends.dueBy(now)) {
-      this.#ends.delete(lease);
-      this.#overdue.set(lease, lease.id);
-    }
     const over: Lease[] = [];
     let keysLeft = level >= WORK_LIMITS_LEVEL ? MAX_OVER_KEYS : Infinity;
-    while (this.#overdue.first !== undefined && over.length < MAX_OVER && keysLeft > 0) {
-      const lease = this.#overdue.first;
-      this.#overdue.delete(lease);
+    for (const lease of this.#ends.dueBy(now, MAX_OVER)) {
+      if (keysLeft <= 0) break;
       over.push(lease);
       keysLeft -= lease.keys.weight;
     }
     return over;
   }
 
-  /** The lease may be absent: restoring a snapshot replays old changes, whose leases may have ended since. */
+  /** The lease may be absent: its revocation is being rolled back, or a snapshot replays an old change. */
   attach(id: number, key: Uint8Array): void {
     this.#keysOverhead += leasedKeyOverhead(key.length);
     this.#byId.get(id)?.keys.add(key);

@@ -372,16 +372,20 @@ export class Transactions {
     // A lease may have more keys than the setting allows now, and must still be revocable alone.
     const isExempt = this.#maxKeys !== undefined && this.#countedKeys === 0;
     if (isExempt) [this.#countedKeys, this.#countedWeight] = [lease.keys.size, lease.keys.weight];
-    for (const key of keysOf(lease)) {
+    this.#leases.remove(lease);
+    this.#store.onUndo(() => this.#leases.restore(lease));
+    for (const key of outcome.keys) {
       if (!isExempt) this.#countKey(weightOf(key));
       this.#changed(this.#store.delete(key), key);
     }
-    this.#leases.remove(lease);
-    this.#store.onUndo(() => this.#leases.restore(lease));
     return outcome;
   }
 
-  #describe(lease: Lease | undefined, id: number, withKeys: boolean): WrittenOutcome {
+  #describe(
+    lease: Lease | undefined,
+    id: number,
+    withKeys: boolean,
+  ): Extract<WrittenOutcome, { did: 'lease' }> {
     if (lease === undefined) return { did: 'lease', lease: id, ttlMs: 0, leftMs: 0, keys: [] };
     const { endsAt } = lease;
     const ttlMs = Math.min(lease.ttlMs, Number.MAX_SAFE_INTEGER);
