@@ -70,6 +70,8 @@ export async function* snapshotOf(
       if (state === null) break;
       states.update(state);
       yield* cut(backupFrame(state));
+      // A fast reader causes no backpressure, which would let other requests in.
+      await new Promise<void>((resolve) => clock.defer(resolve));
     }
     yield* cut(backupEnd(states.digest()));
     yield* cut(Buffer.alloc((BLOCK_BYTES - (length % BLOCK_BYTES)) % BLOCK_BYTES));
