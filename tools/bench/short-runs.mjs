@@ -17,7 +17,7 @@ export const SHORT_RUNS = {
   results: '--keys 2000 --rounds 1',
   run: '--nodes 3 --time-limit 12s --nemesis kill',
   // Stores of equal size, because this benchmark fails if the second one is much slower.
-  scaling: '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5',
+  scaling: '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5 --jobs 0.01,0.01',
   security: '--rounds 1 --seconds 0.2',
   sim: '--runs 1',
   size: '--keys 2000',

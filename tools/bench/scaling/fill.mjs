@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { keyAt, newKey, PASSWORD, PREFIX, times, TTL_MS, VALUE } from './data.mjs';
 
 const KEYS_PER_TRANSACTION = 1000;
+const POLL_MS = 200;
 const CHURN = { revisions: 100, keys: 10 };
 /** 10,000 users, roles or tokens are the server's limit, so root's and those of the rows count towards the size. */
 const RESERVED_NAMES = 3;
 
 export async function addKeys(server) {
   const { native, sizes } = server;
-  await inParallel(Math.ceil(sizes.keys / KEYS_PER_TRANSACTION), 4, (batch) => {
-    const first = batch * KEYS_PER_TRANSACTION;
-    const length = Math.min(KEYS_PER_TRANSACTION, sizes.keys - first);
-    return native.putMany(times(length, (at) => [keyAt(first + at), VALUE]));
-  });
+  await putAll(server, sizes.keys);
   // The first range also builds the sorted index, which no row should pay for.
   assert.equal(await native.count({ prefix: PREFIX }), sizes.keys);
   server.pastRevision = (await native.get(keyAt(0))).revision;
@@ -69,7 +67,33 @@ export async function enableAccessControl(server) {
   Object.assign(server, await server.connect(root.token));
 }
 
-async function inParallel(count, workers, run) {
+export function putAll({ native }, count, entryAt = (at) => [keyAt(at), VALUE]) {
+  return inBatches(count, entryAt, (entries) => native.putMany(entries));
+}
+
+/** Returns the ids of the leases. */
+export async function grantAll({ native }, count, ttlMs) {
+  const leases = [];
+  const grant = async (then) => {
+    for (const { lease } of (await native.transaction({ then })).results) leases.push(lease);
+  };
+  await inBatches(count, () => ({ grant: ttlMs }), grant);
+  return leases;
+}
+
+export async function untilStatus({ http }, isReached) {
+  while (!isReached(await http.get('/v1/status'))) await sleep(POLL_MS);
+}
+
+/** Calls `send` with as many items at a time as fit into a transaction. */
+export function inBatches(count, itemAt, send) {
+  return inParallel(Math.ceil(count / KEYS_PER_TRANSACTION), 4, (batch) => {
+    const first = batch * KEYS_PER_TRANSACTION;
+    return send(times(Math.min(KEYS_PER_TRANSACTION, count - first), (at) => itemAt(first + at)));
+  });
+}
+
+export async function inParallel(count, workers, run) {
   let next = 0;
   const work = async () => {
     while (next < count) await run(next++);

@@ -10,6 +10,7 @@ export function readFlags() {
       leases: { type: 'string', default: '100,10000' },
       watches: { type: 'string', default: '100,10000' },
       users: { type: 'string', default: '100,10000' },
+      jobs: { type: 'string', default: '1,10' },
       only: { type: 'string', multiple: true },
       dir: { type: 'string' },
     },
@@ -23,5 +24,8 @@ export function readFlags() {
       );
     [small[name], large[name]] = sizes;
   }
-  return { small, large, only: values.only, dir: values.dir };
+  const factors = values.jobs.split(',').map(Number);
+  if (factors.length !== 2 || !factors.every((factor) => factor > 0))
+    throw new RangeError(`--jobs: expected SMALL,LARGE, factors of the usual sizes, got ${values.jobs}`);
+  return { small, large, factors, only: values.only, dir: values.dir };
 }

@@ -11,7 +11,7 @@ const MAX_ROUNDS = 30;
 const ROUND_MS = 70;
 /** No further round begins after this time. */
 const ROW_MS = 2500;
-const TIMEOUT_MS = 180_000;
+export const TIMEOUT_MS = 180_000;
 
 /**
  * Measures a row, `{ name, run, per? }`, on the small and the large server. If its job itself grows, `per` names the
@@ -38,8 +38,13 @@ async function bestOfRounds(row, servers) {
     const ratio = large / small;
     const grows = ratio > MAX_RATIO;
     if (round >= (grows ? MAX_ROUNDS : ROUNDS) || performance.now() > end)
-      return { row, seconds, ratio, grows };
+      return { row, seconds, ratio, grows, holdsMs: await holdsOf(row, servers) };
   }
+}
+
+/** In a run of its own, as the probe takes more CPU time than most operations. */
+function holdsOf(row, servers) {
+  return Promise.all(servers.map((server) => server.probe.longestHoldMs(() => row.run(server))));
 }
 
 /** Returns how many operations fit into a round. Both servers run as many, so that they are equally warm. */

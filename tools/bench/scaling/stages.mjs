@@ -1,5 +1,9 @@
 import { prefixRange } from './clients/etcd.mjs';
 import { addKeys, addLeases, addUsers, addWatches, enableAccessControl } from './fill.mjs';
+import { EXPIRY } from './jobs/expiry.mjs';
+import { HISTORY } from './jobs/history.mjs';
+import { MANY_WATCHES } from './jobs/watches.mjs';
+import { WHOLE_STATE } from './jobs/whole-state.mjs';
 import { ACCESS } from './rows/access.mjs';
 import { LEASES } from './rows/leases.mjs';
 import { LOCKS } from './rows/locks.mjs';
@@ -32,11 +36,19 @@ const STAGES = [
   },
 ];
 
-/** The rows whose names contain one of the texts, in the stages that lead up to the last of them. */
-export function selectStages(texts = ['']) {
+/** Large commands and background tasks, which use up what they work on. */
+const JOBS = [...HISTORY, ...EXPIRY, ...WHOLE_STATE, ...MANY_WATCHES].map((job) => ({
+  ...job,
+  name: `job: ${job.name}`,
+}));
+
+/** The jobs and rows whose names contain one of the texts, the rows in the stages that lead up to the last of them. */
+export function select(texts = ['']) {
   const isSelected = ({ name }) => texts.some((text) => name.includes(text));
   const stages = STAGES.map(({ setUp, rows }) => ({ setUp, rows: rows.filter(isSelected) }));
   const last = stages.findLastIndex(({ rows }) => rows.length > 0);
-  if (last === -1) throw new RangeError(`--only: no row has ${texts.join(' or ')} in its name`);
-  return stages.slice(0, last + 1);
+  const jobs = JOBS.filter(isSelected);
+  if (last === -1 && jobs.length === 0)
+    throw new RangeError(`--only: no row has ${texts.join(' or ')} in its name`);
+  return { stages: stages.slice(0, last + 1), jobs };
 }

@@ -1,11 +1,20 @@
 export function tableHead(small, large) {
   const sizes = Object.keys(small).map((name) => `${small[name]} and ${large[name]} ${name}`);
-  return `Server CPU per operation with ${sizes.join(', ')}\n\n${line('', ['small µs', 'large µs', 'ratio'])}`;
+  return `Server CPU per operation (µs) and longest hold of the event loop (ms) with ${sizes.join(', ')}\n\n${line('', ['small µs', 'large µs', 'ratio', 'small ms', 'large ms'])}`;
 }
 
-export function tableLine({ row, seconds, ratio, grows }) {
-  const figures = [...seconds.map((each) => (each * 1e6).toFixed(0)), ratio.toFixed(2)];
-  const notes = [row.per && `per item (${row.per})`, grows && 'GROWS'].filter(Boolean);
+export function tableLine({ row, seconds, ratio, grows, holdsMs, holds }) {
+  const figures = [
+    ...seconds.map((each) => (each * 1e6).toFixed(0)),
+    ratio.toFixed(2),
+    ...holdsMs.map((ms) => ms.toFixed(0)),
+  ];
+  const notes = [
+    row.per && `per item (${row.per})`,
+    row.isAtomic && 'atomic',
+    grows && 'GROWS',
+    holds && 'HOLDS',
+  ].filter(Boolean);
   return [line(row.name, figures), ...notes].join('  ');
 }
 

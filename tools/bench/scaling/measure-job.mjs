@@ -1,0 +1,43 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { withDeadline } from '@seaworthy/test-support';
+
+import { exactCpuSeconds } from '../processes.mjs';
+import { MAX_RATIO, TIMEOUT_MS } from './measure.mjs';
+import { startServer } from './server.mjs';
+
+export const MAX_HOLD_MS = 50;
+
+/**
+ * Measures a job, `{ name, size, prepare, flags?, isAtomic? }`, once for each factor of its usual size, on a new server.
+ * `prepare(server, size)` returns the function to measure. An atomic job is one command, so its hold has no limit.
+ */
+export async function measureJob(job, factors, directory) {
+  const sizes = factors.map((factor) => Math.ceil(job.size * factor));
+  const runs = new Map();
+  for (const size of new Set(sizes))
+    runs.set(
+      size,
+      await withDeadline(job.name, runOnce(job, size, join(directory, 'job')), { timeoutMs: TIMEOUT_MS }),
+    );
+  const seconds = sizes.map((size) => runs.get(size).seconds);
+  const holdsMs = sizes.map((size) => runs.get(size).holdMs);
+  const ratio = seconds[1] / sizes[1] / (seconds[0] / sizes[0]);
+  const holds = !job.isAtomic && Math.max(...holdsMs) > MAX_HOLD_MS;
+  const row = { ...job, per: sizes.join(' and ') };
+  // One size only shows that the job runs.
+  return { row, seconds, holdsMs, ratio, grows: ratio > MAX_RATIO, holds: holds && runs.size > 1 };
+}
+
+async function runOnce({ prepare, flags }, size, directory) {
+  const server = await startServer(directory, { keys: size }, flags?.(size));
+  const run = await prepare(server, size);
+  await server.probe.untilIdle();
+  const before = exactCpuSeconds(server.pid);
+  const holdMs = await server.probe.longestHoldMs(run);
+  const seconds = exactCpuSeconds(server.pid) - before;
+  await server.stop();
+  await rm(directory, { recursive: true });
+  return { seconds, holdMs };
+}
