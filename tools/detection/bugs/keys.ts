@@ -263,7 +263,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
     'a page ends in the middle of a revision',
     'etcd, atomic events',
     edit('changes', 'const PAGE_BYTES = 524_288;', 'const PAGE_BYTES = 1;'),
-    edit('changes', 'if (bytes > PAGE_BYTES) endWith(revision);', 'if (bytes > PAGE_BYTES) end = at + 1;'),
+    edit('changes', 'end = endOf(store, revision, end);', 'end = at + 1;'),
     edit('changes', 'journal.revisionAt(end) - 1', 'journal.revisionAt(end - 1)'),
   ),
   bug(

@@ -1,7 +1,7 @@
 import type { KeyRange } from '@seaworthy/client/wire';
 
 import type { Journal } from './journal.ts';
-import type { RecordLocation, RecordPages } from './record-pages.ts';
+import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
 /** The changes in a block. Sorting them takes a few milliseconds. */
 const BLOCK = 4_096;
@@ -77,41 +77,41 @@ export class JournalIndex {
     return { positions, next: end, work: end - from };
   }
 
-  #lookUp({ start, byKey }: Block, range: KeyRange, from: number): FoundChanges {
-    const records = this.#records;
-    const locationAt = (slot: number): RecordLocation =>
-      this.#journal.locationAt(start + (byKey[slot] as number));
-    const isIn = (slot: number): boolean => records.isIn(locationAt(slot), range);
+  #lookUp(block: Block, range: KeyRange, from: number): FoundChanges {
+    const { start, byKey } = block;
     const next = start + byKey.length;
-    const first = partitionPoint(
-      0,
-      byKey.length,
-      (slot) => records.compareKey(locationAt(slot), range.key) < 0,
-    );
-    if (first === byKey.length || !isIn(first)) return { positions: [], next, work: DEPTH };
-    const offsets = byKey.slice(first, partitionPoint(first, byKey.length, isIn)).sort();
+    const first = this.#firstFrom(block, range.key);
+    let last = first;
+    while (last < byKey.length && this.#records.isIn(this.#locationAt(block, last), range)) last++;
+    if (last === first) return { positions: [], next, work: DEPTH };
     const positions: number[] = [];
-    for (const offset of offsets) if (start + offset >= from) positions.push(start + offset);
-    return { positions, next, work: 2 * DEPTH + offsets.length };
+    for (const offset of byKey.slice(first, last).sort())
+      if (start + offset >= from) positions.push(start + offset);
+    return { positions, next, work: DEPTH + last - first };
+  }
+
+  /** The first slot whose key is not below `key`. */
+  #firstFrom(block: Block, key: Uint8Array): number {
+    let low = 0;
+    let high = block.byKey.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#records.compareKey(this.#locationAt(block, middle), key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #locationAt({ start, byKey }: Block, slot: number): RecordLocation {
+    return this.#journal.locationAt(start + (byKey[slot] as number));
   }
 
   #sort(start: number, end: number): Uint16Array {
-    const journal = this.#journal;
-    // Unlike a typed array, an array is sorted in linear time if it is in order, as the deletion of a range is.
-    const offsets = Array.from({ length: end - start }, (_, offset) => offset);
-    offsets.sort((a, b) =>
-      this.#records.compareKeys(journal.locationAt(start + a), journal.locationAt(start + b)),
-    );
-    return new Uint16Array(offsets);
+    const changes = Array.from({ length: end - start }, (_, at) => {
+      const location = this.#journal.locationAt(start + at);
+      return { at, page: this.#records.pageAt(location), offset: offsetOf(location) };
+    });
+    changes.sort((a, b) => a.page.compareKeys(a.offset, b.page, b.offset));
+    return new Uint16Array(changes.map(({ at }) => at));
   }
-}
-
-/** The first slot from `low` on for which `isBefore` is false; `high` if there is none. */
-function partitionPoint(low: number, high: number, isBefore: (slot: number) => boolean): number {
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

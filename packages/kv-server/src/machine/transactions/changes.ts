@@ -57,9 +57,6 @@ function pageOf<Piece extends { readonly length: number }>(
   /** The revision of the last piece, and where its pieces begin. */
   let current = 0;
   let first = 0;
-  const endWith = (revision: number): void => {
-    if (journal.revisionAt(end - 1) > revision) end = journal.find(revision + 1);
-  };
   for (let from = journal.find(since); from < end;) {
     const { positions, next, work } = store.journalIndex.search(range, from);
     for (const at of positions) {
@@ -75,13 +72,18 @@ function pageOf<Piece extends { readonly length: number }>(
       }
       pieces.push(piece);
       bytes += piece.length;
-      if (bytes > PAGE_BYTES) endWith(revision);
+      if (bytes > PAGE_BYTES) end = endOf(store, revision, end);
       if (bytes <= (revision === since ? maxFirstBytes : MAX_REVISION_BYTES)) continue;
       return revision === since ? null : { pieces: pieces.slice(0, first), through: current - 1 };
     }
     compared += work;
-    if (compared > MAX_COMPARED) endWith(journal.revisionAt(next - 1));
+    if (compared > MAX_COMPARED) end = endOf(store, journal.revisionAt(next - 1), end);
     from = next;
   }
   return { pieces, through: end < journal.end ? journal.revisionAt(end) - 1 : newest };
+}
+
+/** The position after the changes of `revision`, or `limit` if that comes first. */
+function endOf({ journal }: KeyValueStore, revision: number, limit: number): number {
+  return journal.revisionAt(limit - 1) > revision ? journal.find(revision + 1) : limit;
 }
