@@ -42,7 +42,6 @@ import { readKey } from './read-key.ts';
 import { refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
-import { captureLeases } from './snapshot/capture-leases.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { finishHash, hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
@@ -296,7 +295,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       sessionBase: this.#sessionBase,
       marks: this.#marks.all.slice(),
       chosenLease: this.#leases.chosen,
-      leases: captureLeases(this.#leases.all()),
+      leases: this.#leases.capture(),
     };
   }
 

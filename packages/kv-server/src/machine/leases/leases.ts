@@ -1,6 +1,8 @@
 import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
+import type { Captured } from '../snapshot/write-snapshot.ts';
+import { captureLeases } from './capture-leases.ts';
 import { Deadlines } from './deadlines.ts';
 import { KeySet } from './key-set.ts';
 
@@ -66,6 +68,11 @@ export class Leases implements LeasedKeys {
   /** In the order of their ids. */
   all(): readonly Lease[] {
     return this.#ends.dueBy(Infinity);
+  }
+
+  /** @internal */
+  capture(): Captured['leases'] {
+    return captureLeases(this.all());
   }
 
   /** A number for the next lease. */

@@ -1,14 +1,13 @@
 import { expect, it } from 'vitest';
 
-import { Leases } from '../leases/leases.ts';
-import { captureLeases } from './capture-leases.ts';
+import { Leases } from './leases.ts';
 
 it('keeps the leases as they were, whatever happens before they are read', () => {
   const leases = new Leases();
   const first = leases.add(1, 10, 0);
   leases.inherit(5);
   const second = leases.add(6, 20, 0.5);
-  const captured = captureLeases(leases.all());
+  const captured = leases.capture();
   leases.inherit(9);
   leases.renew(first, 99);
   leases.remove(second);

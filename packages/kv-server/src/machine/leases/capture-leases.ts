@@ -1,8 +1,7 @@
-import type { Lease } from '../leases/leases.ts';
-import type { Captured } from './write-snapshot.ts';
+import type { Captured, CapturedLease } from '../snapshot/write-snapshot.ts';
 
 /** The leases as they are now. This takes one tick, so it copies only the fields that change, and makes no objects yet. */
-export function captureLeases(leases: readonly Lease[]): Captured['leases'] {
+export function captureLeases(leases: readonly CapturedLease[]): Captured['leases'] {
   const ends = new Float64Array(leases.length);
   const inherited = new Uint8Array(leases.length);
   leases.forEach(({ endsAt, isInherited }, at) => {
