@@ -17,6 +17,10 @@ export class TickBudget {
     this.#spent = Semaphore.of(this.#limit);
   }
 
+  get waiting(): number {
+    return this.#spent.waiting;
+  }
+
   /** Spends `amount` if it fits into this tick. If not, returns false: pass the work to {@link later}. */
   passes(amount: number): boolean {
     if (!this.#spent.tryTake(amount)) return false;

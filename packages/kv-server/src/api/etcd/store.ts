@@ -10,6 +10,7 @@ import type {
 import type { Clock } from '@seaworthy/core';
 import { pause } from '@seaworthy/replica/internal';
 
+import { TickBudget } from '../../admission/tick-budget.ts';
 import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -25,6 +26,9 @@ import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
 import { WriteDeduplicator } from './write-deduplicator.ts';
+
+/** A few milliseconds of work. After a failover, clients ask for thousands at once. */
+const RESUMED_WATCHES_PER_TICK = 64;
 
 export interface EtcdStoreOptions {
   readonly service: KvService;
@@ -42,6 +46,7 @@ export class EtcdStore {
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly history: HistoryPins;
+  readonly resumedWatches: TickBudget;
   readonly #location: () => NodeLocation;
   readonly #host: ExecutionHost;
   /** The ids in the header of every response, with the names that they were made from. */
@@ -55,6 +60,7 @@ export class EtcdStore {
     this.clock = clock;
     this.#startedAt = clock.monotonicNow();
     this.history = new HistoryPins(machine);
+    this.resumedWatches = new TickBudget(clock, RESUMED_WATCHES_PER_TICK);
     this.#location = location;
     this.#host = {
       service,

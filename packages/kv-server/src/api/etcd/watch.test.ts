@@ -50,6 +50,22 @@ it('names the compacted revision to a watch from before it, and takes a watch fr
   expect(again.sendShared).toHaveBeenCalledOnce();
 });
 
+it('resumes a thousand watches over several ticks, in order', async () => {
+  const { store, clock, done } = virtualEtcd();
+  await done(store.transact(PUT, ANONYMOUS));
+  const heard = outgoing<WatchResponse>();
+  const stream = new WatchStream(store, heard, ANONYMOUS);
+  const ids = Array.from({ length: 1_000 }, (_, id) => id);
+  for (const _ of ids)
+    stream.onMessage(watchRequest.complete({ create_request: { key: KEY, start_revision: 2 } }));
+  const microtasks = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  await microtasks();
+  expect(heard.send.mock.calls.length).toBeLessThan(100);
+  clock.runDeferred();
+  await microtasks();
+  expect(heard.send.mock.calls.map(([{ watch_id }]) => watch_id)).toEqual(ids);
+});
+
 it("keeps no slab of Node's buffer pool alive for a watch", async () => {
   const { store, respond, done } = virtualEtcd();
   const slabs: WeakRef<object>[] = [];

@@ -127,7 +127,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (this.#watchers.has(request.watch_id) && request.watch_id !== 0)
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     const { memoryGuard, watching } = this.#store.service;
-    if (!memoryGuard.admitsAnother('watch', watching + this.#answers.waiting))
+    const pending = Math.max(this.#answers.waiting, this.#store.resumedWatches.waiting);
+    if (!memoryGuard.admitsAnother('watch', watching + pending))
       return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, { watch_id: id });
@@ -142,7 +143,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     };
     this.#watchers.set(id, watcher);
     this.#answers.add(
-      this.#admit(range).then(
+      this.#admit(watcher).then(
         ({ revision }) => this.#begin.bind(this, watcher, revision),
         (error: unknown) => this.#deny.bind(this, watcher, error),
       ),
@@ -182,9 +183,13 @@ export class WatchStream implements Incoming<WatchRequest> {
    * Checks read permission, so that a denied watch fails now and not at the first change. The result has the
    * current revision.
    */
-  async #admit(range: KeyRange): Promise<Done> {
+  async #admit({ range, request }: Watcher): Promise<Done> {
     const firstLeader = this.#firstLeader();
     if (firstLeader !== null) await firstLeader;
+    const { resumedWatches } = this.#store;
+    // A watch from now on would miss the writes that overtake it.
+    if (request.start_revision !== 0 && !resumedWatches.passes(1))
+      await new Promise<void>((resolve) => resumedWatches.later(1, resolve));
     const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
     const query = this.#store.machine.access.isOn || !this.#store.service.isCurrent ? only(probe) : only();
     try {
