@@ -130,11 +130,11 @@ it.each([
   expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
 });
 
-it('leaves most of the free memory to the store when TLS connections keep arriving', () => {
-  const residentWith = (count: number): number => 120 + (count * 56) / 1_024;
-  const admits = (count: number): boolean =>
-    setUp({ resident: residentWith(count) }).guard.admitsAnother('tlsConnection', count);
-  const most = Array.from({ length: 100 }, (_, at) => at * 50).findLast(admits) ?? 0;
-  expect(most).toBeGreaterThanOrEqual(1_500);
-  expect(residentWith(most)).toBeLessThan(220);
+it.each([
+  [2_600, 320, true],
+  [2_000, 384, true],
+  [2_600, 384, false],
+  [4_000, 350, false],
+])('with %i TLS connections in %i MiB, takes another: %s', (count, resident, expected) => {
+  expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
 });

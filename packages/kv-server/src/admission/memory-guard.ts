@@ -20,14 +20,13 @@ const OVERDRAFT_BYTES = 16 * 1_048_576;
 const RESERVABLE_SHARE = 3 / 4;
 const FEW_WAITING = 16;
 /**
- * The free memory that each object of a kind needs, for what it may take at once, such as the promises of an event over
- * HTTP, and how many are admitted regardless. A TLS connection needs most: the C allocator keeps its 56 KiB after it
- * has closed, in pieces that the store cannot use, so all of them together must stay a small part of the memory.
+ * The free memory that each object of a kind needs, for what it may take at once, such as the buffers of TLS or the
+ * promises of an event over HTTP, and how many are admitted regardless. What it holds already is in the measured use.
  */
 const KINDS = {
   watch: { bytes: 4_096, assured: 8_192 },
   connection: { bytes: 8_192, assured: 4_096 },
-  tlsConnection: { bytes: 163_840, assured: 1_024 },
+  tlsConnection: { bytes: 32_768, assured: 1_024 },
   feed: { bytes: 32_768, assured: 1_024 },
 } as const;
 
