@@ -38,11 +38,9 @@ const MAX_SAMPLE_MS = 1_000;
 
 /** The one sampler of a node's memory. Every decision that depends on memory reads its level. */
 export class Headroom {
-  /** The memory for objects and buffers. */
-  readonly usableBytes: number;
   readonly #clock: Pick<Clock, 'monotonicNow'>;
-  readonly #limitBytes: number;
   readonly #gauges: MemoryGauges;
+  #limitBytes: number;
   #latest: MemorySample = { level: LEVELS.normal, chargedBytes: 0, socketBytes: 0, leftBytes: Infinity };
   #expiresAt = -Infinity;
 
@@ -51,7 +49,20 @@ export class Headroom {
     this.#clock = clock;
     this.#limitBytes = limitBytes;
     this.#gauges = gauges;
-    this.usableBytes = Math.max(limitBytes / 4, (limitBytes - UNCOUNTED_BYTES) * LEVELS.exhausted.from);
+  }
+
+  get limitBytes(): number {
+    return this.#limitBytes;
+  }
+
+  set limitBytes(bytes: number) {
+    this.#limitBytes = bytes;
+    this.#expiresAt = -Infinity;
+  }
+
+  /** The memory for objects and buffers. */
+  get usableBytes(): number {
+    return Math.max(this.#limitBytes / 4, (this.#limitBytes - UNCOUNTED_BYTES) * LEVELS.exhausted.from);
   }
 
   get sample(): MemorySample {

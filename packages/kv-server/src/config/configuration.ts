@@ -155,7 +155,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   return { ok: true, configuration, effective: reading.effective, warnings };
 }
 
-function memoryWarnings(configuration: Configuration): readonly Mistake[] {
+export function memoryWarnings(configuration: Configuration): readonly Mistake[] {
   const { memoryBytes, settings } = configuration;
   if (memoryBytes === undefined) return [];
   if (memoryBytes <= RUNTIME_BYTES)

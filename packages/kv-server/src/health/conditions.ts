@@ -35,8 +35,7 @@ export interface ConditionsOptions {
   readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'alarms'> & {
     readonly store: Pick<KeyValueStore, 'quotaUsedBytes' | 'quotaCountsOverhead'>;
   };
-  /** What the process may use. Default: the limit of its container, if it has one. */
-  readonly memoryBytes?: number | undefined;
+  /** Knows what the process may use. Default: the limit of its container, if it has one. */
   readonly headroom?: Headroom;
   /** Null while the storage is not open. */
   readonly disk: () => Disk | null;
@@ -273,10 +272,9 @@ function inWords({ used, limit }: Share): string {
 const NO_LIMIT = 2 ** 50;
 
 /** A server without `memoryBytes` has no sampler, and is still ended at the limit of its container. */
-function memoryOfProcess({
-  memoryBytes: limit = memoryLimit(),
-  headroom,
-}: ConditionsOptions): readonly Share[] {
+function memoryOfProcess({ headroom }: ConditionsOptions): readonly Share[] {
+  const limit =
+    headroom !== undefined && headroom.limitBytes < Infinity ? headroom.limitBytes : memoryLimit();
   const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
   const all = { used: headroom?.sample.chargedBytes || residentBytes(), limit: limit < NO_LIMIT ? limit : 0 };
   return [all, { used: heap, limit: heapLimit }];

@@ -42,7 +42,8 @@ import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
 import { finishRequests } from './finish-requests.ts';
 import { handshakeOf } from './handshake.ts';
-import { MemberMemory, withMemoryFact } from './member-memory.ts';
+import { MemberMemory } from './member-memory.ts';
+import { MemoryReports } from './memory-reports.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
@@ -60,6 +61,7 @@ export class KvServer {
   readonly #member: Member<Replies>;
   /** Null if this node does not know its memory. */
   readonly #memory: MemberMemory | null;
+  readonly #memoryReports: MemoryReports | null;
   readonly #stateMachine: KvStateMachine;
   readonly #monitor: NodeMonitor;
   readonly #service: KvService;
@@ -89,9 +91,9 @@ export class KvServer {
     stateMachine.capacities = options.capacities;
     this.#stateMachine = stateMachine;
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
-    const members = { node: () => this.node, transport: () => this.#member.transport };
-    const memory =
-      stateMemory === null ? null : new MemberMemory({ stateMemory, settings, stateMachine, ...members });
+    this.#memoryReports = stateMemory && new MemoryReports(clock, stateMemory, () => this.#member);
+    const members = { node: () => this.node, transport: () => this.#memoryReports };
+    const memory = stateMemory && new MemberMemory({ stateMemory, settings, stateMachine, ...members });
     this.#memory = memory;
     this.#monitor.quotaSetBy = () => memory?.quotaSetBy ?? [];
     const { syncs } = this.#monitor.meters;
@@ -231,6 +233,11 @@ export class KvServer {
     await this.stop();
   }
 
+  /** @internal Call periodically if the limit of `headroom` can change, so that the other members learn it. */
+  reportMemory(): void {
+    this.#memoryReports?.sendIfDue();
+  }
+
   /** @internal Opens everything, or closes again what was opened before something failed. */
   async run(): Promise<void> {
     try {
@@ -278,7 +285,7 @@ export class KvServer {
         listAddsMembers: false,
         adoptsLegacyData: true,
         servesLocalReads: true,
-        stateMemory: this.#options.stateMemory ?? undefined,
+        stateMemory: this.#options.stateMemory?.(),
         whyTooSmall: (stateMemory) => this.#memory?.whyTooSmall(stateMemory) ?? null,
       },
       openLog: (storage) => {
@@ -288,10 +295,7 @@ export class KvServer {
         return monitor.log;
       },
       extendHooks: (hooks) =>
-        withMemoryFact(
-          withDigests(withHandover(hooks, this.#service), this.#digests),
-          this.#options.stateMemory,
-        ),
+        withDigests(withHandover(this.#memoryReports?.extend(hooks) ?? hooks, this.#service), this.#digests),
       wrapTransport: (transport) => {
         monitor.meters.peers.attach(transport);
         return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
@@ -332,10 +336,9 @@ export class KvServer {
   }
 
   #startConditions(storage: OpenStorage): Conditions {
-    const { clock, onWarning, memoryBytes, headroom } = this.#options;
+    const { clock, onWarning, headroom } = this.#options;
     return new Conditions({
       clock,
-      memoryBytes,
       headroom,
       stateMachine: this.#stateMachine,
       disk: () => this.#monitor.disk(),

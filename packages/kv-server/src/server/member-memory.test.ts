@@ -32,7 +32,7 @@ function memoryOf({
 }: Cluster): MemberMemory {
   const ids = [own, ...others].map((_, position) => nodeId(`n${position + 1}`));
   return new MemberMemory({
-    stateMemory: own,
+    stateMemory: () => own,
     settings,
     stateMachine: { settings: current, store: { bytesWithOverhead: usedMebibytes * MIB } },
     node: () => ({

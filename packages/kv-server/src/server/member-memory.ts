@@ -1,25 +1,18 @@
 import type { NodeId, RaftNode, Transport } from '@seaworthy/core';
-import { membersOf, type PeerHooks, roleOfUnstarted } from '@seaworthy/replica/internal';
+import { membersOf, roleOfUnstarted } from '@seaworthy/replica/internal';
 
 import { settingsWithin } from '../admission/memory-budget.ts';
 import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { MEMORY_FACT } from './memory-reports.ts';
 
-/** The handshake field in which a node reports its memory for the replicated state, in bytes. */
-const FACT = 'stateMemory';
 /** The share of a quota from which a store is nearly full, and from which two quotas count as about equal. */
 const NEARLY = 0.8;
 const MIB = 1_048_576;
 
-/** Adds this node's memory, if known, to its peer handshake. */
-export function withMemoryFact(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
-  if (stateMemory === null) return hooks;
-  return { ...hooks, facts: () => ({ ...hooks.facts(), [FACT]: String(stateMemory) }) };
-}
-
 export interface MemberMemoryOptions {
   /** This node's memory for the replicated state. */
-  readonly stateMemory: number;
+  readonly stateMemory: () => number;
   /** What this node is configured with; an absent quota follows from the members' memory. */
   readonly settings: Settings;
   readonly stateMachine: Pick<KvStateMachine, 'settings'> & {
@@ -105,10 +98,10 @@ export class MemberMemory {
     const others = membersOf(configuration).filter((id) => id !== node.id && roleOfUnstarted(id) === null);
     // A member of an earlier release reports nothing, and is assumed to be no smaller than the rest.
     const reported = others.flatMap((id) => {
-      const fact = transport.peerFacts(id)?.[FACT] ?? '';
+      const fact = transport.peerFacts(id)?.[MEMORY_FACT] ?? '';
       return /^\d{1,15}$/.test(fact) ? { id, stateMemory: Number(fact) } : [];
     });
-    const sized = [{ id: node.id, stateMemory: own }, ...reported].map((member) => ({
+    const sized = [{ id: node.id, stateMemory: own() }, ...reported].map((member) => ({
       ...member,
       quotaBytes: this.#quotaOf(member.stateMemory),
     }));
@@ -132,7 +125,7 @@ export class MemberMemory {
 
   #leastOf(members: readonly Sized[]): number {
     const sizes = members.map(({ stateMemory }) => stateMemory);
-    return sizes.length === 0 ? this.#options.stateMemory : Math.min(...sizes);
+    return sizes.length === 0 ? this.#options.stateMemory() : Math.min(...sizes);
   }
 
   #quotaOf(stateMemory: number): number {

@@ -199,8 +199,8 @@ export interface KvServerOptions extends EngineOptions {
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
-    /** The part of `memoryBytes` that is left for the replicated state; null where that is unknown. */
-    readonly stateMemory: number | null;
+    /** The part of the present memory that is left for the replicated state; null where that is unknown. */
+    readonly stateMemory: (() => number) | null;
   };
 
 type OptionalParts =
@@ -243,6 +243,10 @@ export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 export function completeOptions(options: KvServerOptions): CompleteOptions {
   const limits = options.limits ?? DEFAULT_LIMITS;
   const { memoryBytes } = options;
+  const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);
+  // The buffers keep their sizes when the limit changes.
+  const buffers = memoryBytes === undefined ? null : buffersFor(memoryBytes);
+  const sizes = { ...buffers, ...options };
   return {
     clusterId: 'seaworthy',
     listenClients: ANY_LOCAL,
@@ -272,11 +276,11 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     onEvent: () => undefined,
     onWarning: () => undefined,
     onFailure: () => undefined,
-    ...(memoryBytes === undefined ? {} : buffersFor(memoryBytes)),
+    ...buffers,
     ...options,
     limits,
-    headroom: options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes),
-    stateMemory: memoryBytes === undefined ? null : stateMemoryOf(memoryBytes, options),
+    headroom,
+    stateMemory: buffers && (() => stateMemoryOf(headroom.limitBytes, sizes)),
     id: nodeId(options.nodeId),
   };
 }

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 
-import { cgroupUse, type CgroupUse } from './memory-limit.ts';
+import { processCgroups, type CgroupUse } from './memory-limit.ts';
 import { residentBytes, usedBytes } from './used-bytes.ts';
 
 export interface MemoryReading extends CgroupUse {
@@ -16,12 +16,10 @@ export interface MemoryGauges {
   used(): number;
 }
 
-let readCgroups: (() => CgroupUse) | undefined;
-
 export const PROCESS_GAUGES: MemoryGauges = {
   read: () => {
     const { used_heap_size: used, total_available_size: available } = getHeapStatistics();
-    const cgroups = (readCgroups ??= cgroupUse())();
+    const cgroups = processCgroups().readUse();
     return { ...cgroups, residentBytes: residentBytes(), heapShare: used / (used + available) };
   },
   used: usedBytes,

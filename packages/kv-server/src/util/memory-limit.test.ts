@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { cgroupLimit, cgroupUse } from './memory-limit.ts';
+import { Cgroups } from './memory-limit.ts';
 
 const V1 = '40 36 0:36 ROOT /sys/fs/cgroup/memory rw,relatime shared:9 - cgroup cgroup rw,memory';
 const V2 = '46 36 0:42 ROOT /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw,nsdelegate';
@@ -16,7 +16,7 @@ function filesOf(memberships: string, mount: string, root: string, files: Record
 }
 
 function limitOf(...system: Parameters<typeof filesOf>): number | undefined {
-  return cgroupLimit(filesOf(...system));
+  return new Cgroups(filesOf(...system), 4_096).readLimit();
 }
 
 it('finds the limit of a slice above the service, in version 2', () => {
@@ -49,7 +49,7 @@ it('takes no reservation for a limit', () => {
 });
 
 it('knows no limit where no cgroup is mounted', () => {
-  expect(cgroupLimit(() => '')).toBeUndefined();
+  expect(new Cgroups(() => '', 4_096).readLimit()).toBeUndefined();
 });
 
 it('counts sockets and the other services of a slice, but no page cache, in version 2', () => {
@@ -58,8 +58,8 @@ it('counts sockets and the other services of a slice, but no page cache, in vers
     'db.slice/memory.stat': 'anon 300\nfile 150\nsock 60\nshmem 2\nanon_thp 100\n',
     'db.slice/kv.service/memory.stat': 'anon 100\nsock 50\n',
   });
-  expect(cgroupUse(read, 4_096)()).toEqual({ limitBytes: 512, freeBytes: 150, socketBytes: 50 });
-  expect(cgroupUse(read, 512)()).toEqual({ limitBytes: 512, freeBytes: Infinity, socketBytes: 0 });
+  expect(new Cgroups(read, 4_096).readUse()).toEqual({ limitBytes: 512, freeBytes: 150, socketBytes: 50 });
+  expect(new Cgroups(read, 512).readUse()).toEqual({ limitBytes: 512, freeBytes: Infinity, socketBytes: 0 });
 });
 
 it('counts the cgroups below a limit, in version 1', () => {
@@ -68,5 +68,22 @@ it('counts the cgroups below a limit, in version 1', () => {
     'memory/task/memory.stat':
       'rss 0\nshmem 1\ntotal_cache 90\ntotal_rss 400\ntotal_rss_huge 9\ntotal_shmem 2\n',
   });
-  expect(cgroupUse(read, 4_096)()).toEqual({ limitBytes: 512, freeBytes: 110, socketBytes: 0 });
+  expect(new Cgroups(read, 4_096).readUse()).toEqual({ limitBytes: 512, freeBytes: 110, socketBytes: 0 });
 });
+
+it.each([
+  [1, '4:memory:/\n', V1, 'memory/memory.limit_in_bytes', NONE_OF_V1],
+  [2, '0::/\n', V2, 'memory.max', 'max\n'],
+])(
+  'follows a limit of version %i, and keeps it while it cannot be read',
+  (_, memberships, mount, file, none) => {
+    const files = { [file]: none, 'memory.stat': 'anon 100\n', 'memory/memory.stat': 'total_rss 100\n' };
+    const cgroups = new Cgroups(filesOf(memberships, mount, '/', files), 4_096);
+    const freeAt = (text: string): number => {
+      files[file] = text;
+      expect(cgroups.readLimit()).toBe(cgroups.readUse().limitBytes);
+      return cgroups.readUse().freeBytes;
+    };
+    expect(['512\n', '', '1024\n', '256\n', none].map(freeAt)).toEqual([412, 412, 924, 156, Infinity]);
+  },
+);

@@ -7,19 +7,23 @@ import { readOrNothing } from './read-or-nothing.ts';
 /** Returns an empty text for a file that cannot be read. */
 type ReadFile = (path: string) => string;
 
-/** The memory that this process may use, in bytes: the limit of its container or service, or else all of the machine. */
+let ofProcess: Cgroups | undefined;
+
+export function processCgroups(): Cgroups {
+  return (ofProcess ??= new Cgroups(readOrNothing, totalmem()));
+}
+
+/** The memory that this process may use now, in bytes: the limit of its container or service, or else all of the machine. */
 export function availableMemory(): number {
-  return Math.min(memoryLimit(), totalmem());
+  return Math.min(memoryLimit(), processCgroups().machineBytes);
 }
 
-/** The limit of the container or service of this process, in bytes. Without one it is more than any machine has. */
+let constrainedBytes: number | undefined;
+
+/** The present limit of the container or service of this process, in bytes. Without one it is more than any machine has. */
 export function memoryLimit(): number {
-  return cgroupLimit(readOrNothing) ?? (process.constrainedMemory() || Infinity);
-}
-
-/** The lowest limit of the cgroup of this process and of those above it. Undefined if none is mounted. */
-export function cgroupLimit(read: ReadFile): number | undefined {
-  return cgroupsOf(read)?.reduce((lowest, { limit }) => Math.min(lowest, limit), Infinity);
+  // Node.js is asked once, since it does not tell a failed read from a removed limit.
+  return processCgroups().readLimit() ?? (constrainedBytes ??= process.constrainedMemory() || Infinity);
 }
 
 export interface CgroupUse {
@@ -31,18 +35,56 @@ export interface CgroupUse {
   readonly socketBytes: number;
 }
 
-/** Returns a function that reads the present use of the cgroups of this process. */
-export function cgroupUse(read: ReadFile = readOrNothing, machineBytes = totalmem()): () => CgroupUse {
-  const all = cgroupsOf(read) ?? [];
-  const limitBytes = Math.min(...all.map(({ limit }) => limit));
-  const isLimited = limitBytes < machineBytes;
-  const relevant = all.filter(
-    ({ limit }, at) => limit < machineBytes || (isLimited && at === all.length - 1),
-  );
-  return () => {
+/** The cgroup of a process and those above it, as far as they are mounted. */
+export class Cgroups {
+  readonly machineBytes: number;
+  readonly #read: ReadFile;
+  readonly #isVersion1: boolean;
+  /** The process's own comes last. */
+  readonly #folders: readonly string[];
+  readonly #lastTexts = new Map<string, string>();
+  /** One for each folder. */
+  #limits: number[] = [];
+
+  constructor(read: ReadFile, machineBytes: number) {
+    this.#read = read;
+    this.machineBytes = machineBytes;
+    const memberships = read('/proc/self/cgroup');
+    const mounts = read('/proc/self/mountinfo').split('\n');
+    const v1 = /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m.exec(memberships)?.[1];
+    const path = v1 ?? /^0::(.*)$/m.exec(memberships)?.[1];
+    const type = v1 === undefined ? / - cgroup2 / : / - cgroup \S+ (\S*,)?memory(,|$)/;
+    // A later mount hides an earlier one at the same place.
+    const mount = mounts.findLast((line) => type.test(line));
+    this.#isVersion1 = v1 !== undefined;
+    this.#folders = path === undefined || mount === undefined ? [] : chainOf(path, mount);
+    this.readLimit();
+  }
+
+  /** Reads the limits again, and returns the lowest. Undefined if no cgroup is mounted. */
+  readLimit(): number | undefined {
+    const own = this.#folders.at(-1);
+    if (own === undefined) return undefined;
+    const files = this.#isVersion1 ? ['memory.limit_in_bytes'] : ['memory.max', 'memory.high'];
+    this.#limits = this.#folders.map((folder) =>
+      Math.min(...files.map((file) => this.#limitIn(`${folder}/${file}`, /^(\d+)/))),
+    );
+    if (this.#isVersion1) {
+      // This figure also covers the cgroups above the mount.
+      const lowest = this.#limitIn(`${own}/memory.stat`, /^hierarchical_memory_limit (\d+)/m);
+      if (lowest < Math.min(...this.#limits)) this.#limits[0] = lowest;
+    }
+    return Math.min(...this.#limits);
+  }
+
+  /** Reads the present use, and compares it with the limits that were read last. */
+  readUse(): CgroupUse {
+    const limitBytes = Math.min(...this.#limits);
     let [freeBytes, socketBytes] = [Infinity, 0];
-    for (const { folder, limit } of relevant) {
-      const stat = read(`${folder}/memory.stat`);
+    for (const [at, limit] of this.#limits.entries()) {
+      const isOwn = at === this.#limits.length - 1;
+      if ((isOwn ? limitBytes : limit) >= this.machineBytes) continue;
+      const stat = this.#read(`${this.#folders[at]}/memory.stat`);
       const sumOf = (lines: RegExp): number =>
         [...stat.matchAll(lines)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
       socketBytes = sumOf(/^sock (\d+)/gm);
@@ -51,30 +93,14 @@ export function cgroupUse(read: ReadFile = readOrNothing, machineBytes = totalme
       freeBytes = Math.min(freeBytes, limit - sumOf(lines) - socketBytes);
     }
     return { limitBytes, freeBytes, socketBytes };
-  };
-}
+  }
 
-/** The mounted cgroups of this process with their limits, its own last. */
-function cgroupsOf(read: ReadFile): { readonly folder: string; readonly limit: number }[] | undefined {
-  const memberships = read('/proc/self/cgroup');
-  const mounts = read('/proc/self/mountinfo').split('\n');
-  const v1 = /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m.exec(memberships)?.[1];
-  const path = v1 ?? /^0::(.*)$/m.exec(memberships)?.[1];
-  const type = v1 === undefined ? / - cgroup2 / : / - cgroup \S+ (\S*,)?memory(,|$)/;
-  // A later mount hides an earlier one at the same place.
-  const mount = mounts.findLast((line) => type.test(line));
-  if (path === undefined || mount === undefined) return undefined;
-  return chainOf(path, mount).map((folder) => {
-    const limits =
-      v1 === undefined
-        ? [read(`${folder}/memory.max`), read(`${folder}/memory.high`)]
-        : // This figure also covers the cgroups above the mount.
-          [
-            read(`${folder}/memory.limit_in_bytes`),
-            /^hierarchical_memory_limit (\d+)/m.exec(read(`${folder}/memory.stat`))?.[1],
-          ];
-    return { folder, limit: Math.min(...limits.map(Number).filter((bytes) => bytes > 0)) };
-  });
+  /** A read fails when the process is out of descriptors, which must not look like a removed limit. */
+  #limitIn(path: string, pattern: RegExp): number {
+    const text = this.#read(path) || (this.#lastTexts.get(path) ?? '');
+    this.#lastTexts.set(path, text);
+    return Number(pattern.exec(text)?.[1]) || Infinity;
+  }
 }
 
 /** The folders from the mount point down to the cgroup at `path`. A container may have only its own cgroup mounted. */

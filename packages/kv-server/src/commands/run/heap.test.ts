@@ -58,11 +58,15 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
     collections++;
     used = 100 * MIB;
   };
-  const { stop } = collectUnderPressure(clock, 500 * MIB, {
-    resident: () => resident,
-    used: () => used,
-    collect,
-  });
+  const { stop } = collectUnderPressure(
+    clock,
+    { limitBytes: 500 * MIB },
+    {
+      resident: () => resident,
+      used: () => used,
+      collect,
+    },
+  );
   const after = (residentMib: number, usedMib: number): number => {
     [resident, used] = [residentMib * MIB, usedMib * MIB];
     clock.advance(1_000);
@@ -83,7 +87,7 @@ it('returns pages whenever the resident memory has grown while it is short', () 
     collect: () => undefined,
     release: () => void releases++,
   };
-  collectUnderPressure(clock, 500 * MIB, heap);
+  collectUnderPressure(clock, { limitBytes: 500 * MIB }, heap);
   const after = (mebibytes: number): number => {
     resident = mebibytes * MIB;
     clock.advance(1_000);
@@ -96,7 +100,7 @@ it('collects under pressure once a second while requests are refused, although m
   const clock = new VirtualClock();
   let [collections, refusals] = [0, 0];
   const heap = { resident: () => 490 * MIB, used: () => 0, collect: () => void collections++ };
-  collectUnderPressure(clock, 500 * MIB, heap, () => refusals);
+  collectUnderPressure(clock, { limitBytes: 500 * MIB }, heap, () => refusals);
   clock.advance(1_000);
   expect(collections).toBe(0);
   for (; refusals < 25; refusals++) clock.advance(100);
@@ -113,11 +117,15 @@ it('looks at its memory the more rarely the further it is from pressure', () => 
       checks++;
       return residentMib * MIB;
     };
-    const { onWork } = collectUnderPressure(clock, limitMib * MIB, {
-      resident,
-      used: () => 0,
-      collect: () => undefined,
-    });
+    const { onWork } = collectUnderPressure(
+      clock,
+      { limitBytes: limitMib * MIB },
+      {
+        resident,
+        used: () => 0,
+        collect: () => undefined,
+      },
+    );
     for (let second = 0; second < 10; second++) {
       if (isBusy) onWork();
       clock.advance(1_000);
@@ -144,4 +152,17 @@ it('frees buffers that are unreachable', async () => {
     intervalMs: 50,
   });
   stop();
+});
+
+it('collects under the pressure of a lowered limit', () => {
+  const clock = new VirtualClock();
+  const memory = { limitBytes: 2_000 * MIB };
+  let collections = 0;
+  const heap = { resident: () => 400 * MIB, used: () => 300 * MIB, collect: () => void collections++ };
+  collectUnderPressure(clock, memory, heap);
+  clock.advance(5_000);
+  expect(collections).toBe(0);
+  memory.limitBytes = 500 * MIB;
+  clock.advance(1_000);
+  expect(collections).toBe(1);
 });

@@ -119,13 +119,13 @@ export function heapOf(headroom: Headroom): Heap {
 }
 
 /**
- * Collects garbage more often as the process nears `limitBytes`. V8 does not count buffers against a
+ * Collects garbage more often as the process nears its limit. V8 does not count buffers against a
  * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage. It also collects while the count of
  * `refusals` rises: garbage can get requests refused, and refused requests allocate too little to start a collection.
  */
 export function collectUnderPressure(
   clock: Clock,
-  limitBytes: number,
+  memory: Pick<Headroom, 'limitBytes'>,
   heap: Heap,
   refusals: () => number = () => 0,
 ): PressureChecks {
@@ -133,6 +133,7 @@ export function collectUnderPressure(
   let [kept, before, activeAt, released] = [0, 0, 0, 0];
   let isIdle = false;
   const check = (): void => {
+    const { limitBytes } = memory;
     const resident = heap.resident();
     if (resident > before + MIB) activeAt = clock.monotonicNow();
     before = resident;

@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 
 import { Headroom } from '../../admission/headroom.ts';
 import { systemClock } from '@seaworthy/core';
@@ -17,7 +18,11 @@ import {
 import type { Logger } from 'pino';
 
 import { configurationHelp } from '../../config/configuration-help.ts';
-import { readConfiguration, type Configuration } from '../../config/configuration.ts';
+import {
+  readConfiguration,
+  type Configuration,
+  type ConfigurationResult,
+} from '../../config/configuration.ts';
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
@@ -36,6 +41,7 @@ import {
   tuneHeap,
   type PressureChecks,
 } from './heap.ts';
+import { LimitMonitor } from './limit-monitor.ts';
 import { createLogger, logEvent } from './logger.ts';
 import { optimizeEarly } from './optimize-early.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
@@ -44,7 +50,7 @@ import { StatefulSet } from './stateful-set.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
-const RECOVERY_CHECK_MS = 500;
+const CHECK_MS = 500;
 const MAX_UNTUNED_MS = 2000;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
 const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
@@ -78,7 +84,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
-  return await new Daemon(result.configuration, result.warnings).run();
+  return await new Daemon(result).run();
 }
 
 function say(text: string): number {
@@ -91,6 +97,7 @@ class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
   readonly #headroom: Headroom;
+  readonly #limitMonitor: LimitMonitor;
   readonly #pressureChecks: PressureChecks;
   #optimizeEarly: ReturnType<typeof optimizeEarly> | null = null;
   #server: KvServer | null = null;
@@ -98,16 +105,24 @@ class Daemon {
   #stopping = false;
   #audit: AuditFile | null = null;
 
-  constructor(configuration: Configuration, warnings: readonly string[]) {
+  constructor({ configuration, effective, warnings }: ConfigurationResult & { readonly ok: true }) {
     this.#configuration = configuration;
     this.#logger = createLogger(configuration, systemClock);
     for (const warning of warnings) this.#logger.warn(warning);
     giveMemoryBack(systemClock, () => usedBytes() - (this.#server?.storeBytes ?? 0));
     shrinkYoungGeneration(systemClock);
-    const limitBytes = configuration.memoryBytes ?? Infinity;
-    this.#headroom = new Headroom(systemClock, limitBytes);
+    const headroom = new Headroom(systemClock, configuration.memoryBytes);
+    this.#headroom = headroom;
+    const heapLimitBytes = getHeapStatistics().heap_size_limit;
+    this.#limitMonitor = new LimitMonitor({
+      configuration,
+      effective,
+      headroom,
+      heapLimitBytes,
+      logger: this.#logger,
+    });
     const refusals = (): number => this.#server?.service.memoryGuard.refusals ?? 0;
-    this.#pressureChecks = collectUnderPressure(systemClock, limitBytes, heapOf(this.#headroom), refusals);
+    this.#pressureChecks = collectUnderPressure(systemClock, headroom, heapOf(headroom), refusals);
   }
 
   async run(): Promise<number> {
@@ -129,7 +144,11 @@ class Daemon {
       );
       return exitCodeOf(error);
     }
-    const cancel = every(systemClock, RECOVERY_CHECK_MS, () => this.#dropNeedlessRecovery());
+    const cancel = every(systemClock, CHECK_MS, () => {
+      this.#dropNeedlessRecovery();
+      this.#limitMonitor.see(availableMemory());
+      this.#server?.reportMemory();
+    });
     return await ended.finally(cancel);
   }
 

@@ -1,0 +1,46 @@
+import type { Headroom } from '../../admission/headroom.ts';
+import { memoryWarnings, type ConfigurationResult } from '../../config/configuration.ts';
+
+/** V8 sizes its heap once, to this share of the memory at the start, and ends a process that outgrows it. */
+const HEAP_SHARE = 1 / 2;
+/** Leases live in that heap. A quota that is full of them still fits when the memory has grown by this factor. */
+const MAX_GROWTH = 1.5;
+
+interface LimitMonitorOptions extends Pick<
+  ConfigurationResult & { readonly ok: true },
+  'configuration' | 'effective'
+> {
+  readonly headroom: Headroom;
+  readonly heapLimitBytes: number;
+  readonly logger: Record<'info' | 'warn', (fields: object, message: string) => void>;
+}
+
+/** Applies a memory limit that was changed in place, as by `docker update`, unless `--memory-bytes` is set. */
+export class LimitMonitor {
+  readonly #options: LimitMonitorOptions;
+  readonly #maxBytes: number;
+  #lastBytes: number;
+
+  constructor(options: LimitMonitorOptions) {
+    const { headroom, heapLimitBytes } = options;
+    this.#options = options;
+    this.#lastBytes = headroom.limitBytes;
+    this.#maxBytes = Math.floor(MAX_GROWTH * Math.max(headroom.limitBytes, heapLimitBytes / HEAP_SHARE));
+  }
+
+  see(limitBytes: number): void {
+    const { configuration, effective, headroom, logger } = this.#options;
+    if (limitBytes === this.#lastBytes || effective['memory-bytes']?.from !== 'default') return;
+    logger.info({ from: this.#lastBytes, to: limitBytes }, 'the memory limit has changed');
+    this.#lastBytes = limitBytes;
+    const memoryBytes = Math.min(limitBytes, this.#maxBytes);
+    headroom.limitBytes = memoryBytes;
+    if (memoryBytes < limitBytes)
+      logger.warn(
+        { memoryBytes },
+        'uses only part of its memory until it restarts, because the JavaScript heap cannot grow',
+      );
+    for (const warning of memoryWarnings({ ...configuration, memoryBytes }))
+      logger.warn({ memoryBytes }, warning);
+  }
+}

@@ -1,0 +1,60 @@
+import type { Clock, NodeId, PeerFacts } from '@seaworthy/core';
+import { membersOf, type Member, type PeerHooks } from '@seaworthy/replica/internal';
+
+/** The handshake field, and the peer request, in which a node reports its memory for the replicated state, in bytes. */
+export const MEMORY_FACT = 'stateMemory';
+/** A report may be lost, or overtaken by an earlier one or by a handshake, so it is repeated. */
+const REPEAT_MS = 10_000;
+
+type Peers = Pick<Member<unknown>, 'node' | 'network' | 'transport'>;
+
+/** Exchanges the members' memory: in the handshake, and by a request once it has changed, as connections last. */
+export class MemoryReports {
+  readonly #clock: Clock;
+  readonly #stateMemory: () => number;
+  readonly #member: () => Peers;
+  /** By the facts of the peer's last handshake, so that its next handshake replaces its report. */
+  readonly #updated = new WeakMap<PeerFacts, PeerFacts>();
+  #sent: number;
+  #repeatAt = Infinity;
+
+  constructor(clock: Clock, stateMemory: () => number, member: () => Peers) {
+    this.#clock = clock;
+    this.#stateMemory = stateMemory;
+    this.#member = member;
+    this.#sent = stateMemory();
+  }
+
+  /** The facts of a peer's handshake, with the memory that it has reported since. */
+  peerFacts(peer: NodeId): PeerFacts | undefined {
+    const facts = this.#member().transport?.peerFacts(peer);
+    return facts && (this.#updated.get(facts) ?? facts);
+  }
+
+  extend(hooks: PeerHooks): PeerHooks {
+    return {
+      ...hooks,
+      facts: () => ({ ...hooks.facts(), [MEMORY_FACT]: String(this.#stateMemory()) }),
+      answer: async (question, from) => {
+        const { ask, bytes } = (question ?? {}) as { ask?: unknown; bytes?: unknown };
+        if (ask !== MEMORY_FACT || typeof bytes !== 'number') return await hooks.answer(question, from);
+        const facts = this.#member().transport?.peerFacts(from);
+        if (facts !== undefined) this.#updated.set(facts, { ...facts, [MEMORY_FACT]: String(bytes) });
+        return null;
+      },
+    };
+  }
+
+  /** Call periodically. A node whose memory has never changed sends nothing. */
+  sendIfDue(): void {
+    const { node, network } = this.#member();
+    const [bytes, now] = [this.#stateMemory(), this.#clock.monotonicNow()];
+    if (node === null || network === null || (bytes === this.#sent && now < this.#repeatAt)) return;
+    this.#sent = bytes;
+    this.#repeatAt = now + REPEAT_MS;
+    const others = membersOf(node.status().configuration).filter((id) => id !== node.id);
+    const addresses = others.flatMap((id) => network.addressOf(id) ?? []);
+    // Members of earlier releases refuse the request.
+    void Promise.allSettled(addresses.map((address) => network.ask(address, { ask: MEMORY_FACT, bytes })));
+  }
+}
