@@ -172,6 +172,41 @@ const SCENARIOS = {
       await say('it stayed while n3 was away, and rose when n3 came back with more');
     },
   },
+  lowered: {
+    first: { mebibytes: 4 * MEBIBYTES, flags: ['--keep-entries', '10'] },
+    async run(place) {
+      const { cluster, kv, say } = place;
+      await kv.moveLeader('n1');
+      let last = await untilQuota(cluster, 'set', (quota) => quota > 0);
+      for (const [node, mebibytes] of Object.entries({ n1: 2 * MEBIBYTES, n3: MEBIBYTES })) {
+        await cluster.resize([node], mebibytes);
+        last = await untilQuota(cluster, 'lower', (quota) => quota < last);
+        await say(`the quota fell to ${inMib(last)} when ${node} got ${mebibytes} MiB`);
+      }
+      await cluster.resize(NODES, MEBIBYTES);
+      await fillAndUse(place, puts(kv, MIB, 16), 6);
+    },
+  },
+  raised: {
+    first: { flags: ['--keep-entries', '10'] },
+    // Leases fill the JavaScript heap, which keeps the size that it had at the start.
+    async run({ cluster, kv, say }) {
+      await kv.moveLeader('n1');
+      const usual = await untilQuota(cluster, 'set', (quota) => quota > 0);
+      await cluster.resize(NODES, 8 * MEBIBYTES);
+      const higher = await untilQuota(cluster, 'higher', (quota) => quota > usual);
+      await kv.put('k0', randomBytes(MIB));
+      const then = Array.from({ length: 200 }, () => ({ grant: 3_600_000 }));
+      const count = await repeat({ write: () => kv.transaction({ then }), width: 8 });
+      await say(`the quota rose to ${inMib(higher)}; refused after ${count * then.length} leases`);
+      await cluster.pause('n3');
+      await repeat({ write: () => kv.put('k0', randomBytes(MIB)), width: 4 }, MEBIBYTES / 2);
+      await cluster.unpause('n3');
+      await untilCaughtUp(cluster, 'n3');
+      assert.ok((await cluster.logOf('n3')).includes('snapshot-installed'), 'n3 needed no snapshot');
+      await say('n3 restored a snapshot beside its leases');
+    },
+  },
   above: {
     first:
       options.old === undefined

@@ -61,6 +61,12 @@ export class Containers extends ContainerCluster {
     return docker('logs', this.container(node));
   }
 
+  /** Changes the limits of running containers. */
+  resize(nodes, mebibytes) {
+    const limit = ['--memory', `${mebibytes}m`, '--memory-swap', `${mebibytes}m`];
+    return docker('update', ...limit, ...nodes.map((node) => this.container(node)));
+  }
+
   /** Stops the process of a server without ending it. */
   pause(node) {
     return docker('pause', this.container(node));
