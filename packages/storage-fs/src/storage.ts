@@ -90,6 +90,8 @@ export interface Storage extends AsyncDisposable {
   space(): Promise<DiskSpace | null>;
   /** @internal A file or folder that was deleted while the storage is open; writes to its open files would still succeed. */
   findMissing?(): Promise<string | null>;
+  /** @internal Resolves once the compacted files of the log are gone, including those that were kept for reuse. */
+  removeUnused?(): Promise<void>;
   /**
    * Reads everything again that is stored, while the store goes on, and yields what is not what was written: for a look
    * in the background now and then. A snapshot that is found damaged is set aside with `repair`; a new snapshot of the state,
@@ -165,6 +167,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       ...storageOf(logStore, snapshotStore, { note, initialState }, fileSystem, lock),
       space,
       findMissing: () => data.findMissing(),
+      removeUnused: () => logStore.removeUnused(),
     };
   } catch (error) {
     await lock.release().catch(() => undefined);

@@ -248,6 +248,11 @@ export class RaftNode<Result> {
     return isStored;
   }
 
+  /** @internal As {@link takeSnapshot}, and keeps nothing older than that snapshot. Rejects if the snapshot store fails. */
+  trimStorage(): Promise<boolean> {
+    return this.#snapshots.trim().finally(() => this.#snapshotIfDue());
+  }
+
   /** Stops taking part; what is durable stays. Closes the transport and the log store. Safe to call twice. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();

@@ -80,6 +80,17 @@ export class Snapshots {
     return this.#newestIndex >= wanted;
   }
 
+  /** As {@link take}, and then removes the older snapshots and the entries that the new one stands for. */
+  async trim(): Promise<boolean> {
+    if (!(await this.take())) return false;
+    // It is about to be the only copy on this disk, so it is read back first.
+    const stored = await this.#replaceIfLost();
+    if ((stored?.index ?? 0) < this.#newestIndex) return false;
+    this.#host.step({ type: 'trim-log' });
+    await this.#prune(1);
+    return !this.#host.isHalted();
+  }
+
   #takeOrJoin(): Promise<void> {
     return (this.#taking ??= this.#takeWrapped().finally(() => (this.#taking = null)));
   }
@@ -148,9 +159,9 @@ export class Snapshots {
   }
 
   /** One at a time, or two would remove the same file; and none while the store has any that are still to be read. */
-  #prune(): Promise<void> {
+  #prune(keep: number = KEPT): Promise<void> {
     const pruned = this.#pruned.then(async () => {
-      if (this.#restoring === 0 && !this.#host.isHalted()) await this.#options.snapshotStore.prune(KEPT);
+      if (this.#restoring === 0 && !this.#host.isHalted()) await this.#options.snapshotStore.prune(keep);
     });
     this.#pruned = pruned.catch(() => undefined);
     return pruned;

@@ -24,12 +24,22 @@ export function compact(state: RaftState, meta: SnapshotMeta): void {
   compactAsLeader(state, current);
 }
 
+/** Gives up the entries that are kept behind the newest snapshot. */
+export function trimLog(state: RaftState): void {
+  const { current } = state;
+  const snapshot = state.snapshot?.index ?? 0;
+  if (current.role !== 'leader') return compactThrough(state, snapshot);
+  current.trimThrough = snapshot;
+  compactAsLeader(state, current);
+}
+
 /** Compacts the log up to the newest snapshot, except for what followers still need. */
 export function compactAsLeader(state: RaftState, leadership: Leadership): void {
   const snapshot = state.snapshot?.index ?? 0;
-  const unneeded = Math.min(snapshot - state.config.keepEntries, neededBySlow(state, leadership, snapshot));
+  const wanted = Math.max(snapshot - state.config.keepEntries, leadership.trimThrough);
+  const unneeded = Math.min(wanted, neededBySlow(state, leadership, snapshot));
   const retained = retainedAfter(state, leadership);
-  leadership.retainsLog = retained < unneeded;
+  leadership.retainsLog = retained < unneeded || unneeded < leadership.trimThrough;
   compactThrough(state, Math.min(unneeded, retained));
 }
 

@@ -31,6 +31,8 @@ export type Input =
     }
   /** This node made a durable snapshot of its own state. */
   | { readonly type: 'snapshot-taken'; readonly meta: SnapshotMeta }
+  /** The entries up to the newest snapshot should go despite `keepEntries`, once the followers that answer have them. */
+  | { readonly type: 'trim-log' }
   /** A peer wants to send a snapshot; answered by a `snapshot-answer`. */
   | {
       readonly type: 'snapshot-offered';

@@ -24,8 +24,10 @@ export class Leadership {
   uncommittedBytes = 0;
   ticksSinceHeartbeat = 0;
   transfer: Transfer | null = null;
-  /** Whether entries are kept only for a follower that was sent a snapshot. They are compacted as it advances. */
+  /** Whether entries are kept only for a follower that was sent a snapshot or delays a trim. They are compacted as it advances. */
   retainsLog = false;
+  /** Up to this index, `keepEntries` does not hold entries back. */
+  trimThrough = 0;
 
   constructor(lease: Lease | null) {
     this.lease = lease;

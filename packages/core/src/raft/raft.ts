@@ -1,4 +1,4 @@
-import { compact } from './compaction.ts';
+import { compact, trimLog } from './compaction.ts';
 import type { RaftConfig } from './config.ts';
 import type { Effect } from './effect.ts';
 import { campaign, countOwnVote, preCampaign } from './election.ts';
@@ -101,6 +101,9 @@ export class Raft {
         return;
       case 'snapshot-taken':
         compact(state, input.meta);
+        return;
+      case 'trim-log':
+        trimLog(state);
         return;
       case 'snapshot-offered':
         this.#considerOffer(input.from, input.term, input.meta);

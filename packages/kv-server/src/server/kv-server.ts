@@ -40,6 +40,7 @@ import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
+import { DiskTrimmer } from './disk-trimmer.ts';
 import { finishRequests } from './finish-requests.ts';
 import { handshakeOf } from './handshake.ts';
 import { MemberMemory } from './member-memory.ts';
@@ -70,6 +71,7 @@ export class KvServer {
   /** Created at the first scrape. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
+  #trimmer: DiskTrimmer | null = null;
   readonly #rootCreator: RootCreator | null;
   readonly #tracer: Tracer | null;
   #listener: ClientApis | null = null;
@@ -263,6 +265,7 @@ export class KvServer {
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
+      defragment: async () => (await this.#trimmer?.defragment()) ?? false,
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#monitor.connections = () => this.#listener?.connections ?? 0;
@@ -289,6 +292,7 @@ export class KvServer {
         whyTooSmall: (stateMemory) => this.#memory?.whyTooSmall(stateMemory) ?? null,
       },
       openLog: (storage) => {
+        this.#trimmer = new DiskTrimmer(this.#options.clock, this.#stateMachine, storage, () => this.node);
         monitor.disk = () => diskOf(storage);
         monitor.conditions = this.#startConditions(storage);
         monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
@@ -375,6 +379,7 @@ export class KvServer {
 
   #onEvent(event: NodeEvent): void {
     this.#monitor.see(event);
+    this.#trimmer?.see(event);
     this.#options.onEvent(event);
     if (event.type === 'role') this.#wakeReady();
     if (event.type === 'stopped' || event.type === 'failed') this.#endReady();

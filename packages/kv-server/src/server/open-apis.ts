@@ -39,6 +39,7 @@ export interface ApiDependencies {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
+  readonly defragment: () => Promise<boolean>;
   /** For all connections of clients; null where they are not encrypted. */
   readonly certificates: Certificates | null;
 }
@@ -66,6 +67,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     changeMembers,
     accounts,
     backups,
+    defragment: dependencies.defragment,
   });
   const onViolation = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });

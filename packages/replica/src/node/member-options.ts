@@ -28,6 +28,8 @@ export interface OpenStorage {
   space?(): Promise<DiskSpace | null>;
   /** @internal A file or folder that was deleted while the storage is open; null if none was. */
   findMissing?(): Promise<string | null>;
+  /** @internal Resolves once the compacted files of the log are gone, including those that were kept for reuse. */
+  removeUnused?(): Promise<void>;
   /** Reads everything again that is stored and yields what is wrong with it. */
   scrub?(): AsyncIterable<Error>;
   close(): Promise<void>;

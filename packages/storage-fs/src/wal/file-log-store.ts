@@ -110,6 +110,15 @@ export class FileLogStore implements LogStore {
     );
   }
 
+  /** See {@link Storage.removeUnused}. */
+  async removeUnused(): Promise<void> {
+    // An empty write resolves after the compactions before it have queued their removals.
+    await this.append({ hardState: null, entries: [] });
+    const { wal } = this.#open as OpenLog;
+    this.#queueRemoval(() => wal.removeSpares());
+    await this.#removing;
+  }
+
   /** Whether the log waits for space on the disk, or for descriptors; see {@link Storage.isSpaceLow}. */
   isSpaceLow(): boolean {
     return this.#context.fileSystem.isWaiting || (this.#open?.wal.spaceIsLow ?? false);
@@ -201,9 +210,12 @@ export class FileLogStore implements LogStore {
 
   #removeDead(wal: Wal): void {
     const dead = wal.takeDead();
-    if (dead.length === 0) return;
+    if (dead.length > 0) this.#queueRemoval(() => wal.remove(dead));
+  }
+
+  #queueRemoval(remove: () => Promise<void>): void {
     this.#removing = this.#removing
-      .then(() => (this.#failure === null ? wal.remove(dead) : undefined))
+      .then(() => (this.#failure === null ? remove() : undefined))
       .catch((error: unknown) => {
         this.#fail(error);
       });

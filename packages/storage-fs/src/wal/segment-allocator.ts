@@ -119,8 +119,12 @@ export class SegmentAllocator {
     this.#hurry();
     await this.#making;
     for (const blank of this.#ready.splice(0)) await discard(fileSystem, blank);
+    await this.removeSpares();
+  }
+
+  async removeSpares(): Promise<void> {
     for (const spare of this.#spares.splice(0))
-      await attempt('remove', spare, () => fileSystem.remove(spare));
+      await attempt('remove', spare, () => this.#context.fileSystem.remove(spare));
   }
 
   /** Makes a file, and where the disk is full, tries until it is not. */

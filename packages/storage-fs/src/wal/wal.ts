@@ -201,6 +201,11 @@ export class Wal {
     for (const { path } of files) await this.#write(() => this.#allocator.retire(path));
   }
 
+  /** Removes the segments that are kept for reuse. */
+  removeSpares(): Promise<void> {
+    return this.#allocator.removeSpares();
+  }
+
   /** Marks everything as durable and lets go of the files. */
   async close(): Promise<void> {
     try {

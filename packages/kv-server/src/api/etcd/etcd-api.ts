@@ -34,6 +34,7 @@ export interface EtcdOptions {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
+  readonly defragment: () => Promise<boolean>;
 }
 
 const SERVING = 1;
@@ -49,7 +50,7 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
   const store = new EtcdStore(options);
   const alarms = new EtcdAlarms(store, options.isOutvoted);
   const members = new EtcdMembers(store, options.changeMembers);
-  const { accounts, backups, status, readiness } = options;
+  const { accounts, backups, status, readiness, defragment } = options;
   const isVoter = (): boolean => {
     const found = status();
     return found?.voters.includes(found.node) === true;
@@ -69,7 +70,10 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
   });
   add('etcdserverpb.Lease', leaseMethods(store));
   add('etcdserverpb.Cluster', clusterMethods(store, members));
-  add('etcdserverpb.Maintenance', maintenanceMethods({ store, members, alarms, backups, status }));
+  add(
+    'etcdserverpb.Maintenance',
+    maintenanceMethods({ store, members, alarms, backups, status, defragment }),
+  );
   add('etcdserverpb.Auth', authMethods(store, accounts));
   add('v3lockpb.Lock', lockMethods(store));
   add('v3electionpb.Election', electionMethods(store));

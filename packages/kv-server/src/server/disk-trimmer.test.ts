@@ -1,0 +1,83 @@
+import { readdirSync } from 'node:fs';
+
+import { settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { ServerCluster } from '../testing/server-cluster.ts';
+import { DiskTrimmer } from './disk-trimmer.ts';
+
+const MIB = 1_048_576;
+
+function setUp() {
+  const clock = new VirtualClock();
+  const store = { bytesWithOverhead: 0, historyBytes: 0 };
+  const trimStorage = vi.fn(() => Promise.resolve(true));
+  const node = { trimStorage, read: () => new Promise(() => undefined) };
+  const trimmer = new DiskTrimmer(clock, { store }, {}, () => node);
+  const hold = async (seconds: number, liveMib: number, historyMib = 0): Promise<void> => {
+    Object.assign(store, { bytesWithOverhead: liveMib * MIB, historyBytes: historyMib * MIB });
+    trimmer.see({ type: 'progress' });
+    for (let left = seconds; left > 0; left--) {
+      clock.advance(1_000);
+      await settlePromises();
+    }
+  };
+  return { clock, trimmer, trimStorage, hold };
+}
+
+it('trims once, when deleted keys have left the history', async () => {
+  const { hold, trimStorage } = setUp();
+  await hold(60, 400);
+  await hold(60, 0, 400);
+  expect(trimStorage).not.toHaveBeenCalled();
+  await hold(60, 0);
+  await hold(60, 0);
+  expect(trimStorage).toHaveBeenCalledOnce();
+});
+
+it.each([
+  ['a queue that soon fills again', 9, [400, 0, 400, 0, 400, 0]],
+  ['a small queue', 60, [30, 0, 30, 0]],
+  ['a store that keeps more than half', 60, [400, 210]],
+])('does not trim %s', async (_, seconds, sizes) => {
+  const { hold, trimStorage } = setUp();
+  for (const size of sizes) await hold(seconds, size);
+  expect(trimStorage).not.toHaveBeenCalled();
+});
+
+it('tries again after a failure, until the node stops', async () => {
+  const { hold, trimmer, trimStorage } = setUp();
+  trimStorage.mockResolvedValue(false).mockRejectedValueOnce(new Error('no descriptors'));
+  await hold(1, 400);
+  await hold(25, 0);
+  trimmer.see({ type: 'stopped' });
+  await hold(60, 0);
+  expect(trimStorage).toHaveBeenCalledTimes(2);
+});
+
+it('defragments without a leader', async () => {
+  const { clock, trimmer } = setUp();
+  const isDone = trimmer.defragment();
+  clock.advance(1_000);
+  expect(await isDone).toBe(true);
+});
+
+it('leaves one snapshot and one segment by the time that defrag answers', async () => {
+  const cluster = await ServerCluster.create();
+  onTestFinished(() => cluster.close());
+  const server = await cluster.start('n1', { segmentBytes: 16_384 });
+  await server.ready();
+  const post = async (path: string, body: object): Promise<void> => {
+    const init = { method: 'POST', body: JSON.stringify(body) };
+    expect((await fetch(`${server.clientUrl}/v3/${path}`, init)).status).toBe(200);
+  };
+  for (let count = 0; count < 8; count++) {
+    await server.node?.takeSnapshot();
+    await post('kv/put', { key: 'AAAA', value: 'A'.repeat(12_000) });
+  }
+  await post('maintenance/defragment', {});
+  expect(readdirSync(`${cluster.directory}/n1/snapshots`)).toHaveLength(1);
+  expect(
+    readdirSync(`${cluster.directory}/n1/wal`).filter((name) => /\.wal$|^spare/.test(name)),
+  ).toHaveLength(1);
+});

@@ -1,0 +1,95 @@
+import type { Cancel, Clock, NodeEvent } from '@seaworthy/core';
+import { within, type OpenStorage } from '@seaworthy/replica/internal';
+
+/** A store has shrunk when it has lost half of its size, and at least this much. */
+const MIN_LOST_BYTES = 32 * 1_048_576;
+/** How long it must stay so: a queue that fills again needs its disk space anyway. */
+const SETTLE_MS = 10_000;
+/** How long `defragment` waits for the leader. It also works without one. */
+const CATCH_UP_MS = 1_000;
+
+interface Machine {
+  readonly store: { readonly bytesWithOverhead: number; readonly historyBytes: number };
+}
+
+interface Node {
+  read(): Promise<unknown>;
+  trimStorage(): Promise<boolean>;
+}
+
+/**
+ * Frees the disk space of a store that has shrunk. The usual snapshots do not: they wait for the log to grow, and keep
+ * the previous snapshot and some entries.
+ */
+export class DiskTrimmer {
+  readonly #clock: Clock;
+  readonly #machine: Machine;
+  readonly #storage: Pick<OpenStorage, 'removeUnused'>;
+  readonly #node: () => Node | null;
+  /** The largest size since the last trim began. */
+  #peakBytes = 0;
+  #cancelWait: Cancel | null = null;
+  #hasEnded = false;
+
+  constructor(
+    clock: Clock,
+    machine: Machine,
+    storage: Pick<OpenStorage, 'removeUnused'>,
+    node: () => Node | null,
+  ) {
+    this.#clock = clock;
+    this.#machine = machine;
+    this.#storage = storage;
+    this.#node = node;
+  }
+
+  /** Takes every event of the node. At `started` the store has the size of its snapshot, and `progress` follows each change. */
+  see({ type }: Pick<NodeEvent, 'type'>): void {
+    this.#hasEnded ||= type === 'stopped' || type === 'failed';
+    this.#check();
+  }
+
+  /** Trims now, and resolves with whether that succeeded. */
+  async defragment(): Promise<boolean> {
+    const node = this.#node();
+    // A follower may not have applied the compaction that the operator has just made.
+    if (node !== null) await within(this.#clock, CATCH_UP_MS, node.read());
+    return await this.#trim();
+  }
+
+  get #bytes(): number {
+    const { bytesWithOverhead, historyBytes } = this.#machine.store;
+    return bytesWithOverhead + historyBytes;
+  }
+
+  #check(): void {
+    const bytes = this.#bytes;
+    this.#peakBytes = Math.max(this.#peakBytes, bytes);
+    if (!this.#hasEnded && this.#peakBytes - bytes >= Math.max(bytes, MIN_LOST_BYTES)) {
+      this.#cancelWait ??= this.#clock.schedule(SETTLE_MS, () => void this.#trim());
+    } else {
+      this.#cancelWait?.();
+      this.#cancelWait = null;
+    }
+  }
+
+  async #trim(): Promise<boolean> {
+    const peakBytes = this.#peakBytes;
+    this.#resetPeak(0);
+    // A lasting failure of the disk ends the node at its next write.
+    const isDone = await this.#removeFiles().catch(() => false);
+    if (!isDone) this.#resetPeak(Math.max(peakBytes, this.#peakBytes));
+    return isDone;
+  }
+
+  #resetPeak(bytes: number): void {
+    this.#peakBytes = bytes;
+    this.#check();
+  }
+
+  async #removeFiles(): Promise<boolean> {
+    if ((await this.#node()?.trimStorage()) !== true) return false;
+    await this.#storage.removeUnused?.();
+    return true;
+  }
+}
