@@ -11,6 +11,7 @@ const QUICK = {
   idleSeconds: 2,
   coldSeconds: 1,
   steadySeconds: 600,
+  ageSeconds: 120,
   checkPerfLoad: 's',
 };
 /** Too short to measure anything; it shows that a benchmark runs. */
@@ -25,6 +26,7 @@ export const SHORT = {
   idleSeconds: 0.5,
   coldSeconds: 0.2,
   steadySeconds: 0.2,
+  ageSeconds: 3,
   checkPerfLoad: 's',
 };
 const FULL = {
@@ -38,6 +40,7 @@ const FULL = {
   idleSeconds: 10,
   coldSeconds: 3,
   steadySeconds: 600,
+  ageSeconds: 600,
   checkPerfLoad: 'l',
 };
 

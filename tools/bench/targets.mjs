@@ -101,6 +101,8 @@ const TARGETS = [
     atLeast(times),
     ratio(`${load}, by etcd's API`, 'perSecond', 'etcd'),
   ]),
+  ['aged store: server CPU per put, µs', atMost(1.25), ratio('aged store', 'serverMicros', 'new')],
+  ['aged store: peak memory, MiB', atMost(1.1), ratio('memory of an aged store', 'MiB', 'early')],
   ['a node joins with a million keys, s', atMost(3), ratio('join, 1000000 keys', 'seconds', 'restart')],
   ...[64, 1000].flatMap((inFlight) => {
     const shape = `put per CPU second, ${inFlight} in flight`;

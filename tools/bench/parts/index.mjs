@@ -1,3 +1,4 @@
+import { measureAged } from './aged.mjs';
 import { measureCheckPerf } from './check-perf.mjs';
 import { measureCold, measureSteady } from './cold.mjs';
 import { measureCommands } from './commands.mjs';
@@ -18,6 +19,7 @@ export const PARTS = [
   { name: 'idle', measure: measureIdle },
   { name: 'cold', measure: measureCold },
   { name: 'steady', isOnRequest: true, measure: measureSteady },
+  { name: 'aged', isOnRequest: true, measure: measureAged },
   { name: 'watchers', measure: measureWatchers },
   { name: 'etcd-api', needs: 'etcd', measure: measureEtcdApi },
   { name: 'etcdctl', needs: 'etcdctl', measure: measureCheckPerf },
