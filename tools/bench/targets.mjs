@@ -116,6 +116,7 @@ const TARGETS = [
     atMost(2),
     event('leader killed', 'longest, in election timeouts'),
   ],
+  ['a node joins under full load, s', atMost(25), event('node added', 'votes after s')],
   ['longest stall by a snapshot, ms', atMost(50), event('snapshot', 'longest stall ms')],
   ['memory per key of 64 B with 256 B, bytes', atMost(1024), event('memory', 'bytes per key')],
 ];

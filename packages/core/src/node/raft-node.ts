@@ -108,7 +108,7 @@ export class RaftNode<Result> {
       applied: () => snapshotPositionOf(this.#raft, this.#applier.applied),
       schedule: this.#schedule,
       onRested: () => this.#snapshotIfDue(),
-      newestSnapshot: () => this.#raft.snapshot,
+      raft: this.#raft,
     };
     this.#snapshots = new Snapshots(options, host, config.seed);
     this.#onStep = options.watchSteps?.(this.inspect());
@@ -242,10 +242,8 @@ export class RaftNode<Result> {
    * Makes a snapshot now. Resolves with true once one of now or later is durable; with false when the node stops, or when none
    * could be made: the event `snapshot-postponed` says why.
    */
-  async takeSnapshot(): Promise<boolean> {
-    const isStored = await this.#snapshots.take();
-    this.#snapshotIfDue();
-    return isStored;
+  takeSnapshot(): Promise<boolean> {
+    return this.#snapshots.take().finally(() => this.#snapshotIfDue());
   }
 
   /** @internal As {@link takeSnapshot}, and keeps nothing older than that snapshot. Rejects if the snapshot store fails. */
@@ -480,6 +478,7 @@ export class RaftNode<Result> {
       .restore(meta, this.#schedule.measure(snapshotStore.read(meta)))
       .then(() => {
         this.#schedule.begin();
+        this.#schedule.succeeded();
         this.#emit({ type: 'snapshot-installed', from, index: meta.index, term: meta.term });
       });
     const installed = Promise.all([reset, restored]).then(() => undefined);

@@ -7,6 +7,8 @@ const LEAST_BYTES = 64 * 1024 * 1024;
 /** The log may grow to this multiple of the size of the snapshot (thesis §5.1.3), as long as that keeps restarts quick. */
 const EXPANSION = 8;
 const MOST_EXPANDED_BYTES = 128 * 1024 * 1024;
+/** Writing a snapshot takes about as long as sending and applying a log of this share of its size. */
+const STALE_SHARE = 1 / 3;
 
 /** Decides when another snapshot is worth its cost: by what was applied since the newest one. */
 export class SnapshotSchedule {
@@ -50,11 +52,21 @@ export class SnapshotSchedule {
     return entries >= this.#everyEntries || this.#applied >= bytes;
   }
 
+  /** Whether a new member catches up sooner from another snapshot than from the newest one and the log after it. */
+  get isStale(): boolean {
+    return this.#appliedBefore + this.#applied >= Math.max(LEAST_BYTES, STALE_SHARE * this.#newest);
+  }
+
   /** The state as it is now becomes a snapshot. */
   begin(): void {
     this.#appliedBefore = this.#applied;
     this.#applied = 0;
     this.#share = this.#drawShare();
+  }
+
+  /** The snapshot that was begun last is the newest. */
+  succeeded(): void {
+    this.#appliedBefore = 0;
   }
 
   /** Nothing came of the snapshot that was begun last. */

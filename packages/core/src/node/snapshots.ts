@@ -1,6 +1,7 @@
 import { RaftError } from '../errors.ts';
 import type { Cancel } from '../ports/clock.ts';
 import type { SnapshotOffer } from '../ports/transport.ts';
+import { isVoter } from '../raft/configuration.ts';
 import type { Effect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -27,7 +28,7 @@ export interface SnapshotHost {
   /** What the state machine has applied, with its term and configuration; null where the log no longer tells. */
   applied(): { readonly index: LogIndex; readonly term: Term; readonly configuration: Configuration } | null;
   readonly schedule: SnapshotSchedule;
-  newestSnapshot(): SnapshotMeta | null;
+  readonly raft: Pick<Raft, 'snapshot' | 'view'>;
   /** After a failure, another snapshot may be tried. */
   onRested(): void;
 }
@@ -107,7 +108,7 @@ export class Snapshots {
   }
 
   get #newestIndex(): number {
-    return this.#host.newestSnapshot()?.index ?? 0;
+    return this.#host.raft.snapshot?.index ?? 0;
   }
 
   /** Whether a snapshot is being made, or should not be tried yet. */
@@ -134,6 +135,7 @@ export class Snapshots {
       const name = `${index}-${term}-${id}-${this.#incarnation}-${++this.#made}`;
       const meta: SnapshotMeta = { index, term, id: name, configuration };
       await snapshotStore.write(meta, schedule.measure(capture(stateMachine, onError)));
+      schedule.succeeded();
       if (this.#host.isHalted()) return;
       this.#host.step({ type: 'snapshot-taken', meta });
       this.#host.emit({ type: 'snapshot-taken', index, term });
@@ -181,6 +183,7 @@ export class Snapshots {
     let meta: SnapshotMeta | null = null;
     let ok = false;
     try {
+      if (this.#shouldRenewFor(to)) await this.#takeOrJoin();
       const newest = await this.#snapshotToSend();
       meta = newest;
       if (newest !== null) {
@@ -200,12 +203,18 @@ export class Snapshots {
     return ok;
   }
 
+  /** A voter does not wait for a new snapshot, since commits may wait for it. A failed transfer resumes with the same one. */
+  #shouldRenewFor(to: NodeId): boolean {
+    if (!this.#host.schedule.isStale || this.#lastSendFailed || this.#cancelRest !== null) return false;
+    return !isVoter(this.#host.raft.view().configuration, to);
+  }
+
   /**
    * `latest` may read the whole snapshot to verify it, which `read` does anyway. So the store is asked only after a failure:
    * the snapshot may be damaged or gone.
    */
   async #snapshotToSend(): Promise<SnapshotMeta | null> {
-    const known = this.#lastSendFailed ? null : this.#host.newestSnapshot();
+    const known = this.#lastSendFailed ? null : this.#host.raft.snapshot;
     return known ?? (await this.#replaceIfLost());
   }
 
