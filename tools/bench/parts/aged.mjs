@@ -6,6 +6,7 @@ import { Rounds } from './rounds.mjs';
 const PUTS = { mix: { put: 1 }, keys: 10_000, valueBytes: 256, inFlight: 256, rounds: 1, warmupSeconds: 0 };
 /** The memory is sampled after each. */
 const SLICES = 60;
+const PUTS_PER_HEAT_SECOND = 30_000;
 
 /**
  * Overwrites keys at full speed for ten minutes, which keeps the history full. The second half, with all its snapshots, is
@@ -19,9 +20,14 @@ export async function measureAged({ directory, ageSeconds, heatSeconds }) {
   const addCpu = async (system, runs) =>
     measured.add('aged store', system, { ...costOf(runs), historyMiB: await historyMibOf(cluster) });
 
-  // Both are short, so that the history is not full yet.
-  await put(heatSeconds / 2);
-  await addCpu({ name: 'new', label: 'a new store' }, [await put(heatSeconds / 2)]);
+  // Counted, not timed: on any machine the code is optimized after the first part, and the history not full after the second.
+  const putSome = async () => {
+    const runs = [];
+    while (putsIn(runs) < heatSeconds * PUTS_PER_HEAT_SECOND) runs.push(await put(1));
+    return runs;
+  };
+  await putSome();
+  await addCpu({ name: 'new', label: 'a new store' }, await putSome());
   const runs = [];
   while (runs.length < SLICES) runs.push(await put(ageSeconds / SLICES));
   const [early, late] = [runs.slice(0, SLICES / 2), runs.slice(SLICES / 2)];
@@ -31,10 +37,14 @@ export async function measureAged({ directory, ageSeconds, heatSeconds }) {
   return measured.rows();
 }
 
+function putsIn(runs) {
+  return sum(runs.map(({ result }) => result.operations));
+}
+
 function costOf(runs) {
   const seconds = sum(runs.flatMap(({ serverCpuSeconds }) => serverCpuSeconds));
   return {
-    serverMicros: (1e6 * seconds) / sum(runs.map(({ result }) => result.operations)),
+    serverMicros: (1e6 * seconds) / putsIn(runs),
     errors: sum(runs.flatMap(({ result }) => Object.values(result.errors))),
   };
 }
