@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 
 import { settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { ServerCluster } from '../testing/server-cluster.ts';
@@ -62,7 +63,18 @@ it('defragments without a leader', async () => {
   expect(await isDone).toBe(true);
 });
 
-it('leaves one snapshot and one segment by the time that defrag answers', async () => {
+it("waits for the trim of a large store, but answers before etcdctl's timeout", async () => {
+  const { hold, trimmer, trimStorage } = setUp();
+  trimStorage.mockReturnValue(new Promise(() => undefined));
+  const answered = vi.fn();
+  void trimmer.defragment().then(answered);
+  await hold(3, 400);
+  expect(answered).not.toHaveBeenCalled();
+  await hold(1, 400);
+  expect(answered).toHaveBeenCalledWith(true);
+});
+
+it('leaves one snapshot and one segment after defrag', async () => {
   const cluster = await ServerCluster.create();
   onTestFinished(() => cluster.close());
   const server = await cluster.start('n1', { segmentBytes: 16_384 });
@@ -76,8 +88,7 @@ it('leaves one snapshot and one segment by the time that defrag answers', async 
     await post('kv/put', { key: 'AAAA', value: 'A'.repeat(12_000) });
   }
   await post('maintenance/defragment', {});
-  expect(readdirSync(`${cluster.directory}/n1/snapshots`)).toHaveLength(1);
-  expect(
-    readdirSync(`${cluster.directory}/n1/wal`).filter((name) => /\.wal$|^spare/.test(name)),
-  ).toHaveLength(1);
+  const filesIn = (folder: string): string[] => readdirSync(`${cluster.directory}/n1/${folder}`);
+  await until('one segment', () => filesIn('wal').filter((name) => /\.wal$|^spare/.test(name)).length === 1);
+  expect(filesIn('snapshots')).toHaveLength(1);
 });

@@ -7,6 +7,8 @@ const MIN_LOST_BYTES = 32 * 1_048_576;
 const SETTLE_MS = 10_000;
 /** How long `defragment` waits for the leader. It also works without one. */
 const CATCH_UP_MS = 1_000;
+/** How long it then waits for the trim, which goes on afterwards. etcdctl gives up after 5 s. */
+const ANSWER_MS = 3_000;
 
 interface Machine {
   readonly store: { readonly bytesWithOverhead: number; readonly historyBytes: number };
@@ -49,12 +51,13 @@ export class DiskTrimmer {
     this.#check();
   }
 
-  /** Trims now, and resolves with whether that succeeded. */
+  /** Trims now, and resolves with false if that has failed. */
   async defragment(): Promise<boolean> {
     const node = this.#node();
     // A follower may not have applied the compaction that the operator has just made.
     if (node !== null) await within(this.#clock, CATCH_UP_MS, node.read());
-    return await this.#trim();
+    const trimmed = this.#trim();
+    return !(await within(this.#clock, ANSWER_MS, trimmed)) || (await trimmed);
   }
 
   get #bytes(): number {

@@ -1,7 +1,6 @@
 import { crc32 } from 'node:zlib';
 
 import type { Outcome } from '@seaworthy/client/wire';
-import { every } from '@seaworthy/replica/internal';
 
 import type { ServerStatus } from '../../health/status.ts';
 import type { Backups } from '../../service/backups.ts';
@@ -22,14 +21,13 @@ export interface MaintenanceOptions {
   readonly members: EtcdMembers;
   readonly alarms: EtcdAlarms;
   readonly backups: Backups;
-  /** Frees the disk space that this node does not need. Resolves with whether it could. */
+  /** Frees the disk space that this node does not need. Resolves with false if that has failed. */
   readonly defragment: () => Promise<boolean>;
   /** Null while the node recovers. */
   readonly status: () => ServerStatus | null;
 }
 
 const NEVER_COMPACTED = -1;
-const PROGRESS_MS = 1_000;
 
 /** The methods of `etcdserverpb.Maintenance`. */
 export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record<string, Method>> {
@@ -94,9 +92,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
     ),
     Defragment: unary(messages.nothing, messages.onlyHeader, async (_, call) => {
       await members.requireRoot(call, 'defragment');
-      // The snapshot of a large store takes longer than the server's timeout.
-      const stopProgress = every(store.clock, PROGRESS_MS, () => call.onProgress?.());
-      if (!(await options.defragment().finally(stopProgress)))
+      if (!(await options.defragment()))
         throw etcdError('unavailable', 'no snapshot could be stored; see the log of the server');
       return {};
     }),

@@ -36,3 +36,21 @@ it.each([
   clock.advance(11_000);
   expect(written).toEqual(expected);
 });
+
+it.each([
+  [400, true],
+  [1, false],
+])('an idle leader with %i MiB of history lets it expire: %s', (mebibytes, expected) => {
+  const clock = new VirtualClock();
+  const store = { historyBytes: mebibytes * 1_048_576 };
+  const machine = { access: { users: { size: 0 } }, logTime: 0, settings: INITIAL_SETTINGS, store };
+  let hasWritten = false;
+  new LogTimeTicker({
+    clock,
+    stateMachine: machine as KvStateMachine,
+    now: () => clock.monotonicNow(),
+    writeTime: () => (hasWritten = true),
+  }).start();
+  clock.advance(INITIAL_SETTINGS.sessionTtlMs);
+  expect(hasWritten).toBe(expected);
+});

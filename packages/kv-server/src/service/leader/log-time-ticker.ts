@@ -17,6 +17,8 @@ const MAX_UNWRITTEN_MS = 2_000;
  * token may.
  */
 const TOKEN_UNWRITTEN_MS = 10_000;
+/** A smaller history is not worth entries of its own. It expires with the next writes. */
+const LARGE_HISTORY_BYTES = 16 * 1_048_576;
 
 export interface LogTimeTickerOptions {
   readonly clock: Clock;
@@ -28,8 +30,8 @@ export interface LogTimeTickerOptions {
 }
 
 /**
- * Advances the log time when no write does; writes forwarded by followers carry no time. Sessions and leases
- * then expire on time, and the leader's time is never far ahead of the log's, so that a failover loses little
+ * Advances the log time when no write does; writes forwarded by followers carry no time. Sessions, leases
+ * and a large history then expire on time, and the leader's time is never far ahead of the log's, so that a failover loses little
  * of it.
  */
 export class LogTimeTicker {
@@ -68,7 +70,8 @@ export class LogTimeTicker {
     this.#seen = stateMachine.logTime;
     const checkMs = stateMachine.settings.sessionTtlMs / CHECKS_PER_SESSION;
     this.#cancelCheck = clock.schedule(Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, checkMs)), () => {
-      if (stateMachine.sessions > 0 && stateMachine.logTime === this.#seen) writeTime(() => undefined);
+      const mayExpire = stateMachine.sessions > 0 || stateMachine.store.historyBytes > LARGE_HISTORY_BYTES;
+      if (mayExpire && stateMachine.logTime === this.#seen) writeTime(() => undefined);
       this.#checkSessions();
     });
   }
