@@ -23,9 +23,9 @@ const MIN_TLS_SLICE_BYTES = 16_000;
 
 /**
  * What is to be sent. A `piece` of a long message gets nothing from the reserve. The answer to a `write` does not wait for
- * the link, because the history may be pinned meanwhile. A `query` may be the first page of a list.
+ * the link, because the history may be pinned meanwhile.
  */
-export type OutputKind = 'answer' | 'query' | 'piece' | 'write';
+export type OutputKind = 'answer' | 'piece' | 'write';
 
 /** Where the producer of an answer asks before it encodes. */
 export type OutputGate = Pick<OutputAccount, 'admits' | 'wait'>;
@@ -87,7 +87,11 @@ export class OutputAccount {
   /** The value of `#written` at which the latest long answer has left. */
   #turnEndsAt = 0;
   #stalled: { readonly since: number; readonly sent: number } | null = null;
-  /** The queue whose answer was resumed, and has not asked again yet. */
+  /** The length of the kernel's send queue when the client's progress was last measured. */
+  #lastQueued = 0;
+  /** Answers that were admitted and are not read yet. */
+  #promised = 0;
+  /** The queue whose answer is being resumed. */
   #resumed: WaitingAnswer[] | null = null;
   #isClosed = false;
 
@@ -118,13 +122,18 @@ export class OutputAccount {
     return this.#turns.length > 0;
   }
 
+  /** Whether a long answer is likely to wait. */
+  get isContended(): boolean {
+    return this.waitsForLink || this.budget.isContended;
+  }
+
   get isEmpty(): boolean {
     return this.#bytes <= this.budget.fairShare;
   }
 
   /** Whether bytes wait for the client, and not for the server. */
   get waitsForClient(): boolean {
-    return this.isBlocked || this.#inSocket + this.#inKernel > 0;
+    return this.isBlocked || this.#inSocket + this.#inKernel + this.#lastQueued > 0;
   }
 
   get #nextQueue(): WaitingAnswer[] {
@@ -139,7 +148,7 @@ export class OutputAccount {
   }
 
   get #queuedBytes(): number {
-    return this.multiplexer?.queuedBytes() ?? 0;
+    return this.#promised + (this.multiplexer?.queuedBytes() ?? 0);
   }
 
   /** Counts `bytes` that an API keeps for the client. A negative number releases them. */
@@ -172,11 +181,23 @@ export class OutputAccount {
     return true;
   }
 
-  /** Calls `run(true)` when the producer should ask {@link admits} again, and `run(false)` if the client is gone. */
+  /** Calls `run(true)` when the producer should ask {@link admits} again at once, and `run(false)` if the client is gone. */
   wait(bytes: number, run: Waiter, kind: OutputKind = 'answer'): void {
     if (this.#isClosed) return run(false);
     this.#queueOf(bytes, kind).push({ bytes, run });
     this.budget.enqueue(this);
+  }
+
+  /** Keeps the room of an admitted answer that is read in a later tick, until the returned function is first called. */
+  promise(bytes: number): () => void {
+    this.#promised += bytes;
+    this.hold(bytes);
+    return () => {
+      this.#promised -= bytes;
+      this.hold(-bytes);
+      bytes = 0;
+      this.resume();
+    };
   }
 
   /** Resolves when a piece of `bytes` may be encoded. Null if it may be now. */
@@ -198,6 +219,7 @@ export class OutputAccount {
     if (queue === this.#turns) this.#beginTurn(next.bytes);
     this.#resumed = queue;
     next.run(true);
+    this.#resumed = null;
     return next.bytes;
   }
 
@@ -217,7 +239,7 @@ export class OutputAccount {
     if (!this.waitsForClient) return 0;
     // The kernel asks for more only when a third of its queue has left, which may be megabytes. This number also falls,
     // when the kernel takes a part of a slice.
-    const sent = this.#written - queues(this.#socket);
+    const sent = this.#written - (this.#lastQueued = queues(this.#socket));
     this.#stalled ??= { since: now, sent };
     if (Math.abs(sent - this.#stalled.sent) >= MIN_PROGRESS_BYTES)
       this.#stalled = { since: (this.progressAt = now), sent };

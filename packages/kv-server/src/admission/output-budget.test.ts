@@ -95,6 +95,19 @@ it('admits the long answers of a multiplexed connection one by one as its link t
   expect(account.waitsForLink).toBe(false);
 });
 
+it('keeps the turn of an answer that is read in a later tick', async () => {
+  const { clock, budget, connections } = await setUp(1);
+  const [{ account }] = connections;
+  account.multiplexer = { queuedBytes: () => 0 };
+  const releases: (() => void)[] = [];
+  for (let count = 0; count < 2; count++) account.wait(MIB, () => releases.push(account.promise(MIB)));
+  clock.advance(1_000);
+  expect([releases.length, budget.bytes, account.admits(MIB)]).toEqual([1, MIB, false]);
+  releases[0]?.();
+  clock.runDeferred();
+  expect(releases).toHaveLength(2);
+});
+
 it('gives a long answer its turn although short ones keep the link busy', async () => {
   const { clock, connections } = await setUp(1);
   const [{ account, socket, client }] = connections;

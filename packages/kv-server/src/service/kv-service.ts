@@ -295,9 +295,9 @@ export class KvService extends DeprecatedMethods {
     respond: ReplyCallback,
     context: RequestContext,
   ): void {
-    const { caller, forwardWrites = false, whenWritable: whenRead = alwaysWritable, isCancelled } = context;
-    const { body, isSerializable } = this.#request;
-    const request = this.#readBody(op, body, context.isWide);
+    const { caller, whenWritable: whenRead = alwaysWritable, isCancelled, gate } = context;
+    const { body: key, isSerializable } = this.#request;
+    const request = this.#readBody(op, key, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') {
       this.#watchService.open({ ...request.watch, stays: false }, encoded, respond, { caller });
@@ -307,7 +307,7 @@ export class KvService extends DeprecatedMethods {
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
       const write = (cost = NO_COST): void => this.#takeCopying(op, encoded, respond, context, cost);
-      if (this.#whyNoWrites(forwardWrites) !== null) return write();
+      if (this.#whyNoWrites(context.forwardWrites ?? false) !== null) return write();
       const measured = (): void => {
         const { stateMachine } = this.#options;
         const cost = costOf(transaction, stateMachine);
@@ -318,8 +318,7 @@ export class KvService extends DeprecatedMethods {
     }
     const whenWritable: WhenWritable = usesOrder ? (run) => this.scans.take(whenRead, run) : whenRead;
     const estimate = (): number => copyCostOf(transaction, this.#options.stateMachine.store);
-    const query = { key: body, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate };
-    const read = { ...query, gate: context.gate };
+    const read = { key, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate, gate };
     const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();

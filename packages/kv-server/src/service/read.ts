@@ -1,7 +1,7 @@
 import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import type { MemoryGuard } from '../admission/memory-guard.ts';
-import type { OutputGate, OutputKind } from '../admission/output-account.ts';
+import type { OutputAccount, OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
@@ -23,6 +23,10 @@ export interface Read {
   readonly gate: OutputGate | undefined;
   /** About how many bytes a query would return now. */
   readonly estimate?: () => number;
+  /** The size for which the answer was admitted, after it had to wait. */
+  readonly admittedBytes?: number;
+  /** Gives up the room that was kept for it. */
+  readonly release?: () => void;
   /** The whole command. */
   readonly encoded: Uint8Array;
 }
@@ -76,30 +80,35 @@ export class Reads {
     const { caller, respond, whenWritable } = read;
     const output = caller === 'trusted' ? undefined : caller.output;
     const gate = read.gate ?? output;
-    const kind = read.isQuery ? 'query' : 'answer';
+    let admitted = read.admittedBytes ?? 0;
     // The estimate saves running a query whose answer would have to wait. It may be too low.
-    const mayWait =
-      read.isQuery && output !== undefined && (output.waitsForLink || output.budget.isContended);
-    const expected = mayWait ? (read.estimate?.() ?? 0) : 0;
-    if (expected > 0 && gate?.admits(expected, kind) === false)
-      return this.#answerLater(read, gate, expected, kind);
+    if (admitted === 0 && read.estimate !== undefined && output?.isContended === true) {
+      admitted = read.estimate();
+      if (admitted > 0 && gate?.admits(admitted) === false) return this.#answerLater(read, output, admitted);
+    }
     const reply = this.#replyTo(read);
     if (!reply.ok) return this.#refuse(read, reply.refusal);
     const bytes = storedBytesIn(reply.answer);
-    if ((expected === 0 || bytes > 2 * expected) && gate?.admits(bytes, kind) === false)
-      this.#answerLater(read, gate, bytes, kind);
+    if (bytes > 2 * admitted && output !== undefined && gate?.admits(bytes) === false)
+      this.#answerLater(read, output, bytes);
     else if (whenWritable === undefined || this.#memory.admitsCopies(bytes)) respond(reply);
     else this.#refuse(read, NO_MEMORY_FOR_ANSWER);
   }
 
   /** The read is repeated, so it takes no memory meanwhile. A later state is as valid an answer. */
-  #answerLater(read: Read, gate: OutputGate, bytes: number, kind: OutputKind): void {
-    const retry = (isWanted: boolean): void => {
-      // A low estimate would use up the turn, and the answer would wait again.
-      if (isWanted) this.answer({ ...read, estimate: () => bytes });
-      else read.respond({ ok: false, refusal: CLIENT_GONE });
-    };
-    gate.wait(bytes, retry, kind);
+  #answerLater(read: Read, output: OutputAccount, bytes: number): void {
+    const { gate = output, respond } = read;
+    read.release?.();
+    gate.wait(bytes, (isWanted) => {
+      if (!isWanted || !gate.admits(bytes)) return respond({ ok: false, refusal: CLIENT_GONE });
+      // A range waits for its turn to scan first.
+      const release = output.promise(bytes);
+      const releaseAndRespond: ReplyCallback = (reply) => {
+        release();
+        respond(reply);
+      };
+      this.answer({ ...read, admittedBytes: bytes, release, respond: releaseAndRespond });
+    });
   }
 
   /** A read changes nothing, so the node can go on after one that fails. */

@@ -32,7 +32,7 @@ export function headersFrame(stream: number, headers: readonly Header[] = REQUES
 
 export interface TestConnection {
   readonly session: Http2Session;
-  readonly output: { readonly bytes: number; readonly isBlocked: boolean };
+  readonly output: { readonly bytes: number; readonly isBlocked: boolean; progressAt: number };
   /** What the server has sent. */
   readonly frames: Frame[];
   readonly streams: Http2Stream[];
@@ -72,6 +72,7 @@ export function connect({
   const output = {
     bytes: 0,
     isBlocked: false,
+    progressAt: -Infinity,
     reportDrop: () => undefined,
     hold: (bytes: number) => void (output.bytes += bytes),
   };

@@ -95,7 +95,7 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
 const MAX_STREAM_MESSAGES = 1_000;
 
 /** About the longest piece of a long answer. */
-const JSON_PIECE_BYTES = 524_288;
+const JSON_PIECE_BYTES = 1_048_576;
 
 export interface GatewayOptions {
   readonly service: KvService;

@@ -1,5 +1,6 @@
 import { encodeTransaction, type Answer, type Outcome, type Transaction } from '@seaworthy/client/wire';
 
+import { isLong } from '../grpc/long-message.ts';
 import {
   pastDeadline,
   unary,
@@ -10,11 +11,12 @@ import {
 } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { doneOf, only } from '../shared/store-calls.ts';
+import { doneOf, only, type Done } from '../shared/store-calls.ts';
 import { leaseIn } from '../../machine/read-key.ts';
 import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
 import { etcdError, failAfterChange } from './errors.ts';
 import * as messages from './messages.ts';
+import { unread } from './range-scan.ts';
 import { checkRange, isPlainGet, RangePlan } from './range.ts';
 import { isReversed, type EtcdStore } from './store.ts';
 import {
@@ -116,11 +118,23 @@ export async function range(
 ): Promise<messages.RangeResponse> {
   checkRange(request);
   const plan = new RangePlan(store, request);
-  const { outcomes, revision } = await store.query(only(plan.action), request.serializable, call);
+  const query = (transaction: Transaction): Promise<Done> =>
+    store.query(transaction, request.serializable, call);
+  const whole = await query(only(plan.action)).then((done) => nullIfQueued(done, call));
+  const { revision } = whole ?? (await query(withoutReads(only(plan.action))));
   return {
     header: store.header(revision),
-    ...(await plan.finish(store, call, outcomes[0] as Outcome, revision)),
+    ...(await plan.finish(store, call, whole?.outcomes[0] ?? unread(plan.action), revision)),
   };
+}
+
+/**
+ * A query with a long first page, or one too large for a page, is a list. If it must wait for the connection's other lists,
+ * it keeps nothing in memory meanwhile: the result is null then, and the caller reads again.
+ */
+function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | Promise<null> {
+  if (gate === undefined || (done !== null && !isLong(done.outcomes))) return done;
+  return gate.beginList()?.then(() => null) ?? done;
 }
 
 function startPut(
@@ -196,9 +210,8 @@ async function deleteInPieces(
   for (let { key } = all; ;) {
     // A page of keys also ends by its bytes, so long keys make smaller batches.
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
-    // These keys are not sent, so they need no turn among the connection's lists.
     const found = await store
-      .query(only({ ...page, range: { key, end: all.end } }), false, { ...attemptCall, gate: undefined })
+      .query(only({ ...page, range: { key, end: all.end } }), false, attemptCall)
       .catch(fail);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
@@ -238,12 +251,19 @@ export async function txn(
     );
   };
   try {
-    const whole = isAnswerLarge ? null : await run(planned).catch(nullIfTooLarge);
-    const { succeeded, revision, outcomes } = doneOf(whole ?? (await run(withoutReads(planned))));
+    const inTurn = (done: Done | null): Done | null | Promise<null> =>
+      mayChange ? done : nullIfQueued(done, call);
+    const whole = isAnswerLarge
+      ? null
+      : await run(planned).then(
+          (answer) => inTurn(doneOf(answer)),
+          (error: unknown) => inTurn(nullIfTooLarge(error)),
+        );
+    const { succeeded, revision, outcomes } = whole ?? doneOf(await run(withoutReads(planned)));
     pin ??= store.history.pin();
     if (whole !== null) return await plan.respond(call, { succeeded, revision, outcomes });
-    const unread = withUnreadRanges(planned, succeeded, outcomes);
-    const response = await plan.respond(call, { succeeded, revision, outcomes: unread });
+    const ranges = withUnreadRanges(planned, succeeded, outcomes);
+    const response = await plan.respond(call, { succeeded, revision, outcomes: ranges });
     return await new PreviousKeys(store, call, revision).addTo(response, request);
   } finally {
     if (pin !== null) store.history.unpin(pin);

@@ -190,7 +190,7 @@ function keyValuesOf(
     if (!leaseIds.has(item.lease)) leaseIds.set(item.lease, kv.lease as Int);
     return { ...kv, lease: leaseIds.get(item.lease) };
   });
-  return length > KEYS_PER_TICK || items instanceof LazyList ? kvs : kvs.slice();
+  return length > KEYS_PER_TICK || (length > 0 && items instanceof LazyList) ? kvs : kvs.slice();
 }
 
 /** Yields to the event loop, and gives up if the call has ended meanwhile. */

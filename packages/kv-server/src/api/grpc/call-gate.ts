@@ -6,8 +6,6 @@ import {
 } from '../../admission/output-account.ts';
 import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 
-/** A query with a longer answer counts as a list. A full page is longer, however short its keys are. */
-export const LIST_BYTES = 65_536;
 /** How many lists a connection sends at once. */
 export const MAX_LISTS = 16;
 /** Writes wait while this much is unsent or expected. They need several in flight to share a sync. */
@@ -28,12 +26,13 @@ export class CallQueues {
 
   constructor(output: OutputAccount | undefined, unsentBytes: () => number) {
     this.output = output;
-    this.lists = new Semaphore(
-      (begun) =>
-        begun === 0 ||
-        (begun === this.sending && begun < MAX_LISTS && output?.budget.hasSpareMemory !== false),
-    );
+    this.lists = new Semaphore((begun) => begun === this.sending && !this.isFull);
     this.writes = new Semaphore((expected) => expected + unsentBytes() < FULL_FOR_WRITES_BYTES);
+  }
+
+  /** Whether the next list must wait for the end of one that is being sent. */
+  get isFull(): boolean {
+    return this.sending >= MAX_LISTS || (this.sending > 0 && this.output?.budget.hasSpareMemory === false);
   }
 }
 
@@ -53,43 +52,41 @@ export class CallGate implements OutputGate {
   /** Whether other calls wait for the end of this one. */
   get delaysOthers(): boolean {
     const { lists, writes } = this.#queues;
-    return (this.#list === 'sending' && lists.waiting > 0) || (this.#expectedBytes > 0 && writes.waiting > 0);
+    if (this.#list === 'sending') return lists.waiting > 0 && this.#queues.isFull;
+    return this.#expectedBytes > 0 && writes.waiting > 0;
   }
 
   admits(bytes: number, kind?: OutputKind): boolean {
-    if (this.#beginsList(bytes, kind)) {
-      if (!this.#queues.lists.tryTake(1)) return false;
-      this.#list = 'selecting';
-    }
     return this.#queues.output?.admits(bytes, kind) ?? true;
   }
 
   wait(bytes: number, run: Waiter, kind?: OutputKind): void {
-    const beginsList = this.#beginsList(bytes, kind);
     const resume: Waiter = (isWanted) => {
-      if (beginsList) this.#list = 'selecting';
       this.#endWait();
       run(isWanted);
     };
     this.isWaiting = true;
-    if (beginsList) this.#queues.lists.take(resume, 1);
-    else this.#queues.output?.wait(bytes, resume, kind);
+    this.#queues.output?.wait(bytes, resume, kind);
+  }
+
+  /** Takes a place among the lists until the call's end. Null if there is no need to wait. */
+  beginList(): Promise<void> | null {
+    return this.#list === 'none'
+      ? this.#acquire(this.#queues.lists, 1, () => (this.#list = 'selecting'))
+      : null;
   }
 
   /** Counts the expected answer of a write until the call's end or its next write. Null if there is no need to wait. */
   expect(bytes: number): Promise<void> | null {
     this.#releaseExpected();
     if (bytes < SHORT_ANSWER_BYTES) return null;
-    this.isWaiting = true;
-    const resume = (): null => {
-      this.#expectedBytes += bytes;
-      this.#endWait();
-      return null;
-    };
-    return this.#queues.writes.acquire(bytes)?.then(() => void resume()) ?? resume();
+    return this.#acquire(this.#queues.writes, bytes, () => (this.#expectedBytes += bytes));
   }
 
+  /** The call's long answer now depends on the client. */
   beginSending(): void {
+    // Other writes wait for its end only if as many are being sent as lists may be.
+    this.#releaseExpected(FULL_FOR_WRITES_BYTES / MAX_LISTS);
     if (this.#list !== 'selecting') return;
     this.#list = 'sending';
     this.#queues.sending++;
@@ -105,8 +102,15 @@ export class CallGate implements OutputGate {
     this.#releaseExpected();
   }
 
-  #beginsList(bytes: number, kind: OutputKind | undefined): boolean {
-    return kind === 'query' && bytes > LIST_BYTES && this.#list === 'none' && !this.#isClosed;
+  #acquire(queue: Semaphore, amount: number, onTaken: () => void): Promise<void> | null {
+    const resume = (): void => {
+      onTaken();
+      this.#endWait();
+    };
+    this.isWaiting = true;
+    const waiting = queue.acquire(amount);
+    if (waiting === null) resume();
+    return waiting?.then(resume) ?? null;
   }
 
   #endWait(): void {
@@ -114,9 +118,9 @@ export class CallGate implements OutputGate {
     if (this.#isClosed) this.close();
   }
 
-  #releaseExpected(): void {
-    const bytes = this.#expectedBytes;
-    this.#expectedBytes = 0;
+  #releaseExpected(keptBytes = 0): void {
+    const bytes = Math.max(0, this.#expectedBytes - keptBytes);
+    this.#expectedBytes -= bytes;
     if (bytes > 0) this.#queues.writes.release(bytes);
   }
 }

@@ -25,7 +25,7 @@ import {
 import { encodeHeaders } from './http2/hpack.ts';
 import { MAX_MESSAGE_BYTES } from './message-reader.ts';
 import { bytes, MessageType } from './message-type.ts';
-import { stream, unary, unaryWithResponder, type CallContext, type Method } from './method.ts';
+import { stream, unary, type CallContext, type Method } from './method.ts';
 import { GrpcError } from './status.ts';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
@@ -76,13 +76,9 @@ const methods = new Map<string, Method>([
   ],
   [
     '/test/Long',
-    unaryWithResponder(text, text, (_, { gate }, responder) => {
-      const answer = (isWanted: boolean): void => {
-        if (!isWanted) return;
-        if (gate?.admits(1_200_000, 'query') === false) return gate.wait(1_200_000, answer, 'query');
-        responder.respond({ text: Buffer.alloc(1_200_000, ++longAnswers) });
-      };
-      answer(true);
+    unary(text, text, async (_, { gate }) => {
+      await gate?.beginList();
+      return { text: Buffer.alloc(1_200_000, ++longAnswers) };
     }),
   ],
   [

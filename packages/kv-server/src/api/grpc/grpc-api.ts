@@ -63,7 +63,12 @@ export class GrpcApi {
     const session = new Http2Session({
       socket,
       clock,
-      output: outputOf(socket) ?? { hold: () => undefined, reportDrop: () => undefined, isBlocked: false },
+      output: outputOf(socket) ?? {
+        hold: () => undefined,
+        reportDrop: () => undefined,
+        isBlocked: false,
+        progressAt: -Infinity,
+      },
       maxStreams: service.limits.inFlight,
       postpones: throttle.follow(socket, service.memory),
       together: (read) => service.togetherUnordered(read),

@@ -219,8 +219,8 @@ export class GrpcConnection implements TrackedConnection {
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
-    // The client decides how fast that queue moves, so the server's timeout must not end the calls in it.
-    if (this.#backpressure.waiting > 0) for (const call of this.#calls) call.extendDeadline();
+    // These reads are confirmed, and wait only for the link or for other clients' scans.
+    if ((this.#caller.output?.delayedReads ?? 0) > 0) for (const call of this.#calls) call.extendDeadline();
     for (const call of [...this.#calls]) call.check(now);
     this.#queues.lists.release();
     const blocking = new Set([...this.#calls].map((call) => call.blockingStream));

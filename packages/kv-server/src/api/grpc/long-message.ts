@@ -11,7 +11,7 @@ type AnyDraft = Readonly<Record<string, unknown>>;
  */
 const PIECE = 1_048_576;
 /** The weight of a piece of a long message. */
-const GROUP = PIECE / 4;
+const GROUP = PIECE / 2;
 /** The cost of encoding a message in addition to its bytes. */
 const MESSAGE = 256;
 const writer = new ProtoWriter();
@@ -128,7 +128,7 @@ export function* longJson(type: MessageType, draft: AnyDraft): Generator<string,
       if ('long' in group) yield* longJson(inner, group.long);
       else yield group.short.map((item) => toJson(inner, item)).join(',');
     }
-    if (field.isList) yield ']';
+    if (field.isList) yield before === ',' ? ']' : `${before}]`;
   }
   yield '}';
 }

@@ -48,8 +48,8 @@ const methods = new Map<string, Method>([
   [
     '/test/List',
     unary(text, text, async (_, { gate }) => {
-      while (gate?.admits(2 * MIB, 'query') === false)
-        await new Promise((resolve) => gate.wait(2 * MIB, resolve, 'query'));
+      await gate?.beginList();
+      if (gate?.admits(2 * MIB) === false) await new Promise((resolve) => gate.wait(2 * MIB, resolve));
       return { text: Buffer.alloc(2 * MIB) };
     }),
   ],

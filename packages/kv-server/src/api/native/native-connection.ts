@@ -1,10 +1,8 @@
 import {
   decodeItems,
-  decodeTrace,
   encodeReplies,
   encodeWelcome,
   type ErrorReply,
-  forEachItem,
   FRAME_FORWARD,
   FRAME_REQUESTS,
   FRAME_TRACES,
@@ -13,7 +11,6 @@ import {
   peekOperation,
   type Reply,
   replyBytes,
-  TRACE_BYTES,
   type TraceContext,
   type Welcome,
   WireError,
@@ -34,6 +31,7 @@ import { DeprecatedMembers } from './deprecated-members.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
+import { tracesIn } from './trace-frame.ts';
 
 /** High-water mark: above this many unsent bytes, the server stops reading from the client. */
 export const PAUSE_BYTES = 4_194_304;
@@ -78,7 +76,6 @@ const REPLY_BYTES_PER_TICK = 1_048_576;
 const FRAME_BYTES = 65_536;
 /** Maximum number of requests in a frame, unless the in-flight limit is higher. */
 const MAX_REQUESTS_PER_FRAME = 65_536;
-const MAX_TRACES = 1_024;
 
 export interface NativeConnectionOptions {
   readonly socket: ClientSocket;
@@ -115,7 +112,7 @@ export class NativeConnection extends DeprecatedMembers {
   readonly #watches = new OpenWatches();
   /** The client's address without the port. */
   readonly #address: string;
-  readonly #traces = new Map<number, TraceContext>();
+  #traces = new Map<number, TraceContext>();
   /** Shared by all requests, and replaced only when a field changes. */
   #context: RequestContext;
   #outgoing: OutgoingReply[] = [];
@@ -343,14 +340,8 @@ export class NativeConnection extends DeprecatedMembers {
 
   /** Stores the trace contexts for the requests of the next frame. */
   #onTraces(frame: Uint8Array): void {
-    this.#traces.clear();
-    if (this.#options.welcome.traces !== true) return;
-    let left = MAX_TRACES;
     try {
-      forEachItem(frame, (id, start, end) => {
-        if (end - start === TRACE_BYTES && left-- > 0)
-          this.#traces.set(id, decodeTrace(frame.subarray(start, end)));
-      });
+      if (this.#options.welcome.traces === true) this.#traces = tracesIn(frame);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       this.#closeForViolation(CLOSE.protocolError, error.message);

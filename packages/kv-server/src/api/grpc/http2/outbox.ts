@@ -18,7 +18,7 @@ export const STREAM_SHARE_BYTES: number = SLICE_BYTES / 2;
 const RECEIPT_PING = Buffer.from('received');
 
 /** The connection's account of unsent bytes. */
-export type Output = Pick<OutputAccount, 'hold' | 'isBlocked' | 'reportDrop'>;
+export type Output = Pick<OutputAccount, 'hold' | 'isBlocked' | 'progressAt' | 'reportDrop'>;
 
 const SENT = new Uint8Array(0);
 

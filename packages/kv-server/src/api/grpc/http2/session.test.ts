@@ -13,6 +13,14 @@ describe('a silent client', () => {
     expect(isOver()).toBe(false);
   });
 
+  it('stays as long as it reads what was sent before the ping', async () => {
+    const { output, after, isOver } = connect();
+    for (output.progressAt = 0; output.progressAt < 300_000; output.progressAt += 10_000) await after(10_000);
+    expect(isOver()).toBe(false);
+    await after(60_000);
+    expect(isOver()).toBe(true);
+  });
+
   it('is gone when it does not, and so are its streams', async () => {
     const { pings, after, aborted, isOver } = connect();
     await after(60_000);

@@ -226,7 +226,7 @@ export class Http2Session implements StreamLink {
 
   /** The keepalive timer. Detects a dead client, so that its connection slot and its watches are released. */
   #onSilence(): void {
-    const { socket, clock } = this.#options;
+    const { socket, clock, output } = this.#options;
     // A paused socket is not read, so its silence proves nothing.
     if (this.#hasReceived || socket.isPaused()) {
       this.#hasReceived = false;
@@ -235,8 +235,11 @@ export class Http2Session implements StreamLink {
     }
     this.#outbox.send(FRAME.ping, 0, 0, Buffer.alloc(8));
     this.#cancelSilence = clock.schedule(ANSWER_MS, () => {
-      if (this.#hasReceived) this.#onSilence();
-      else socket.destroy();
+      // On a slow link, the ping waits behind the answers.
+      if (this.#hasReceived || clock.monotonicNow() - output.progressAt < ANSWER_MS) return this.#onSilence();
+      if (this.#outbox.holdsData)
+        output.reportDrop(`the connection was closed: no response to a ping for ${ANSWER_MS} ms`);
+      socket.destroy();
     });
   }
 
