@@ -1,5 +1,6 @@
 import type { KeyRange } from '@seaworthy/client/wire';
 
+import { keyToString } from '../bytes.ts';
 import type { Journal } from './journal.ts';
 import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
@@ -7,8 +8,10 @@ import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.
 const BLOCK = 4_096;
 /** About the comparisons that sorting takes for each change, and a binary search in all. */
 const DEPTH = Math.log2(BLOCK);
-/** Fewer changes are scanned. Watches that keep up read so few, and must not cause sorting. */
+/** Fewer changes are scanned. */
 const MIN_INDEXED = 64;
+/** A scan stops after this many matches, since its page may be full. */
+const MAX_MATCHES = 64;
 
 interface Block {
   /** The position of the first change that is sorted. */
@@ -39,6 +42,8 @@ export class JournalIndex {
   readonly #records: RecordPages;
   /** By their numbers. */
   readonly #blocks = new Map<number, Block>();
+  /** The number of a block that is worth sorting. */
+  #due: number | null = null;
 
   constructor(journal: Journal, records: RecordPages) {
     this.#journal = journal;
@@ -48,19 +53,26 @@ export class JournalIndex {
   /** Searches from position `from` on, at most to the end of its block. Not for use within a transaction. */
   search(range: KeyRange, from: number): FoundChanges {
     const number = Math.floor(from / BLOCK);
-    const start = Math.max(number * BLOCK, this.#journal.start);
-    const end = Math.min((number + 1) * BLOCK, this.#journal.end);
+    const [start, end] = this.#boundsOf(number);
     if (from < start || from >= end) throw new RangeError(`change ${from} is not in the journal`);
     if (end - from < MIN_INDEXED) return this.#scan(range, from, end);
     let block = this.#blocks.get(number);
     if (block === undefined) this.#blocks.set(number, (block = { start, byKey: UNSORTED, misses: 0 }));
     if (from < block.start + block.byKey.length) return this.#lookUp(block, range, from);
     const found = this.#scan(range, from, end);
-    block.misses += end - from - found.positions.length;
-    const sortWork = (end - start) * DEPTH;
-    if (block.misses < sortWork) return found;
+    // Watches that keep up read only the end of a block, and would gain nothing.
+    if (end - from >= from - start) block.misses += found.work - found.positions.length;
+    if (block.misses >= (end - start) * DEPTH) this.#due = number;
+    return found;
+  }
+
+  /** Sorts at most one block. Searches give the same results until the next call. */
+  sortSome(): void {
+    const number = this.#due;
+    this.#due = null;
+    if (number === null || !this.#blocks.has(number)) return;
+    const [start, end] = this.#boundsOf(number);
     this.#blocks.set(number, { start, byKey: this.#sort(start, end), misses: 0 });
-    return { ...found, work: found.work + sortWork };
   }
 
   /** Drops the blocks that have lost changes since the journal began at `start`, as their keys cannot be read any more. */
@@ -70,11 +82,16 @@ export class JournalIndex {
       this.#blocks.delete(number);
   }
 
+  #boundsOf(number: number): readonly [start: number, end: number] {
+    return [Math.max(number * BLOCK, this.#journal.start), Math.min((number + 1) * BLOCK, this.#journal.end)];
+  }
+
   #scan(range: KeyRange, from: number, end: number): FoundChanges {
     const positions: number[] = [];
-    for (let at = from; at < end; at++)
+    let at = from;
+    for (; at < end && positions.length < MAX_MATCHES; at++)
       if (this.#records.isIn(this.#journal.locationAt(at), range)) positions.push(at);
-    return { positions, next: end, work: end - from };
+    return { positions, next: at, work: at - from };
   }
 
   #lookUp(block: Block, range: KeyRange, from: number): FoundChanges {
@@ -109,9 +126,10 @@ export class JournalIndex {
   #sort(start: number, end: number): Uint16Array {
     const changes = Array.from({ length: end - start }, (_, at) => {
       const location = this.#journal.locationAt(start + at);
-      return { at, page: this.#records.pageAt(location), offset: offsetOf(location) };
+      return { at, key: keyToString(this.#records.pageAt(location).peekKey(offsetOf(location))) };
     });
-    changes.sort((a, b) => a.page.compareKeys(a.offset, b.page, b.offset));
+    // Strings are compared natively, however long their common prefix is.
+    changes.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
     return new Uint16Array(changes.map(({ at }) => at));
   }
 }

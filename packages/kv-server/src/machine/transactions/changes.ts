@@ -27,6 +27,8 @@ export function readChanges(
   maxFirstBytes = MAX_REVISION_BYTES,
 ): ChangePage | null {
   const page = pageOf(store, request, since, maxFirstBytes, encodeChange);
+  // Only here, so that a page is as long as it was just measured to be.
+  store.journalIndex.sortSome();
   if (page === null) return null;
   const { pieces, through } = page;
   return { result: Buffer.concat(pieces), isEmpty: pieces.length === 0, through };

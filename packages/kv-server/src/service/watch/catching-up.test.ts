@@ -5,6 +5,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import type { Waiter, WhenWritable } from '../../admission/semaphore.ts';
 import { keyToString } from '../../machine/bytes.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { measureChanges, readChanges } from '../../machine/transactions/changes.ts';
 import { Watches } from './watches.ts';
 
 const keyOf = (number: number): string => String(number).padStart(5, '0');
@@ -76,6 +77,17 @@ it('watches that resume one after another, from different revisions, share the w
   reads.count = 0;
   for (let number = 50; number < 200; number++) resume(number);
   expect(reads.count).toBeLessThan(10_000);
+});
+
+it('a page is no longer than it was measured to be, also while the history is being indexed', () => {
+  const { store, write } = setUp();
+  for (let round = 0; round < 50; round++) write(100, keyOf);
+  write(1, () => 'quiet');
+  const request = { range: rangeOf('quiet', null), previous: false, only: 'all' } as const;
+  for (let count = 0; count < 30; count++) {
+    const measured = measureChanges(store, request, 1);
+    expect(readChanges(store, request, 1)?.result.length).toBeLessThanOrEqual(measured);
+  }
 });
 
 it('watches of single keys do not each go through a large revision', () => {
