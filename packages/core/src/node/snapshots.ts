@@ -84,9 +84,12 @@ export class Snapshots {
   /** As {@link take}, and then removes the older snapshots and the entries that the new one stands for. */
   async trim(): Promise<boolean> {
     if (!(await this.take())) return false;
-    // It is about to be the only copy on this disk, so it is read back first.
-    const stored = await this.#replaceIfLost();
-    if ((stored?.index ?? 0) < this.#newestIndex) return false;
+    // It is about to be the only copy on this disk, so it is read back first. Another may be taken meanwhile.
+    for (let verified = 0; verified < this.#newestIndex;) {
+      const expected = this.#newestIndex;
+      verified = (await this.#replaceIfLost())?.index ?? 0;
+      if (verified < expected) return false;
+    }
     this.#host.step({ type: 'trim-log' });
     await this.#prune(1);
     return !this.#host.isHalted();

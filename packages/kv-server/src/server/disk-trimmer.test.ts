@@ -46,11 +46,13 @@ it.each([
   expect(trimStorage).not.toHaveBeenCalled();
 });
 
-it('tries again after a failure, until the node stops', async () => {
+it('reports a failure, and tries again less and less often until the node stops', async () => {
   const { hold, trimmer, trimStorage } = setUp();
   trimStorage.mockResolvedValue(false).mockRejectedValueOnce(new Error('no descriptors'));
   await hold(1, 400);
-  await hold(25, 0);
+  trimmer.onError = vi.fn();
+  await hold(65, 0);
+  expect(trimmer.onError).toHaveBeenCalledOnce();
   trimmer.see({ type: 'stopped' });
   await hold(60, 0);
   expect(trimStorage).toHaveBeenCalledTimes(2);

@@ -5,6 +5,8 @@ import { within, type OpenStorage } from '@seaworthy/replica/internal';
 const MIN_LOST_BYTES = 32 * 1_048_576;
 /** How long it must stay so: a queue that fills again needs its disk space anyway. */
 const SETTLE_MS = 10_000;
+/** That time doubles after each failure, since an attempt may fill the rest of the disk. */
+const MAX_WAIT_MS = 3_600_000;
 /** How long `defragment` waits for the leader. It also works without one. */
 const CATCH_UP_MS = 1_000;
 /** How long it then waits for the trim, which goes on afterwards. etcdctl gives up after 5 s. */
@@ -24,6 +26,7 @@ interface Node {
  * the previous snapshot and some entries.
  */
 export class DiskTrimmer {
+  onError: (error: unknown) => void = () => undefined;
   readonly #clock: Clock;
   readonly #machine: Machine;
   readonly #storage: Pick<OpenStorage, 'removeUnused'>;
@@ -31,6 +34,7 @@ export class DiskTrimmer {
   /** The largest size since the last trim began. */
   #peakBytes = 0;
   #cancelWait: Cancel | null = null;
+  #waitMs = SETTLE_MS;
   #hasEnded = false;
 
   constructor(
@@ -69,7 +73,7 @@ export class DiskTrimmer {
     const bytes = this.#bytes;
     this.#peakBytes = Math.max(this.#peakBytes, bytes);
     if (!this.#hasEnded && this.#peakBytes - bytes >= Math.max(bytes, MIN_LOST_BYTES)) {
-      this.#cancelWait ??= this.#clock.schedule(SETTLE_MS, () => void this.#trim());
+      this.#cancelWait ??= this.#clock.schedule(this.#waitMs, () => void this.#trim());
     } else {
       this.#cancelWait?.();
       this.#cancelWait = null;
@@ -79,8 +83,11 @@ export class DiskTrimmer {
   async #trim(): Promise<boolean> {
     const peakBytes = this.#peakBytes;
     this.#resetPeak(0);
-    // A lasting failure of the disk ends the node at its next write.
-    const isDone = await this.#removeFiles().catch(() => false);
+    const isDone = await this.#removeFiles().catch((error: unknown) => {
+      if (!this.#hasEnded) this.onError(error);
+      return false;
+    });
+    this.#waitMs = isDone ? SETTLE_MS : Math.min(MAX_WAIT_MS, 2 * this.#waitMs);
     if (!isDone) this.#resetPeak(Math.max(peakBytes, this.#peakBytes));
     return isDone;
   }

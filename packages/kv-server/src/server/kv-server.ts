@@ -293,6 +293,13 @@ export class KvServer {
       },
       openLog: (storage) => {
         this.#trimmer = new DiskTrimmer(this.#options.clock, this.#stateMachine, storage, () => this.node);
+        this.#trimmer.onError = (error) =>
+          this.#options.onWarning({
+            component: 'server',
+            code: 'trim_failed',
+            message: 'disk space could not be freed',
+            error,
+          });
         monitor.disk = () => diskOf(storage);
         monitor.conditions = this.#startConditions(storage);
         monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
