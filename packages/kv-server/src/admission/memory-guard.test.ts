@@ -134,7 +134,7 @@ it.each([
   [2_600, 320, true],
   [2_000, 384, true],
   [2_600, 384, false],
-  [4_000, 350, false],
+  [2_800, 280, false],
 ])('with %i TLS connections in %i MiB, takes another: %s', (count, resident, expected) => {
   expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
 });

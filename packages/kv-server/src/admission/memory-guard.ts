@@ -29,6 +29,12 @@ const KINDS = {
   tlsConnection: { bytes: 32_768, assured: 1_024 },
   feed: { bytes: 32_768, assured: 1_024 },
 } as const;
+/**
+ * The C allocator keeps this much of a TLS connection after it has closed, in pieces that the store cannot use. All of them
+ * together must leave room for a store that fills later.
+ */
+const KEPT_TLS_BYTES = 57_344;
+const KEPT_TLS_SHARE = 3 / 8;
 
 export interface MemoryGuardOptions {
   readonly clock: Clock;
@@ -85,7 +91,10 @@ export class MemoryGuard {
   /** Whether another object of a kind fits, if the `count` that exist all grow, as they do at an event for all. */
   admitsAnother(kind: keyof typeof KINDS, count: number): boolean {
     const { bytes, assured } = KINDS[kind];
-    return this.#counted(count < assured || count * bytes < this.#headroom.sample.leftBytes);
+    if (count < assured) return true;
+    const { usableBytes, sample } = this.#headroom;
+    const leavesRoom = kind !== 'tlsConnection' || count * KEPT_TLS_BYTES < usableBytes * KEPT_TLS_SHARE;
+    return this.#counted(leavesRoom && count * bytes < sample.leftBytes);
   }
 
   admitsConnection(socket: object): boolean {

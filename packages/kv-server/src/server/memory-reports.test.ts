@@ -48,19 +48,19 @@ it('the quota follows the memory of running members', async () => {
   expect(await quotaAfter(2_000)).toBe(83);
 
   for (const node of nodes) resize(node, 1_024);
-  expect(await quotaAfter(2_000), 'all were raised').toBe(243);
+  expect(await quotaAfter(2_000), 'all were raised').toBe(228);
   resize(leader(), 768);
-  expect(await quotaAfter(2_000), 'the leader was lowered').toBe(163);
+  expect(await quotaAfter(2_000), 'the leader was lowered').toBe(156);
   resize(follower, 640);
-  expect(await quotaAfter(2_000), 'a follower was lowered').toBe(123);
+  expect(await quotaAfter(2_000), 'a follower was lowered').toBe(120);
   void leader().server?.node?.transferLeadership(nodeId(successor.name));
-  expect([await quotaAfter(2_000), leader().name]).toEqual([123, successor.name]);
+  expect([await quotaAfter(2_000), leader().name]).toEqual([120, successor.name]);
 
   const asks = transports.mock.results.map(({ value }) =>
     vi.spyOn(value as MemoryTransport, 'ask').mockRejectedValue(new Error('lost')),
   );
   resize(follower, 448);
-  expect(await quotaAfter(2_000), 'the report was lost').toBe(123);
+  expect(await quotaAfter(2_000), 'the report was lost').toBe(120);
   for (const ask of asks) ask.mockRestore();
   expect(await quotaAfter(12_000), 'the report was repeated').toBe(63);
 

@@ -246,7 +246,12 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);
   // The buffers keep their sizes when the limit changes.
   const buffers = memoryBytes === undefined ? null : buffersFor(memoryBytes);
-  const sizes = { ...buffers, ...options };
+  // A restart sizes them anew, and must not lower the quota.
+  const stateMemory = (): number =>
+    Math.min(
+      stateMemoryOf(headroom.limitBytes, { ...buffers, ...options }),
+      stateMemoryOf(headroom.limitBytes, options),
+    );
   return {
     clusterId: 'seaworthy',
     listenClients: ANY_LOCAL,
@@ -280,7 +285,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     ...options,
     limits,
     headroom,
-    stateMemory: buffers && (() => stateMemoryOf(headroom.limitBytes, sizes)),
+    stateMemory: buffers && stateMemory,
     id: nodeId(options.nodeId),
   };
 }
