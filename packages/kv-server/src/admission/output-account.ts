@@ -8,7 +8,7 @@ import type { Waiter } from './semaphore.ts';
 
 /** A shorter answer is written at once, so it need not be held before it counts in its socket. */
 export const SHORT_ANSWER_BYTES = 4_096;
-/** The longest single write. Long answers wait while this much is queued on their connection. */
+/** The longest single write. */
 export const SLICE_BYTES = 262_144;
 /** Longer answers take turns on a multiplexed connection. */
 export const TURN_BYTES = 16_384;
@@ -34,6 +34,8 @@ export type OutputGate = Pick<OutputAccount, 'admits' | 'wait'>;
 export interface Multiplexer {
   /** The bytes that a new answer would wait behind. The protocol calls {@link OutputAccount.resume} when they shrink. */
   readonly queuedBytes: () => number;
+  /** Long answers wait while this much is queued. */
+  readonly fullBytes: number;
   /** Called a few times a second while an answer waits for the work of other clients. */
   readonly onDelay?: () => void;
 }
@@ -124,7 +126,7 @@ export class OutputAccount {
 
   /** Whether a long answer is likely to wait. */
   get isContended(): boolean {
-    return this.waitsForLink || this.budget.isContended;
+    return this.waitsForLink || !this.#isLinkFree || this.budget.isContended;
   }
 
   get isEmpty(): boolean {
@@ -142,9 +144,10 @@ export class OutputAccount {
 
   /** Short answers may keep the queue full for ever, so the end of the previous turn also frees the link. */
   get #isLinkFree(): boolean {
+    const fullBytes = this.multiplexer?.fullBytes ?? Infinity;
     // An API may queue an answer some microtasks after it was admitted.
-    if (this.budget.turnBytesOf(this) >= SLICE_BYTES) return false;
-    return this.#written >= this.#turnEndsAt || this.#queuedBytes < SLICE_BYTES;
+    if (this.budget.turnBytesOf(this) >= fullBytes) return false;
+    return this.#written >= this.#turnEndsAt || this.#queuedBytes < fullBytes;
   }
 
   get #queuedBytes(): number {

@@ -78,7 +78,7 @@ it('admits the long answers of a multiplexed connection one by one as its link t
   const { clock, connections } = await setUp(1);
   const [{ account }] = connections;
   let queued = 0;
-  account.multiplexer = { queuedBytes: () => queued };
+  account.multiplexer = { fullBytes: MIB, queuedBytes: () => queued };
   const send = (): void => (account.admits(MIB) ? void (queued += MIB) : account.wait(MIB, send));
   for (let count = 0; count < 3; count++) send();
   for (let count = 0; count < 3; count++) {
@@ -98,7 +98,7 @@ it('admits the long answers of a multiplexed connection one by one as its link t
 it('keeps the turn of an answer that is read in a later tick', async () => {
   const { clock, budget, connections } = await setUp(1);
   const [{ account }] = connections;
-  account.multiplexer = { queuedBytes: () => 0 };
+  account.multiplexer = { fullBytes: MIB, queuedBytes: () => 0 };
   const releases: (() => void)[] = [];
   for (let count = 0; count < 2; count++) account.wait(MIB, () => releases.push(account.promise(MIB)));
   clock.advance(1_000);
@@ -111,7 +111,7 @@ it('keeps the turn of an answer that is read in a later tick', async () => {
 it('gives a long answer its turn although short ones keep the link busy', async () => {
   const { clock, connections } = await setUp(1);
   const [{ account, socket, client }] = connections;
-  account.multiplexer = { queuedBytes: () => MIB };
+  account.multiplexer = { fullBytes: MIB, queuedBytes: () => MIB };
   expect([account.admits(MIB), account.admits(MIB)]).toEqual([true, false]);
   account.wait(MIB, () => undefined);
   client.resume();

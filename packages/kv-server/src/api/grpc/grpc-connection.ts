@@ -69,7 +69,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#lastCaller = this.#caller;
     const { output } = this.#caller;
     const queuedBytes = (): number => this.#session?.outbox.queuedBytes ?? 0;
-    if (output !== undefined) output.multiplexer = { queuedBytes };
+    if (output !== undefined) output.multiplexer = { queuedBytes, fullBytes: 2 * STREAM_SHARE_BYTES };
     this.#backpressure = new Semaphore(() => queuedBytes() < FULL_BYTES);
     this.#queues = new CallQueues(output, () => this.#session?.outbox.unsentBytes ?? 0);
   }

@@ -158,7 +158,12 @@ export class NativeConnection extends DeprecatedMembers {
     };
     const queuedBytes = (): number => this.#outgoingBytes + socket.bufferedAmount;
     const { output } = options.caller;
-    if (output !== undefined) output.multiplexer = { queuedBytes, onDelay: () => socket.reportProgress?.() };
+    if (output !== undefined)
+      output.multiplexer = {
+        queuedBytes,
+        fullBytes: REPLY_BYTES_PER_TICK,
+        onDelay: () => socket.reportProgress?.(),
+      };
     socket.listen({
       onMessage: (data, isBinary) => this.#onMessage(data, isBinary),
       onAlive: () => this.#markAlive(),
