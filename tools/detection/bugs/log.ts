@@ -215,8 +215,8 @@ export const LOG_BUGS: readonly PlantedBug[] = [
     precedent: 'PySyncObj 166',
     edits: [
       {
-        file: 'core/src/raft/replication.ts',
-        find: '  const commit = logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));',
+        file: 'core/src/raft/heartbeats.ts',
+        find: '  const commit = commitFor(state, progress);',
         replace: '  const { commit } = state;',
       },
       {

@@ -102,8 +102,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: READ_INDEX,
-        find: '  else registerReads(state, leadership, [reader]);',
-        replace: '  else answer(state, reader, state.commit);',
+        find: '  else registerReads(state, leadership, [reader]);\n}',
+        replace: '  else answer(state, reader, state.commit);\n}',
       },
     ],
     overrides: DEPOSED,
@@ -121,6 +121,19 @@ export const READ_BUGS: readonly PlantedBug[] = [
       },
     ],
     overrides: DEPOSED,
+  },
+  {
+    id: 'read-request-confirms-any-leader',
+    what: 'a follower’s request confirms its read, also where it and the leader are no majority',
+    precedent: 'the class of Xraft-KV',
+    edits: [
+      {
+        file: READ_INDEX,
+        find: 'voter === state.id || voter === follower',
+        replace: 'voter !== state.id || voter !== follower',
+      },
+    ],
+    overrides: { ...DEPOSED, size: 5 },
   },
   {
     id: 'read-index-before-own-entry',

@@ -254,6 +254,28 @@ describe('a running node', () => {
       expect([...offsets.values()].flatMap((seen) => [...seen])).toEqual([0, 0, 0]);
     });
 
+    it('needs no timer under steady writes', async () => {
+      const leader = await idle();
+      const clocks = [...cluster.clocks.values()];
+      for (let write = 0; write < 20; write++) {
+        if (write === 5) for (const clock of clocks) clock.fired = 0;
+        await cluster.propose(leader, 'b');
+        cluster.clock.advance(30);
+      }
+      expect(clocks.map(({ fired }) => fired)).toEqual([0, 0, 0]);
+    });
+
+    it.each([0, 1])('wakes at the next tick for a read while follower %i is silent', async (silent) => {
+      const leader = await idle();
+      const outcomes: boolean[] = [];
+      for (const cut of [[], [cluster.members.filter((member) => member !== leader)[silent] as Member]]) {
+        for (const { id } of cut) cluster.hub.cut.add(id);
+        leader.node.read(({ ok }) => outcomes.push(ok));
+        cluster.clock.advance(25);
+      }
+      expect(outcomes).toEqual([true, true]);
+    });
+
     it('counts a stall as one tick', async () => {
       const leader = await idle();
       const { id, node } = cluster.members.find((member) => member !== leader) as Member;

@@ -321,7 +321,7 @@ export class RaftNode<Result> {
   #step(input: Input): readonly Effect[] {
     this.#ticker.beforeInput();
     const effects = this.#process(input);
-    this.#ticker.afterInput(input);
+    this.#ticker.afterInput();
     return effects;
   }
 

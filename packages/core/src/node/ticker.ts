@@ -1,10 +1,6 @@
 import type { Cancel, Clock } from '../ports/clock.ts';
-import type { Input } from '../raft/input.ts';
 import type { Role } from '../raft/types.ts';
 import { ticksDue } from './settings.ts';
-
-/** A node is idle after this many ticks with nothing but heartbeats. A busy one would set its timer anew at each input. */
-const IDLE_AFTER_TICKS = 2;
 
 /** What the ticker needs of a node. */
 export interface TickerHost {
@@ -15,7 +11,7 @@ export interface TickerHost {
 }
 
 /**
- * Turns time into ticks. An idle node sleeps through the ticks that only count, and takes them when it wakes or before its
+ * Turns time into ticks. A node sleeps through the ticks that only count, and takes them when it wakes or before its
  * next input, so the protocol sees the same inputs in the same order.
  */
 export class Ticker {
@@ -28,7 +24,6 @@ export class Ticker {
   #since = 0;
   /** Ticks from then until the timer fires; more than one while the node sleeps. */
   #span = 1;
-  #quietTicks = 0;
 
   constructor(clock: Clock, tickMs: number, host: TickerHost) {
     this.#clock = clock;
@@ -56,17 +51,18 @@ export class Ticker {
     if (passed <= 0) return;
     this.#since += passed * this.#tickMs;
     this.#span -= passed;
-    this.#take(passed, now);
+    this.#host.tick(passed, now);
   }
 
-  /** Shortens or extends the sleep to what is due after `input`. */
-  afterInput(input: Input): void {
-    if (!isHeartbeat(input)) this.#quietTicks = 0;
-    if (this.#span === 1) return;
+  /** Shortens or extends the sleep to what is due now. */
+  afterInput(): void {
     const span = this.#nextSpan();
     if (span === this.#span) return;
+    const passedMs = this.#clock.monotonicNow() - this.#since;
+    // A tick that is overdue comes first, or a stall before this input would count as silence after it.
+    if (this.#span === 1 && passedMs >= this.#tickMs) return;
     this.#span = span;
-    this.#setTimer(Math.max(0, this.#since + span * this.#tickMs - this.#clock.monotonicNow()));
+    this.#setTimer(Math.max(0, span * this.#tickMs - passedMs));
   }
 
   #wake(): void {
@@ -76,26 +72,16 @@ export class Ticker {
     const late = Math.max(0, Math.floor(passedMs / this.#tickMs) - this.#span);
     const ticks = Math.max(this.#span - late, ticksDue(this.#host.role(), passedMs, this.#tickMs));
     this.#span = 1;
-    this.#take(ticks, now);
+    this.#host.tick(ticks, now);
     this.start();
   }
 
-  #take(ticks: number, now: number): void {
-    this.#quietTicks += ticks;
-    this.#host.tick(ticks, now);
-  }
-
   #nextSpan(): number {
-    return this.#quietTicks < IDLE_AFTER_TICKS ? 1 : this.#host.idleTicks() + 1;
+    return this.#host.idleTicks() + 1;
   }
 
   #setTimer(delayMs: number): void {
     this.#cancel();
     if (!this.#isStopped) this.#cancel = this.#clock.schedule(delayMs, () => this.#wake());
   }
-}
-
-function isHeartbeat(input: Input): boolean {
-  if (input.type !== 'receive') return false;
-  return input.message.type === 'heartbeat-request' || input.message.type === 'heartbeat-response';
 }

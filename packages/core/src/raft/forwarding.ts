@@ -53,7 +53,7 @@ export function handleProposeRequest(
     return;
   }
   const progress = leadership.progress.get(from);
-  if (progress !== undefined) progress.forwardedThrough = first + commands.length - 1;
+  if (progress !== undefined) progress.awaitedThrough = first + commands.length - 1;
   state.out.send(from, { type: 'propose-accepted', term, incarnation, id, first });
 }
 

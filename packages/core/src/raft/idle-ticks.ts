@@ -1,4 +1,5 @@
 import { isJoint } from './configuration.ts';
+import { ticksUntilHeartbeat } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
 import type { RaftState } from './state.ts';
 
@@ -14,9 +15,10 @@ export function idleTicks(state: RaftState): number {
 }
 
 /** Ticks until the next heartbeat, or until a peer counts as silent. */
-function dueForLeader({ config, configuration }: RaftState, leadership: Leadership): number {
+function dueForLeader(state: RaftState, leadership: Leadership): number {
+  const { config, configuration } = state;
   if (leadership.transfer !== null || configuration.target !== null || isJoint(configuration)) return 0;
-  let due = config.heartbeatTicks - leadership.ticksSinceHeartbeat;
+  let due = ticksUntilHeartbeat(state, leadership);
   for (const { silentTicks, leavingTicks } of leadership.progress.values()) {
     if (leavingTicks !== null) return 0;
     if (silentTicks < config.electionTicks) due = Math.min(due, config.electionTicks - silentTicks);

@@ -2,6 +2,12 @@ import { compactAsLeader } from './compaction.ts';
 import { byteLengthOf, commandBytes } from './bytes.ts';
 import { isVoter } from './configuration.ts';
 import { becomeFollower } from './follower.ts';
+import {
+  broadcastHeartbeat,
+  sendAwaitedCommit,
+  sendDueHeartbeats,
+  ticksUntilHeartbeat,
+} from './heartbeats.ts';
 import { invariant } from './invariant.ts';
 import { Leadership } from './leadership.ts';
 import { Lease } from './lease.ts';
@@ -10,7 +16,7 @@ import type { AppendAccepted, AppendRejected, HeartbeatResponse } from './messag
 import { Progress } from './progress.ts';
 import { isQuorum, reachedByQuorum } from './quorum.ts';
 import { confirmRounds, registerEarlyReads } from './read-index.ts';
-import { append, broadcastHeartbeat, probe, replicate, sendHeartbeat } from './replication.ts';
+import { append, probe, replicate } from './replication.ts';
 import type { RaftState } from './state.ts';
 import { continueTransfer, handOver, tickTransfer } from './transfer.ts';
 import type { LogIndex, NodeId } from './types.ts';
@@ -76,16 +82,13 @@ export function handleAppendAccepted(
     return;
   }
   noteAnswer(state, leadership, progress, round);
-  const { commit } = state;
-  const held = progress.match;
   const news = progress.acknowledge(match);
   if (progress.state === 'probe' && match + 1 >= progress.next) progress.becomeReplicate();
   if (progress.state === 'snapshot' && match >= state.log.base.index) progress.becomeReplicate();
   if (news) advanceCommit(state, leadership);
   if (state.current !== leadership) return;
   // What its clients wait for may have been committed by others before this follower held it.
-  if (state.commit === commit && Math.min(progress.forwardedThrough, commit) > held)
-    sendHeartbeat(state, leadership, peer, progress);
+  sendAwaitedCommit(state, leadership, peer, progress);
   replicate(state, leadership, peer, progress);
   const catchUp = leadership.catchUps.get(peer);
   if (catchUp !== undefined) {
@@ -128,7 +131,10 @@ export function handleHeartbeatResponse(
   progress.probing = false;
   if (progress.match >= state.log.last.index && progress.state === 'replicate') return;
   replicate(state, leadership, peer, progress);
-  const waiting = progress.state === 'probe' ? !progress.probing : progress.hasInflight;
+  const waiting =
+    progress.state === 'probe'
+      ? !progress.probing
+      : progress.isStalledSince(leadership.ticks - state.config.heartbeatTicks);
   if (waiting && progress.state !== 'snapshot') probe(state, leadership, peer, progress);
 }
 
@@ -149,18 +155,11 @@ export function advanceCommit(state: RaftState, leadership: Leadership): void {
     voter === state.id ? state.durability.index : (leadership.progress.get(voter)?.match ?? 0),
   );
   if (reached <= state.commit || state.log.termAt(reached) !== state.term) return;
-  const before = state.commit;
   leadership.uncommittedBytes -= commandBytes(state.commitTo(reached));
-  tellForwarders(state, leadership, before);
+  for (const [peer, progress] of leadership.progress) sendAwaitedCommit(state, leadership, peer, progress);
   registerEarlyReads(state, leadership);
   continueChange(state, leadership);
   if (hasLeft(state)) leave(state, leadership);
-}
-
-/** A follower whose clients wait for what just committed hears of it now, not with the next heartbeat. */
-function tellForwarders(state: RaftState, leadership: Leadership, before: LogIndex): void {
-  for (const [peer, progress] of leadership.progress)
-    if (progress.forwardedThrough > before) sendHeartbeat(state, leadership, peer, progress);
 }
 
 /** Whether the removal of this leader from the voters is over: it led to this point without counting itself (thesis §4.2.2). */
@@ -181,7 +180,7 @@ export function stepDown(state: RaftState, leadership: Leadership): void {
 }
 
 export function tickLeader(state: RaftState, leadership: Leadership, excused?: readonly NodeId[]): void {
-  const { config } = state;
+  leadership.ticks++;
   for (const [peer, progress] of leadership.progress)
     if (excused?.includes(peer) !== true) progress.silentTicks++;
   tickTransfer(state, leadership);
@@ -191,9 +190,9 @@ export function tickLeader(state: RaftState, leadership: Leadership, excused?: r
     return;
   }
   continueChange(state, leadership);
-  if (++leadership.ticksSinceHeartbeat < config.heartbeatTicks) return;
+  if (ticksUntilHeartbeat(state, leadership) > 0) return;
   if (leadership.retainsLog) compactAsLeader(state, leadership);
-  broadcastHeartbeat(state, leadership);
+  sendDueHeartbeats(state, leadership);
 }
 
 /** Whether a majority answered within an election timeout (thesis §6.2, "leaders"). */

@@ -22,7 +22,14 @@ export class Leadership {
   readonly forwarded = new Map<string, number>();
   /** Bytes of the commands in the log that have not committed, those of earlier terms included. */
   uncommittedBytes = 0;
-  ticksSinceHeartbeat = 0;
+  /** Ticks since the election. */
+  ticks = 0;
+  /** The tick at which heartbeats were last due or broadcast. */
+  heartbeatAt = 0;
+  /** The newest read round that went to all followers. */
+  broadcastRound = 0;
+  /** The voters whose answers confirmed the last read. */
+  quickest: readonly NodeId[] = [];
   transfer: Transfer | null = null;
   /** Whether entries are kept only for a follower that was sent a snapshot or delays a trim. They are compacted as it advances. */
   retainsLog = false;

@@ -126,15 +126,15 @@ describe('progress', () => {
   it('pauses by messages and by bytes, and goes on as they are acknowledged', () => {
     const progress = new Progress(1);
     progress.becomeReplicate();
-    progress.sent(logIndex(3), 10);
+    progress.sent(logIndex(3), 10, 0, logIndex(0));
     expect(progress.isPaused(1, 100)).toBe(true);
     expect(progress.isPaused(2, 10)).toBe(true);
     expect(progress.isPaused(2, 11)).toBe(false);
     expect(progress.acknowledge(logIndex(2))).toBe(true);
-    expect(progress.hasInflight).toBe(true);
+    expect(progress.isStalledSince(0)).toBe(true);
     expect(progress.acknowledge(logIndex(3))).toBe(true);
     expect(progress.acknowledge(logIndex(1))).toBe(false);
-    expect([progress.hasInflight, progress.match, progress.next]).toEqual([false, 3, 4]);
+    expect([progress.isStalledSince(0), progress.match, progress.next]).toEqual([false, 3, 4]);
   });
 
   it('never looks before what is known to match', () => {

@@ -4,6 +4,10 @@ import { logIndex, type LogIndex } from './types.ts';
 interface Inflight {
   readonly last: number;
   readonly bytes: number;
+  /** The leader's tick. */
+  readonly sentAt: number;
+  /** Whether it told the follower of a commit. */
+  readonly tellsCommit: boolean;
 }
 
 /**
@@ -25,8 +29,12 @@ export class Progress {
   heard = false;
   /** Ticks since the follower's last answer, or since this leader began to wait for one. */
   silentTicks = 0;
-  /** The last of the entries that came from this follower's clients; it waits to hear that they are committed. */
-  forwardedThrough = 0;
+  /** The leader's tick when it sent the last heartbeat, or the last append that served as one. */
+  heartbeatAt = 0;
+  /** The highest commit index that the follower was sent. */
+  sentCommit = 0;
+  /** The last entry that a write or read of this follower's clients waits for; it hears at once that this is committed. */
+  awaitedThrough = 0;
   /** The follower is no longer a member: it is told so, for a while, and then forgotten. */
   leavingTicks: number | null = null;
   /** In `probe`: an append is on its way; wait for its answer, or for the next heartbeat's. */
@@ -44,6 +52,8 @@ export class Progress {
 
   becomeProbe(next: number): void {
     this.state = 'probe';
+    // What was sent may have been lost.
+    this.sentCommit = 0;
     this.next = Math.max(next, this.match + 1);
     this.probing = false;
     this.#clearInflight();
@@ -67,7 +77,11 @@ export class Progress {
   /** Takes note that the follower holds everything up to `index`; says whether that is news. */
   acknowledge(index: LogIndex): boolean {
     while (this.#inflight[0] !== undefined && this.#inflight[0].last <= index) {
-      this.#inflightBytes -= (this.#inflight.shift() as Inflight).bytes;
+      const { bytes, sentAt, tellsCommit } = this.#inflight.shift() as Inflight;
+      this.#inflightBytes -= bytes;
+      // An append serves as a heartbeat only once it is answered: a follower with a slow disk must still be heard. That of a
+      // single write does not, since it would postpone the heartbeat that announces the commit.
+      if (tellsCommit) this.heartbeatAt = Math.max(this.heartbeatAt, sentAt);
     }
     if (index <= this.match) return false;
     this.match = index;
@@ -75,9 +89,11 @@ export class Progress {
     return true;
   }
 
-  sent(last: LogIndex, bytes: number): void {
+  sent(last: LogIndex, bytes: number, sentAt: number, commit: LogIndex): void {
+    const told = Math.min(commit, last);
     this.next = last + 1;
-    this.#inflight.push({ last, bytes });
+    this.#inflight.push({ last, bytes, sentAt, tellsCommit: told > this.sentCommit });
+    this.sentCommit = Math.max(this.sentCommit, told);
     this.#inflightBytes += bytes;
   }
 
@@ -85,8 +101,9 @@ export class Progress {
     return this.#inflightBytes;
   }
 
-  get hasInflight(): boolean {
-    return this.#inflight.length > 0;
+  /** Whether an append that was sent at `tick` or before is still not acknowledged. */
+  isStalledSince(tick: number): boolean {
+    return (this.#inflight[0]?.sentAt ?? Infinity) <= tick;
   }
 
   isPaused(maxAppends: number, maxBytes: number): boolean {

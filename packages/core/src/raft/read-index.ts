@@ -1,8 +1,9 @@
+import { isVoter } from './configuration.ts';
+import { broadcastHeartbeat, sendAwaitedCommit, sendHeartbeat } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
 import type { ReadRequest } from './message.ts';
 import type { Reader } from './reads.ts';
-import { reachedByQuorum } from './quorum.ts';
-import { broadcastHeartbeat } from './replication.ts';
+import { isQuorum, reachedByQuorum } from './quorum.ts';
 import type { RaftState } from './state.ts';
 import type { NodeId } from './types.ts';
 
@@ -15,7 +16,10 @@ export function read(state: RaftState, leadership: Leadership, id: number, nowMs
   else registerReads(state, leadership, [reader]);
 }
 
-/** Registers a read for a follower's client. */
+/**
+ * Registers a read for a follower's client. The request is of the current term, and left after the read began, so it confirms
+ * this leader for that read just as the follower's answer to a round would. Where the two are a quorum, no round is needed.
+ */
 export function handleReadRequest(
   state: RaftState,
   leadership: Leadership,
@@ -23,8 +27,14 @@ export function handleReadRequest(
   { incarnation, id }: ReadRequest,
 ): void {
   const reader: Reader = { type: 'follower', follower, name: { incarnation, id } };
-  if (knowsCommit(state)) registerReads(state, leadership, [reader]);
-  else leadership.reads.addEarly(reader);
+  if (!knowsCommit(state)) return leadership.reads.addEarly(reader);
+  if (isQuorum(state.configuration, (voter) => voter === state.id || voter === follower))
+    answer(state, reader, state.commit);
+  else registerReads(state, leadership, [reader]);
+  const progress = leadership.progress.get(follower);
+  if (progress === undefined) return;
+  progress.awaitedThrough = Math.max(progress.awaitedThrough, state.commit);
+  sendAwaitedCommit(state, leadership, follower, progress);
 }
 
 /** Registers reads that came too early, if there are any and it is time. */
@@ -38,9 +48,18 @@ function knowsCommit(state: RaftState): boolean {
   return state.log.termAt(state.commit) === state.term;
 }
 
+/** A single read asks only the majority that answered first the last time. The next read or tick that finds it waiting asks all. */
 function registerReads(state: RaftState, leadership: Leadership, readers: readonly Reader[]): void {
-  for (const reader of readers) leadership.reads.register(reader, state.commit);
-  broadcastHeartbeat(state, leadership);
+  const { reads, quickest, lease } = leadership;
+  const asksAll =
+    reads.hasPending ||
+    lease !== null ||
+    !isQuorum(state.configuration, (voter) => voter === state.id || quickest.includes(voter));
+  for (const reader of readers) reads.register(reader, state.commit);
+  if (asksAll) broadcastHeartbeat(state, leadership);
+  else
+    for (const [peer, progress] of leadership.progress)
+      if (quickest.includes(peer)) sendHeartbeat(state, leadership, peer, progress);
   confirmRounds(state, leadership);
 }
 
@@ -50,7 +69,12 @@ export function confirmRounds(state: RaftState, leadership: Leadership): void {
     voter === state.id ? leadership.reads.round : (leadership.progress.get(voter)?.round ?? 0),
   );
   leadership.lease?.confirm(confirmed);
-  for (const { reader, index } of leadership.reads.confirm(confirmed)) answer(state, reader, index);
+  const settled = leadership.reads.confirm(confirmed);
+  if (settled.length === 0) return;
+  leadership.quickest = state.peers.filter(
+    (peer) => isVoter(state.configuration, peer) && (leadership.progress.get(peer)?.round ?? 0) >= confirmed,
+  );
+  for (const { reader, index } of settled) answer(state, reader, index);
 }
 
 function answer(state: RaftState, reader: Reader, index: RaftState['commit']): void {

@@ -27,6 +27,10 @@ export class Reads {
     return this.#round;
   }
 
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
+  }
+
   get hasEarly(): boolean {
     return this.#early.length > 0;
   }

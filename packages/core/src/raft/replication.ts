@@ -114,7 +114,7 @@ function sendEntries(
     return;
   }
   const bytes = entries.reduce((sum, entry) => sum + entry.data.length, 0);
-  progress.sent((entries.at(-1) as Entry).index, bytes);
+  progress.sent((entries.at(-1) as Entry).index, bytes, leadership.ticks, state.commit);
 }
 
 /** Asks with an empty append where the logs agree; the answer also tells whether appends on their way were lost. */
@@ -159,25 +159,6 @@ function sendSnapshot(state: RaftState, peer: NodeId, progress: Progress): void 
 /** Whether a follower answered lately. */
 export function isActive({ config }: RaftState, { heard, silentTicks }: Progress): boolean {
   return heard && silentTicks < config.electionTicks;
-}
-
-export function sendHeartbeat(
-  state: RaftState,
-  leadership: Leadership,
-  peer: NodeId,
-  progress: Progress,
-): void {
-  // What is said to be committed never exceeds what the follower is known to hold.
-  // Once the entry at `match` is compacted, the leader cannot check that the peer still has it, and not an old copy of its disk.
-  const commit = logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));
-  const { round } = leadership.reads;
-  state.out.send(peer, { type: 'heartbeat-request', term: state.term, commit, round });
-}
-
-export function broadcastHeartbeat(state: RaftState, leadership: Leadership): void {
-  leadership.ticksSinceHeartbeat = 0;
-  if (leadership.lease !== null) leadership.lease.begin(leadership.reads.open(), state.nowMs);
-  for (const [peer, progress] of leadership.progress) sendHeartbeat(state, leadership, peer, progress);
 }
 
 export function handleSnapshotSent(

@@ -177,6 +177,7 @@ describe('others: confirmations of reads', () => {
     deliver(cluster, { from: 'n3', to: 'n1' });
     expect(cluster.node('n1').view.commit).toBe(2);
     ask(cluster, 'n1', 2);
+    cluster.tick('n1');
     const secondRound = hold(cluster, { to: 'n2', type: 'heartbeat-request' });
     cluster.drop();
     release(cluster, firstRound);

@@ -72,6 +72,7 @@ describe('a follower that agrees with the leader', () => {
   it('whose window is full is asked one question per heartbeat that it answers, and gets nothing besides', () => {
     const cluster = ledByN1({ limits: { maxInflightAppends: 2, maxAppendBytes: 1 } });
     proposeOneByOne(cluster, 6);
+    cluster.tick('n1', 5);
     cluster.drop();
     for (let times = 0; times < 3; times++) {
       answerHeartbeat(cluster);

@@ -113,7 +113,9 @@ describe('what a leader does with an answer', () => {
     expect(answered()).toEqual([]);
     cluster.propose('n1', 'a', 'b');
     cluster.drop();
-    // Everything was sent; whether it arrived is asked with an empty append.
+    expect(answered()).toEqual([]);
+    // Everything was sent an interval ago; whether it arrived is asked with an empty append.
+    cluster.tick('n1', 5);
     expect(answered()).toEqual([[3, 0]]);
     hearRaw(cluster, 'n1', 'n2', { type: 'append-rejected', term: 1, previous: 3, hint: at(1, 1), round: 0 });
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'probe', next: 2 });

@@ -6,6 +6,8 @@ interface Asked {
   readonly commit: number;
   /** The first round that a majority has to answer: it was not on its way before the read came. */
   readonly round: number;
+  /** The follower that asked, and so was in the leader's term after the read began. */
+  readonly follower: NodeId | null;
 }
 
 /** Linearizable reads (thesis §6.4): a majority answers the leader after the read came, and the state holds what was committed then. */
@@ -30,7 +32,8 @@ export class ReadModel {
     }
     const name = nameOf(step);
     if (name !== null && before.role === 'leader') {
-      const asked = { commit: before.commit, round: this.#round + 1 };
+      const follower = input.type === 'receive' ? input.from : null;
+      const asked = { commit: before.commit, round: this.#round + 1, follower };
       this.#asked.set(name, [...(this.#asked.get(name) ?? []), asked]);
     }
     if (input.type === 'receive' && 'round' in input.message && input.message.term === before.term)
@@ -54,7 +57,8 @@ export class ReadModel {
     else this.#asked.delete(name);
     const confirmed = (configuration: typeof before.configuration): boolean =>
       decides(configuration, (voter) => {
-        return voter === before.id || (this.#answered.get(voter) ?? 0) >= (asked?.round ?? Infinity);
+        if (voter === before.id || voter === asked?.follower) return true;
+        return (this.#answered.get(voter) ?? 0) >= (asked?.round ?? Infinity);
       });
     allow(
       asked !== undefined &&
@@ -67,8 +71,9 @@ export class ReadModel {
   }
 }
 
-function nameOf({ input }: Step): string | null {
+function nameOf({ input, before }: Step): string | null {
   if (input.type === 'read') return `own ${input.id}`;
   if (input.type !== 'receive' || input.message.type !== 'read-request') return null;
+  if (input.message.term !== before.term) return null;
   return `${input.from} ${input.message.incarnation} ${input.message.id}`;
 }

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+
+import { VirtualClock } from '../testing/virtual-clock.ts';
+import { Ticker } from './ticker.ts';
+
+class StallingClock extends VirtualClock {
+  stalledMs = 0;
+
+  override monotonicNow(): number {
+    return super.monotonicNow() + this.stalledMs;
+  }
+}
+
+it('a stall before an input does not count as the leader’s silence after it', () => {
+  const clock = new StallingClock();
+  let [idleTicks, taken] = [0, 0];
+  const ticker = new Ticker(clock, 20, {
+    role: () => 'follower',
+    idleTicks: () => idleTicks,
+    tick: (count) => (taken += count),
+  });
+  ticker.start();
+  clock.stalledMs = 200;
+  ticker.beforeInput();
+  idleTicks = 9;
+  ticker.afterInput();
+  clock.advance(20);
+  expect(taken).toBe(1);
+});

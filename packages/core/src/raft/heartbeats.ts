@@ -1,0 +1,66 @@
+import type { Leadership } from './leadership.ts';
+import type { Progress } from './progress.ts';
+import type { RaftState } from './state.ts';
+import { logIndex, type LogIndex, type NodeId } from './types.ts';
+
+/** What is said to be committed never exceeds what the follower is known to hold. */
+function commitFor(state: RaftState, progress: Progress): LogIndex {
+  // Once the entry at `match` is compacted, the leader cannot check that the peer still has it, and not an old copy of its disk.
+  return logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));
+}
+
+export function sendHeartbeat(
+  state: RaftState,
+  leadership: Leadership,
+  peer: NodeId,
+  progress: Progress,
+): void {
+  const commit = commitFor(state, progress);
+  const { round } = leadership.reads;
+  progress.heartbeatAt = leadership.ticks;
+  progress.sentCommit = Math.max(progress.sentCommit, commit);
+  state.out.send(peer, { type: 'heartbeat-request', term: state.term, commit, round });
+}
+
+export function broadcastHeartbeat(state: RaftState, leadership: Leadership): void {
+  if (leadership.lease !== null) leadership.lease.begin(leadership.reads.open(), state.nowMs);
+  leadership.heartbeatAt = leadership.ticks;
+  leadership.broadcastRound = leadership.reads.round;
+  for (const [peer, progress] of leadership.progress) sendHeartbeat(state, leadership, peer, progress);
+}
+
+/** A follower whose clients wait for a commit hears of it as soon as it holds the entry, not with the next heartbeat. */
+export function sendAwaitedCommit(
+  state: RaftState,
+  leadership: Leadership,
+  peer: NodeId,
+  progress: Progress,
+): void {
+  if (Math.min(progress.awaitedThrough, commitFor(state, progress)) > progress.sentCommit)
+    sendHeartbeat(state, leadership, peer, progress);
+}
+
+/** Ticks until a follower has had no heartbeat, nor an append in its place, for a whole interval. */
+export function ticksUntilHeartbeat({ config }: RaftState, leadership: Leadership): number {
+  if (awaitsPartialRound(leadership)) return 0;
+  // Leases are renewed, and a retained log is compacted, at each interval.
+  const isPeriodic = leadership.lease !== null || leadership.retainsLog || leadership.progress.size === 0;
+  let oldest = isPeriodic ? leadership.heartbeatAt : Infinity;
+  for (const { heartbeatAt } of leadership.progress.values()) oldest = Math.min(oldest, heartbeatAt);
+  return Math.max(0, oldest + config.heartbeatTicks - leadership.ticks);
+}
+
+/** Followers that got nothing since the last call get theirs early, so that an idle leader wakes once for all. */
+export function sendDueHeartbeats(state: RaftState, leadership: Leadership): void {
+  if (leadership.lease !== null || awaitsPartialRound(leadership))
+    return broadcastHeartbeat(state, leadership);
+  const dueThrough = Math.max(leadership.heartbeatAt, leadership.ticks - state.config.heartbeatTicks);
+  leadership.heartbeatAt = leadership.ticks;
+  for (const [peer, progress] of leadership.progress)
+    if (progress.heartbeatAt <= dueThrough) sendHeartbeat(state, leadership, peer, progress);
+}
+
+/** Whether a read waits for a round that went only to a majority, one of which may be silent. */
+function awaitsPartialRound({ reads, broadcastRound }: Leadership): boolean {
+  return reads.hasPending && reads.round > broadcastRound;
+}
