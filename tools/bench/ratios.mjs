@@ -9,6 +9,7 @@ const LOAD_FIGURES = [
 export const QUIET_FIGURES = [
   { figure: 'percent', name: 'CPU, % of a core', more: false },
   { figure: 'MiB', name: 'resident MiB', more: false },
+  { figure: 'serverMicros', name: 'server CPU per operation', more: false },
   { figure: 'p50', name: 'p50 ms', more: false },
 ];
 

@@ -1,7 +1,7 @@
 // Whether anything became slower: measures this checkout and the last release in alternating rounds. Ends with 1 if a
 // figure is worse by more than the tolerance, and again so on new clusters.
 // npx nx run tools:bench check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
-//   [--only native,etcd-api,quiet: the last is idle CPU, idle memory and latency] [--dir DIRECTORY]
+//   [--only native,etcd-api,quiet: the last is idle nodes and single requests] [--dir DIRECTORY]
 //   [--short: too briefly to measure, and so without a verdict]
 import { parseArgs } from 'node:util';
 
@@ -22,7 +22,7 @@ const THROUGH_ETCD_API = [
 const PARTS = {
   native: { measure: measureBasicLoads },
   'etcd-api': { measure: (options) => measureEtcdApi(options, THROUGH_ETCD_API) },
-  quiet: { measure: measureQuiet, figures: QUIET_FIGURES },
+  quiet: { measure: (options) => measureQuiet({ ...options, etcd: null }), figures: QUIET_FIGURES },
 };
 
 const { values: flags } = parseArgs({

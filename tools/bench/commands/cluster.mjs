@@ -3,7 +3,7 @@
 // the last of them against the targets, and writes all figures to a file of JSON as it goes.
 // npx nx run tools:bench [cluster] [--quick: some loads and the events, in short] [--short: everything, too briefly to measure]
 //   [--only TEXT, which may be said again: the sets targets, basic and summary; loads with TEXT in their name; the parts
-//     start, commands, idle, cold, steady and aged (only if named), watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
+//     start, commands, idle, cold, steady, quiet and aged (only if named), watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
 //   [--etcd PROGRAM] [--nats PROGRAM] [--against DIRECTORY: another built checkout, in the place of the others in loads]
 //   [--keys 1000000]: of the events and the join [--value-bytes 256]: of the events
 //   [--rounds 5] [--seconds 1.5] [--heat 12] [--warmup 2] [--dir DIRECTORY] [--json FILE] [--picture FILE]

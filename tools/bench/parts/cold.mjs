@@ -51,7 +51,7 @@ async function startSystem(start, directory) {
   return { cluster, loader: await Loader.start(cluster) };
 }
 
-export async function timeLoad({ cluster, loader }, { shape, kind, without }, seconds, measured) {
+async function timeLoad({ cluster, loader }, { shape, kind, without }, seconds, measured) {
   if (without.includes(cluster.name)) return;
   const { result, times } = await loader.time({ ...PLAN, mix: { [kind]: 1 }, seconds });
   const errors = sum(Object.values(result.errors));

@@ -5,6 +5,7 @@ import { measureCommands } from './commands.mjs';
 import { measureEtcdApi } from './etcd-api.mjs';
 import { measureIdle } from './idle.mjs';
 import { measureJoin } from './join.mjs';
+import { measureQuiet } from './quiet.mjs';
 import { measureReplica } from './replica.mjs';
 import { measureStart } from './start.mjs';
 import { measureWatchers } from './watchers.mjs';
@@ -19,6 +20,7 @@ export const PARTS = [
   { name: 'idle', measure: measureIdle },
   { name: 'cold', measure: measureCold },
   { name: 'steady', isOnRequest: true, measure: measureSteady },
+  { name: 'quiet', isOnRequest: true, measure: measureQuiet },
   { name: 'aged', isOnRequest: true, measure: measureAged },
   { name: 'watchers', measure: measureWatchers },
   { name: 'etcd-api', needs: 'etcd', measure: measureEtcdApi },

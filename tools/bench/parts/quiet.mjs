@@ -4,29 +4,36 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { startOther, startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
-import { MIB, sum } from '../numbers.mjs';
+import { median, MIB, sum } from '../numbers.mjs';
 import { exactCpuSeconds, residentBytes, stopAll } from '../processes.mjs';
-import { timeLoad } from './cold.mjs';
 import { Rounds } from './rounds.mjs';
 
 /** V8 shrinks its heap about eight seconds after the start. */
 const SETTLE_SECONDS = 12;
 const IDLE_SECONDS = 3;
-const PUTS = { shape: '50 puts a second', kind: 'put', without: [] };
+const PLAN = { keys: 10, fill: false, rounds: 1, warmupSeconds: 0 };
+const LOADS = [
+  { shape: '20 puts a second', kind: 'put', rate: 20, inFlight: 64 },
+  { shape: '20 linearizable gets a second', kind: 'get', rate: 20, inFlight: 64 },
+  { shape: 'one put after another', kind: 'put', inFlight: 1 },
+];
 
-/** This checkout and another, side by side: CPU time and memory of three idle nodes, then the latency of a light load. */
-export async function measureQuiet({ directory, against, rounds, seconds }) {
+/** New clusters of this checkout, another and etcd, side by side: CPU time and memory when idle, then CPU time and latency of single requests. */
+export async function measureQuiet({ directory, against, etcd, rounds, seconds }) {
   const folder = await mkdtemp(join(directory, 'quiet-'));
   const measured = new Rounds();
   try {
-    const clusters = [await startSeaworthy(folder), await startOther(against)(folder)];
+    const clusters = [];
+    for (const start of [startSeaworthy, against && startOther(against), etcd?.start])
+      if (start) clusters.push(await start(folder));
     await pause(SETTLE_SECONDS * 1000);
     for (let round = 0; round < rounds; round++)
       await Promise.all(clusters.map((cluster) => timeIdle(cluster, measured)));
     const systems = [];
     for (const cluster of clusters) systems.push({ cluster, loader: await Loader.start(cluster) });
-    for (let round = 0; round < rounds; round++)
-      for (const system of systems) await timeLoad(system, PUTS, seconds, measured);
+    for (const load of LOADS)
+      for (let round = 0; round < rounds; round++)
+        for (const system of systems) await timeLoad(system, load, seconds, measured);
     for (const { loader } of systems) await loader.stop();
     return measured.rows();
   } finally {
@@ -34,10 +41,24 @@ export async function measureQuiet({ directory, against, rounds, seconds }) {
   }
 }
 
+function total({ processes }, read) {
+  return sum(processes.map(({ pid }) => read(pid)));
+}
+
 async function timeIdle(cluster, measured) {
-  const total = (read) => sum(cluster.processes.map(({ pid }) => read(pid)));
-  const before = total(exactCpuSeconds);
+  const before = total(cluster, exactCpuSeconds);
   await pause(IDLE_SECONDS * 1000);
-  const percent = (100 * (total(exactCpuSeconds) - before)) / IDLE_SECONDS;
-  measured.add('three idle nodes', cluster, { percent, MiB: total(residentBytes) / MIB });
+  const percent = (100 * (total(cluster, exactCpuSeconds) - before)) / IDLE_SECONDS;
+  measured.add('three idle nodes', cluster, { percent, MiB: total(cluster, residentBytes) / MIB });
+}
+
+async function timeLoad({ cluster, loader }, { shape, kind, ...pace }, seconds, measured) {
+  const before = total(cluster, exactCpuSeconds);
+  const { result, times } = await loader.time({ ...PLAN, ...pace, mix: { [kind]: 1 }, seconds });
+  const serverMicros = (1e6 * (total(cluster, exactCpuSeconds) - before)) / result.operations;
+  measured.add(shape, cluster, {
+    serverMicros,
+    p50: median(times[kind]),
+    errors: sum(Object.values(result.errors)),
+  });
 }
