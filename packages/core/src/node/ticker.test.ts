@@ -27,3 +27,20 @@ it('a stall before an input does not count as the leader’s silence after it', 
   clock.advance(20);
   expect(taken).toBe(1);
 });
+
+it('a leader that stalls between the inputs of one turn makes up for one heartbeat interval only', () => {
+  const clock = new StallingClock();
+  let taken = 0;
+  const ticker = new Ticker(clock, 20, {
+    role: () => 'leader',
+    idleTicks: () => 4,
+    tick: (count) => (taken += count),
+  });
+  ticker.start();
+  for (let input = 0; input < 5; input++) {
+    clock.stalledMs += 120;
+    ticker.beforeInput();
+    ticker.afterInput();
+  }
+  expect(taken).toBe(5);
+});

@@ -24,6 +24,8 @@ export class Ticker {
   #since = 0;
   /** Ticks from then until the timer fires; more than one while the node sleeps. */
   #span = 1;
+  /** A process that woke late takes single ticks until one is on time, so that it reads its messages between them. */
+  #isLate = false;
 
   constructor(clock: Clock, tickMs: number, host: TickerHost) {
     this.#clock = clock;
@@ -72,12 +74,13 @@ export class Ticker {
     const late = Math.max(0, Math.floor(passedMs / this.#tickMs) - this.#span);
     const ticks = Math.max(this.#span - late, ticksDue(this.#host.role(), passedMs, this.#tickMs));
     this.#span = 1;
+    this.#isLate = late > 0;
     this.#host.tick(ticks, now);
     this.start();
   }
 
   #nextSpan(): number {
-    return this.#host.idleTicks() + 1;
+    return this.#isLate ? 1 : this.#host.idleTicks() + 1;
   }
 
   #setTimer(delayMs: number): void {

@@ -120,7 +120,7 @@ export type NodeEvent =
   | { readonly type: 'removed'; readonly index: LogIndex }
   | { readonly type: 'transfer-started'; readonly to: NodeId }
   | { readonly type: 'transfer-ended' }
-  /** How far things have come, on a leader its peers' as well; at most once a tick, and only when it changed. */
+  /** How far things have come, on a leader its peers' as well; at most once a tick, within two heartbeat intervals of a change. */
   | {
       readonly type: 'progress';
       readonly commit: LogIndex;

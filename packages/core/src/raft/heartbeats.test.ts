@@ -4,11 +4,17 @@ import {
   change,
   forgetLeader,
   hold,
+  names,
   release,
   stabilizeAmong,
   stabilizeWithout,
 } from '../testing/internal/scripting.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
+import { DEFAULT_LIMITS } from './config.ts';
+import { configuration } from './configuration.ts';
+import { Raft } from './raft.ts';
+import { BLANK } from './state.ts';
+import { logIndex, term, type NodeId } from './types.ts';
 
 /** n1 leads, and has just sent its heartbeats. */
 function ledByN1(size = 3, limits = {}): ScriptedCluster {
@@ -111,13 +117,21 @@ describe('a read on the leader', () => {
 
   it('waits one tick for a silent follower, and the next read avoids it', () => {
     const cluster = confirmedBy(3, 'n2');
+    cluster.tick('n1');
     const isConfirmed = read(cluster, 'n1');
     stabilizeWithout(cluster, 'n2');
     expect(isConfirmed()).toBe(false);
-    heartbeats(cluster, 1, () => stabilizeWithout(cluster, 'n2'));
+    expect(heartbeats(cluster, 1, () => stabilizeWithout(cluster, 'n2'))).toEqual(['1:n3']);
     expect(isConfirmed()).toBe(true);
     read(cluster, 'n1');
     expect(receivers(cluster)).toEqual(['n3']);
+  });
+
+  it('brings a commit to every follower that lacks it', () => {
+    const cluster = confirmedBy(3, 'n2');
+    write(cluster);
+    read(cluster, 'n1');
+    expect(receivers(cluster)).toEqual(['n2', 'n3']);
   });
 
   it('asks all followers if another read waits', () => {
@@ -192,4 +206,19 @@ describe('a follower’s request for a read', () => {
       expect(cluster.node('n2').view.commit).toBe(3);
     },
   );
+});
+
+it('a follower’s sleep ends two ticks before the shortest election timeout', () => {
+  const [n1, n2] = names('n1', 'n2') as [NodeId, NodeId];
+  const config = {
+    ...DEFAULT_LIMITS,
+    id: n2,
+    bootstrap: configuration([n1, n2]),
+    seed: 1,
+    electionTicks: 10,
+  };
+  const raft = new Raft(config, BLANK);
+  const message = { type: 'heartbeat-request', term: term(1), commit: logIndex(0), round: 0 } as const;
+  raft.step({ type: 'receive', from: n1, message });
+  expect(raft.idleTicks + 1).toBe(8);
 });

@@ -18,14 +18,14 @@ export function sendHeartbeat(
   const commit = commitFor(state, progress);
   const { round } = leadership.reads;
   progress.heartbeatAt = leadership.ticks;
+  progress.sentRound = round;
   progress.sentCommit = Math.max(progress.sentCommit, commit);
   state.out.send(peer, { type: 'heartbeat-request', term: state.term, commit, round });
 }
 
 export function broadcastHeartbeat(state: RaftState, leadership: Leadership): void {
   if (leadership.lease !== null) leadership.lease.begin(leadership.reads.open(), state.nowMs);
-  leadership.heartbeatAt = leadership.ticks;
-  leadership.broadcastRound = leadership.reads.round;
+  leadership.intervalStart = leadership.ticks;
   for (const [peer, progress] of leadership.progress) sendHeartbeat(state, leadership, peer, progress);
 }
 
@@ -42,25 +42,34 @@ export function sendAwaitedCommit(
 
 /** Ticks until a follower has had no heartbeat, nor an append in its place, for a whole interval. */
 export function ticksUntilHeartbeat({ config }: RaftState, leadership: Leadership): number {
-  if (awaitsPartialRound(leadership)) return 0;
   // Leases are renewed, and a retained log is compacted, at each interval.
   const isPeriodic = leadership.lease !== null || leadership.retainsLog || leadership.progress.size === 0;
-  let oldest = isPeriodic ? leadership.heartbeatAt : Infinity;
-  for (const { heartbeatAt } of leadership.progress.values()) oldest = Math.min(oldest, heartbeatAt);
+  let oldest = isPeriodic ? leadership.intervalStart : Infinity;
+  for (const progress of leadership.progress.values()) {
+    if (lacksRound(leadership, progress)) return 0;
+    oldest = Math.min(oldest, progress.heartbeatAt);
+  }
   return Math.max(0, oldest + config.heartbeatTicks - leadership.ticks);
 }
 
 /** Followers that got nothing since the last call get theirs early, so that an idle leader wakes once for all. */
 export function sendDueHeartbeats(state: RaftState, leadership: Leadership): void {
-  if (leadership.lease !== null || awaitsPartialRound(leadership))
-    return broadcastHeartbeat(state, leadership);
-  const dueThrough = Math.max(leadership.heartbeatAt, leadership.ticks - state.config.heartbeatTicks);
-  leadership.heartbeatAt = leadership.ticks;
+  if (leadership.lease !== null) return broadcastHeartbeat(state, leadership);
+  const dueThrough = Math.max(leadership.intervalStart, leadership.ticks - state.config.heartbeatTicks);
+  leadership.intervalStart = leadership.ticks;
   for (const [peer, progress] of leadership.progress)
-    if (progress.heartbeatAt <= dueThrough) sendHeartbeat(state, leadership, peer, progress);
+    if (progress.heartbeatAt <= dueThrough || lacksRound(leadership, progress))
+      sendHeartbeat(state, leadership, peer, progress);
 }
 
-/** Whether a read waits for a round that went only to a majority, one of which may be silent. */
-function awaitsPartialRound({ reads, broadcastRound }: Leadership): boolean {
-  return reads.hasPending && reads.round > broadcastRound;
+/** Sends the newest read round to the majority that answered first the last time, and to followers that lack a commit. */
+export function sendRoundToQuickest(state: RaftState, leadership: Leadership): void {
+  for (const [peer, progress] of leadership.progress)
+    if (leadership.quickest.includes(peer) || commitFor(state, progress) > progress.sentCommit)
+      sendHeartbeat(state, leadership, peer, progress);
+}
+
+/** Whether a read still waits for a round that went only to others, one of which may be silent. */
+function lacksRound({ reads }: Leadership, { sentRound }: Progress): boolean {
+  return reads.hasPending && sentRound < reads.round;
 }

@@ -26,8 +26,8 @@ function dueForLeader(state: RaftState, leadership: Leadership): number {
   return due;
 }
 
-/** Ticks until the leader has missed a heartbeat, which is before any election timeout. */
+/** Ticks until the leader has missed a heartbeat. The last ones before an election timeout come singly, with messages read between. */
 function dueForFollower({ config, leader, requests, timer }: RaftState): number {
   if (leader === null || !requests.isEmpty) return 0;
-  return Math.min(2 * config.heartbeatTicks, config.electionTicks) - timer.elapsed;
+  return Math.min(2 * config.heartbeatTicks, config.electionTicks - 2) - timer.elapsed;
 }

@@ -25,9 +25,7 @@ export class Leadership {
   /** Ticks since the election. */
   ticks = 0;
   /** The tick at which heartbeats were last due or broadcast. */
-  heartbeatAt = 0;
-  /** The newest read round that went to all followers. */
-  broadcastRound = 0;
+  intervalStart = 0;
   /** The voters whose answers confirmed the last read. */
   quickest: readonly NodeId[] = [];
   transfer: Transfer | null = null;

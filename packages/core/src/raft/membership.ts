@@ -143,7 +143,7 @@ export function syncMembers(state: RaftState, leadership: Leadership): void {
 /** Asks a new member at once where its log stands. */
 function meet(state: RaftState, leadership: Leadership, peer: NodeId): void {
   const fresh = new Progress(state.log.last.index + 1);
-  fresh.heartbeatAt = leadership.heartbeatAt;
+  fresh.heartbeatAt = leadership.intervalStart;
   leadership.progress.set(peer, fresh);
   probe(state, leadership, peer, fresh);
 }

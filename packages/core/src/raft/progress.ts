@@ -31,6 +31,8 @@ export class Progress {
   silentTicks = 0;
   /** The leader's tick when it sent the last heartbeat, or the last append that served as one. */
   heartbeatAt = 0;
+  /** The read round of the last heartbeat. */
+  sentRound = 0;
   /** The highest commit index that the follower was sent. */
   sentCommit = 0;
   /** The last entry that a write or read of this follower's clients waits for; it hears at once that this is committed. */

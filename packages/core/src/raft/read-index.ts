@@ -1,5 +1,5 @@
 import { isVoter } from './configuration.ts';
-import { broadcastHeartbeat, sendAwaitedCommit, sendHeartbeat } from './heartbeats.ts';
+import { broadcastHeartbeat, sendAwaitedCommit, sendRoundToQuickest } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
 import type { ReadRequest } from './message.ts';
 import type { Reader } from './reads.ts';
@@ -48,7 +48,7 @@ function knowsCommit(state: RaftState): boolean {
   return state.log.termAt(state.commit) === state.term;
 }
 
-/** A single read asks only the majority that answered first the last time. The next read or tick that finds it waiting asks all. */
+/** A single read asks only a majority. The next read or tick that finds it waiting asks the others too. */
 function registerReads(state: RaftState, leadership: Leadership, readers: readonly Reader[]): void {
   const { reads, quickest, lease } = leadership;
   const asksAll =
@@ -57,9 +57,7 @@ function registerReads(state: RaftState, leadership: Leadership, readers: readon
     !isQuorum(state.configuration, (voter) => voter === state.id || quickest.includes(voter));
   for (const reader of readers) reads.register(reader, state.commit);
   if (asksAll) broadcastHeartbeat(state, leadership);
-  else
-    for (const [peer, progress] of leadership.progress)
-      if (quickest.includes(peer)) sendHeartbeat(state, leadership, peer, progress);
+  else sendRoundToQuickest(state, leadership);
   confirmRounds(state, leadership);
 }
 
