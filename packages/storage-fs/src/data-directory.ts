@@ -6,6 +6,7 @@ import { attempt, errno, ioError, StorageError } from './errors.ts';
 import { LockHeldError, type FileKind, type FileLock, type FileSystem } from './file-system/file-system.ts';
 import { syncParent, TEMPORARY } from './file-system/whole-files.ts';
 import { assertIdentity, readIdentity, writeIdentity, type StorageIdentity } from './identity.ts';
+import { UPDATES } from './note-updates.ts';
 import { isSnapshotName } from './snapshot/snapshot-format.ts';
 import { examineLog, listLogFiles } from './wal/examine.ts';
 import { makeBlank } from './wal/segment-allocator.ts';
@@ -31,6 +32,8 @@ const EXPECTED: ReadonlySet<string> = new Set([
   `${IDENTITY}${TEMPORARY}`,
   NOTE,
   `${NOTE}${TEMPORARY}`,
+  `${NOTE}${UPDATES}`,
+  `${NOTE}${UPDATES}${TEMPORARY}`,
   'lock',
   'wal',
   'snapshots',

@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib';
 import { retryableIfFull, StorageError, unknownFormat } from './errors.ts';
 import type { FileSystem } from './file-system/file-system.ts';
 import { readWhole, replaceFile } from './file-system/whole-files.ts';
+import { MAX_UPDATE_BYTES, NoteUpdates, readUpdates, UPDATES } from './note-updates.ts';
 
 /** A small record that a program keeps beside its log and snapshots: what belongs to this directory and to no other. */
 export interface Note {
@@ -13,6 +14,11 @@ export interface Note {
    * or the new ones are there. Calls take effect in their order.
    */
   write(bytes: Uint8Array): Promise<void>;
+  /**
+   * @internal Like `write`, but in place, with one call to the disk. Only for contents that may fall back to any since the last
+   * `write`: damage can pass for a torn update, and releases up to 0.4.0 see an update only once the storage was closed.
+   */
+  update?(bytes: Uint8Array): Promise<void>;
 }
 
 const MAX_NOTE_BYTES = 64 * 1024;
@@ -28,6 +34,11 @@ export class NoteFile implements Note {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   readonly #maxBytes: number;
+  readonly #updates: NoteUpdates;
+  /** The checksum of the note, if this process has written it. */
+  #base: number | null = null;
+  /** The newest update since then. */
+  #updated: Uint8Array | null = null;
   #last: Promise<unknown> = Promise.resolve();
   /** What all further calls fail with. */
   #end: StorageError | null = null;
@@ -36,6 +47,7 @@ export class NoteFile implements Note {
     this.#maxBytes = maxBytes;
     this.#fileSystem = fileSystem;
     this.#path = path;
+    this.#updates = new NoteUpdates(fileSystem, `${path}${UPDATES}`);
   }
 
   read(): Promise<Uint8Array | null> {
@@ -43,6 +55,20 @@ export class NoteFile implements Note {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
+    const content = this.#copyOf(bytes);
+    await this.#change(() => this.#replace(content));
+  }
+
+  async update(bytes: Uint8Array): Promise<void> {
+    const content = this.#copyOf(bytes);
+    await this.#change(async () => {
+      if (this.#base === null || content.byteLength > MAX_UPDATE_BYTES) return await this.#replace(content);
+      await this.#updates.write(this.#base, content);
+      this.#updated = content;
+    });
+  }
+
+  #copyOf(bytes: Uint8Array): Uint8Array {
     if (!(bytes instanceof Uint8Array))
       throw this.#error('invalid_argument', `expected a Uint8Array as a note, got ${typeof bytes}`);
     if (bytes.byteLength > this.#maxBytes)
@@ -50,8 +76,7 @@ export class NoteFile implements Note {
         'invalid_argument',
         `expected a note of at most ${this.#maxBytes} bytes, got ${bytes.byteLength}`,
       );
-    const encoded = encodeNote(bytes);
-    await this.#inTurn(() => this.#replace(encoded));
+    return new Uint8Array(bytes);
   }
 
   /** Reads the note again and yields what is wrong with it. */
@@ -61,25 +86,42 @@ export class NoteFile implements Note {
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       // One that cannot be opened now may be as sound as ever.
-      if (!error.retryable) yield error;
+      if (error.retryable) return;
+      // The next write then finds damaged updates, and removes them.
+      await this.#inTurn(() => this.#updates.close()).catch(() => undefined);
+      yield error;
     }
   }
 
   /** Waits for the calls that were made; all later ones are refused. */
   async close(): Promise<void> {
-    await this.#last;
+    // If this fails, the updates stay where the next start finds them.
+    await this.#inTurn(async () => {
+      if (this.#updated !== null) await this.#replace(this.#updated);
+      if (this.#base !== null) await this.#updates.remove();
+    }).catch(() => undefined);
     this.#end ??= this.#error('closed', 'the storage was closed');
+    await this.#last;
+    await this.#updates.close().catch(() => undefined);
   }
 
-  async #replace(encoded: Uint8Array): Promise<void> {
-    try {
-      await replaceFile(this.#fileSystem, this.#path, encoded);
-    } catch (cause) {
-      const error = retryableIfFull(cause);
-      // Whether the new note would outlive a power cut is unknown, so no caller may read and rely on it.
-      if (error instanceof StorageError && !error.retryable) this.#end = error;
-      throw error;
-    }
+  async #replace(content: Uint8Array): Promise<void> {
+    const base = crc32(content);
+    [this.#base, this.#updated] = [null, null];
+    await this.#updates.discardFor(base);
+    await replaceFile(this.#fileSystem, this.#path, encodeNote(content));
+    this.#base = base;
+  }
+
+  #change(call: () => Promise<void>): Promise<void> {
+    return this.#inTurn(() =>
+      call().catch((cause: unknown) => {
+        const error = retryableIfFull(cause);
+        // Whether the new note would outlive a power cut is unknown, so no caller may read and rely on it.
+        if (error instanceof StorageError && !error.retryable) this.#end = error;
+        throw error;
+      }),
+    );
   }
 
   #inTurn<Value>(call: () => Promise<Value>): Promise<Value> {
@@ -99,7 +141,10 @@ export class NoteFile implements Note {
 /** Reads a note without the lock of its directory; null where there is none. */
 export async function readNote(fileSystem: FileSystem, path: string): Promise<Uint8Array | null> {
   const bytes = await readWhole(fileSystem, path);
-  return bytes === null ? null : decodeNote(bytes, path);
+  if (bytes === null) return null;
+  const content = decodeNote(bytes, path);
+  const [newest] = await readUpdates(fileSystem, `${path}${UPDATES}`);
+  return newest?.base === crc32(content) ? newest.content : content;
 }
 
 function encodeNote(content: Uint8Array): Buffer {

@@ -155,6 +155,18 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms \d+ bytes/);
   });
 
+  it('refuses a log that lost only its newest write, though the process was killed at once', async () => {
+    const fileSystem = new SimulatedFileSystem();
+    const { logStore } = await load(fileSystem);
+    await logStore.append(write(entry(1, 1)));
+    const before = Uint8Array.from(fileSystem.contents(FIRST));
+    await logStore.append(write(entry(2, 1)));
+    await new Promise((resolve) => setImmediate(resolve));
+    fileSystem.restart();
+    fileSystem.put(FIRST, before);
+    await expectCorrupt(fileSystem, /the watermark confirms \d+ bytes/);
+  });
+
   it('refuses a log that lost its last vote, though the power was cut', async () => {
     const fileSystem = await killedAfter(3);
     const { logStore } = await load(fileSystem);

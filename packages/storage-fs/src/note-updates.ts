@@ -1,0 +1,118 @@
+import { crc32 } from 'node:zlib';
+
+import { attempt, StorageError } from './errors.ts';
+import type { FileHandle, FileSystem } from './file-system/file-system.ts';
+import { readWhole, replaceFile, syncParent } from './file-system/whole-files.ts';
+import { readUint53, writeUint53 } from './wal/numbers.ts';
+
+/** The file with the updates of a note has the note's name and this ending. */
+export const UPDATES = '.updates';
+
+const MAGIC = Buffer.from('SEAWUPD\n', 'latin1');
+/** Whole blocks, so that one write never tears both slots. */
+const SLOT_BYTES = 16_384;
+const [CHECKSUM_AT, BASE_AT, GENERATION_AT, LENGTH_AT, CONTENT_AT] = [8, 12, 16, 24, 28];
+
+export const MAX_UPDATE_BYTES: number = SLOT_BYTES - CONTENT_AT;
+
+interface Update {
+  /** The checksum of the note that it supersedes. Any other note makes it void, whichever release writes that. */
+  readonly base: number;
+  readonly generation: number;
+  readonly content: Uint8Array;
+}
+
+/** Newer contents of a note, written in place to two slots in turn. Calls must not overlap. */
+export class NoteUpdates {
+  readonly #fileSystem: FileSystem;
+  readonly #path: string;
+  #file: FileHandle | null = null;
+  #generation = 0;
+  /** The base of each slot; null if only the file can tell. */
+  #bases: number[] | null = null;
+
+  constructor(fileSystem: FileSystem, path: string) {
+    this.#fileSystem = fileSystem;
+    this.#path = path;
+  }
+
+  /** Durable when it resolves. */
+  async write(base: number, content: Uint8Array): Promise<void> {
+    const [path, file, bases] = [this.#path, this.#file, this.#bases];
+    const generation = this.#generation + 1;
+    const slot = encodeSlot({ base, generation, content });
+    this.#bases = null;
+    if (file === null || bases === null) {
+      // After a crash or a failure, it is unknown which slot is durable and must be spared.
+      await this.close();
+      const padded = Buffer.concat([slot], SLOT_BYTES);
+      await replaceFile(this.#fileSystem, path, Buffer.concat([padded, padded]));
+      this.#file = await attempt('open', path, () => this.#fileSystem.open(path, 'synced'));
+      this.#bases = [base, base];
+    } else {
+      await attempt('write', path, () => file.write([slot], (generation % 2) * SLOT_BYTES));
+      await attempt('sync', path, () => file.datasync());
+      this.#bases = bases.with(generation % 2, base);
+    }
+    this.#generation = generation;
+  }
+
+  /** Call before a note with the checksum `base` is written: updates of an equal, earlier note must not supersede it. */
+  async discardFor(base: number): Promise<void> {
+    try {
+      if (this.#bases === null) await this.close();
+      this.#bases ??= (await readUpdates(this.#fileSystem, this.#path)).map((update) => update.base);
+      if (!this.#bases.includes(base)) return;
+    } catch (error) {
+      if (!(error instanceof StorageError) || error.code !== 'corrupt_note') throw error;
+    }
+    await this.remove();
+  }
+
+  async remove(): Promise<void> {
+    const path = this.#path;
+    await this.close();
+    if ((await attempt('look for', path, () => this.#fileSystem.kind(path))) === null) return;
+    await attempt('remove', path, () => this.#fileSystem.remove(path));
+    await syncParent(this.#fileSystem, path);
+  }
+
+  /** A later call assumes nothing about the file. */
+  async close(): Promise<void> {
+    const file = this.#file;
+    [this.#file, this.#bases] = [null, null];
+    if (file !== null) await attempt('close', this.#path, () => file.close());
+  }
+}
+
+/** The updates that can be read, the newest first. One slot may have been torn, or damaged; not both. */
+export async function readUpdates(fileSystem: FileSystem, path: string): Promise<readonly Update[]> {
+  const bytes = await readWhole(fileSystem, path);
+  if (bytes === null) return [];
+  const updates = [0, SLOT_BYTES].flatMap((at) => decodeSlot(bytes.subarray(at, at + SLOT_BYTES)) ?? []);
+  if (updates.length === 0)
+    throw new StorageError('corrupt_note', `${path} is corrupt: both slots are damaged`, { path });
+  return updates.sort((a, b) => b.generation - a.generation);
+}
+
+function encodeSlot({ base, generation, content }: Update): Buffer {
+  const bytes = Buffer.alloc(CONTENT_AT + content.byteLength);
+  bytes.set(MAGIC);
+  bytes.writeUInt32LE(base, BASE_AT);
+  writeUint53(bytes, generation, GENERATION_AT);
+  bytes.writeUInt32LE(content.byteLength, LENGTH_AT);
+  bytes.set(content, CONTENT_AT);
+  bytes.writeUInt32LE(crc32(bytes.subarray(BASE_AT)), CHECKSUM_AT);
+  return bytes;
+}
+
+function decodeSlot(bytes: Buffer): Update | null {
+  if (bytes.byteLength < CONTENT_AT || !bytes.subarray(0, CHECKSUM_AT).equals(MAGIC)) return null;
+  const end = CONTENT_AT + bytes.readUInt32LE(LENGTH_AT);
+  if (bytes.readUInt32LE(CHECKSUM_AT) !== crc32(bytes.subarray(BASE_AT, end))) return null;
+  return {
+    base: bytes.readUInt32LE(BASE_AT),
+    generation: readUint53(bytes, GENERATION_AT),
+    content: new Uint8Array(bytes.subarray(CONTENT_AT, end)),
+  };
+}
