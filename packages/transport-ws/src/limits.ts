@@ -16,9 +16,9 @@ export interface TransportLimits {
   readonly snapshotWindowBytes: number;
   /** Connecting, TLS and introduction together must be over after this time. */
   readonly handshakeTimeoutMs: number;
-  /** A ping leaves this often on every connection, from the side that dialled. */
+  /** A ping leaves this often from the side that dialled, unless the peer's own frames show that the connection works. */
   readonly pingIntervalMs: number;
-  /** A connection is given up when nothing at all arrived during this many pings in a row. */
+  /** A connection is given up when nothing at all arrived for this many intervals after a ping was due. */
   readonly maxSilentPings: number;
   /** The first pause before dialling again; it doubles up to `maxBackoffMs`, and half of it is left to chance. */
   readonly minBackoffMs: number;

@@ -64,6 +64,7 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
       secret: Buffer.from(secret ?? ''),
       facts: checkFacts(facts, limits),
       checksums: true,
+      control: true,
     },
     listen,
     peers: resolvePeers(id, options.peers),

@@ -112,7 +112,23 @@ describe('connections', () => {
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
-  it('stays open while only pings pass', async () => {
+  it('redials a dead connection while the one from the peer still works', async () => {
+    const world = newWorld({ limits: QUICK });
+    const a = await world.start(A, handler());
+    const b = await world.start(B, handler());
+    const proxy = await newProxy(() => b.address().port);
+    let keepalives = 0;
+    a.observeTraffic(() => ({ onSent: () => void keepalives++, onReceived: () => undefined }));
+    a.setPeer(B, proxy.address);
+    await until('keepalives instead of pings', () => keepalives > 2 && isOpen(a, B) && isOpen(b, A));
+    const dials = proxy.accepted;
+    proxy.silence();
+    proxy.heal();
+    await until('a fresh connection', () => proxy.accepted > dials && isOpen(a, B));
+    expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
+  });
+
+  it('stays open without messages', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());

@@ -12,6 +12,7 @@ import {
 
 import { isAddress, parseAddress, type HostAndPort } from './address.ts';
 import { admit, type Admission } from './connection/admission.ts';
+import { takeNotice } from './connection/answering.ts';
 import type { Connection } from './connection/connection.ts';
 import { Dialler } from './connection/dialler.ts';
 import type { Introduction } from './connection/handshake.ts';
@@ -19,12 +20,14 @@ import { Listener } from './connection/listener.ts';
 import type { TransportTls } from './connection/tls.ts';
 import { concerning, TransportError } from './errors.ts';
 import { receiveMessages } from './messages/inbound-messages.ts';
+import { LinkMonitor } from './messages/link-monitor.ts';
 import type { LinkStatus } from './messages/link-status.ts';
 import { PeerLink } from './messages/peer-link.ts';
 import { SharedFrames } from './messages/shared-frames.ts';
 import { resolveOptions, type ResolvedOptions, type WebSocketTransportOptions } from './options.ts';
 import { PeerBook } from './peer-book.ts';
 import { Asker } from './questions/asker.ts';
+import { questionFrame } from './questions/asking.ts';
 import { IncomingSnapshot } from './snapshot/incoming-snapshot.ts';
 import { OutgoingSnapshot } from './snapshot/outgoing-snapshot.ts';
 import type { TrafficObserver } from './traffic-observer.ts';
@@ -43,6 +46,7 @@ export class WebSocketTransport implements Transport {
   readonly #asker: Asker;
   readonly #admission: Admission;
   readonly #frames: SharedFrames;
+  readonly #monitor: LinkMonitor;
   readonly #links = new Map<NodeId, PeerLink>();
   readonly #facts = new Map<NodeId, PeerFacts>();
   /** The newest connection from each peer for each channel. */
@@ -64,6 +68,7 @@ export class WebSocketTransport implements Transport {
     const { clock, random } = options;
     const gate = new WarningGate(clock, this.#options.onWarning);
     this.#frames = new SharedFrames(clock);
+    this.#monitor = new LinkMonitor(clock, limits);
     this.#peers = new PeerBook(me.id, peers);
     const { judge = () => null, onObjection = () => undefined, answer = null } = options;
     this.#admission = { judge, onObjection };
@@ -133,6 +138,14 @@ export class WebSocketTransport implements Transport {
       throw new TransportError('closed', `${this.#resolved.me.id} is not open`);
     parseAddress(address);
     return this.#asker.ask(address, question, timeoutMs);
+  }
+
+  /**
+   * @internal Sends a question that needs no answer on the link to a peer. It arrives unless that connection ends. False if the
+   * link is down, has a backlog, or leads to a release without notices.
+   */
+  notify(peer: NodeId, question: unknown): boolean {
+    return this.#links.get(peer)?.notify(questionFrame(question, this.#resolved.limits, 'notice')) ?? false;
   }
 
   /** Uses other certificates for new connections. Only for a transport that was created with `tls`. */
@@ -318,6 +331,7 @@ export class WebSocketTransport implements Transport {
       random,
       limits: this.#resolved.limits,
       frames: this.#frames,
+      monitor: this.#monitor,
       observer: () => this.#observe(peer),
       onFacts: (facts) => this.#learn(peer, facts),
       onUnreachable: () => this.#handler?.onUnreachable(peer),
@@ -326,7 +340,7 @@ export class WebSocketTransport implements Transport {
     this.#links.set(peer, link);
   }
 
-  #welcome(connection: Connection, { from, channel, facts }: Introduction, gate: WarningGate): void {
+  #welcome(connection: Connection, { from, channel, facts, control }: Introduction, gate: WarningGate): void {
     const handler = this.#handler;
     if (handler === null || this.#closed !== null) {
       connection.fail(this.#closedError());
@@ -350,7 +364,11 @@ export class WebSocketTransport implements Transport {
       if (reason.code === 'bad_frame' || reason.code === 'superseded') gate.warn(concerning(from, reason));
     });
     if (channel === 'messages') {
-      receiveMessages(connection, from, handler);
+      receiveMessages(connection, from, handler, {
+        onNotice: (body) => takeNotice(body, from, this.#options.answer ?? null, this.#resolved.limits),
+        onRedial: () => this.#monitor.onRedial(from),
+      });
+      if (control) this.#monitor.add(from, 'inbound', connection);
       this.#links.get(from)?.wake(ownAddress(facts));
     } else {
       new IncomingSnapshot(connection, from, handler, this.#resolved.limits);

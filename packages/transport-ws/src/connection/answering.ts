@@ -32,6 +32,17 @@ export function answerOn(
   });
 }
 
+/** Takes the body of a notice: a question whose answer, or refusal, is not sent. */
+export function takeNotice(
+  body: Uint8Array,
+  from: NodeId,
+  answer: PeerHooks['answer'] | null,
+  limits: TransportLimits,
+): void {
+  const question = readJsonValue('notice', body, limits.maxQuestionBytes);
+  if (answer !== null) void answerFrame(question, from, answer, limits);
+}
+
 async function answerFrame(
   question: unknown,
   from: NodeId,

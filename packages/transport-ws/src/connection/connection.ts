@@ -44,6 +44,9 @@ export class Connection implements Pipe {
   #cancelDeadline: Cancel;
   #cancelPing: Cancel = () => undefined;
   #silentPings = 0;
+  #arePingsSuspended = false;
+  #heardAt = 0;
+  #sentAt = 0;
   #unthrottledBytes = 0;
   #pings = 0;
   #pongs = 0;
@@ -69,7 +72,7 @@ export class Connection implements Pipe {
       ),
     );
     socket.on('message', (data, isBinary) => this.#receive(data as Buffer, isBinary));
-    const heard = (): void => void (this.#silentPings = 0);
+    const heard = (): void => this.noteBytes();
     socket.on('ping', heard);
     socket.on('pong', heard);
     socket.on('pong', () => this.#onPong());
@@ -101,9 +104,20 @@ export class Connection implements Pipe {
     return this.#socket.bufferedAmount;
   }
 
+  /** For how long nothing has arrived. */
+  get silentMs(): number {
+    return this.#clock.monotonicNow() - this.#heardAt;
+  }
+
+  /** For how long nothing was sent. */
+  get unusedMs(): number {
+    return this.#clock.monotonicNow() - this.#sentAt;
+  }
+
   send(frame: Uint8Array): void {
     if (!this.open) return;
     const bytes = this.#hasChecksums ? withChecksum(frame) : frame;
+    this.#sentAt = this.#clock.monotonicNow();
     this.#sentBytes += bytes.byteLength;
     this.observer?.onSent(bytes.byteLength);
     this.#socket.send(bytes);
@@ -124,14 +138,33 @@ export class Connection implements Pipe {
   keepAlivePassively(): void {
     this.keepAlive();
     this.#socket.on('ping', () => {
-      if (!this.open) return;
+      if (!this.open || this.#arePingsSuspended) return;
       this.#cancelPing();
       this.#schedulePing(Math.min(MAX_TIMER_MS, PATIENCE_INTERVALS * this.#limits.pingIntervalMs));
     });
   }
 
+  /** The caller watches for silence, until {@link resumePings}. */
+  suspendPings(): void {
+    this.#arePingsSuspended = true;
+    this.#cancelPing();
+  }
+
+  /** Pings again. The last `silentMs` count as silence, but leave at least half an interval for the response. */
+  resumePings(silentMs: number): void {
+    if (!this.open || !this.#arePingsSuspended) return;
+    const { pingIntervalMs, maxSilentPings } = this.#limits;
+    const countedMs = Math.min(silentMs, (maxSilentPings + 0.5) * pingIntervalMs);
+    this.#arePingsSuspended = false;
+    this.#silentPings = Math.floor(countedMs / pingIntervalMs);
+    this.#backlog = { sentBytes: this.#sentBytes, queuedBytes: this.queuedBytes };
+    this.ping();
+    this.#schedulePing(Math.ceil(pingIntervalMs - (countedMs % pingIntervalMs)));
+  }
+
   /** Bytes have arrived. Over a slow link, one frame may take longer than the pings behind it are waited for. */
   noteBytes(): void {
+    this.#heardAt = this.#clock.monotonicNow();
     this.#silentPings = 0;
   }
 
@@ -169,7 +202,7 @@ export class Connection implements Pipe {
   }
 
   #receive(data: Buffer, isBinary: boolean): void {
-    this.#silentPings = 0;
+    this.noteBytes();
     if (this.#reason !== null) return;
     this.observer?.onReceived(data.byteLength);
     this.#throttle(data.byteLength);
@@ -199,16 +232,18 @@ export class Connection implements Pipe {
       if (this.#drains()) this.#silentPings = 0;
       // Counting pings instead of reading a clock forgives this process its own pauses.
       if (this.#silentPings >= this.#limits.maxSilentPings) {
-        this.#abandon();
+        this.abandon();
         return;
       }
       this.#silentPings++;
-      if (this.#socket.readyState === OPEN) this.#ping();
+      this.ping();
       this.#schedulePing();
     });
   }
 
-  #ping(): void {
+  /** Sends a ping, whose round trip goes to the observer. */
+  ping(): void {
+    if (this.#socket.readyState !== OPEN) return;
     this.#pings++;
     this.#timed ??= { ping: this.#pings, since: this.#clock.monotonicNow() };
     this.#socket.ping();
@@ -229,8 +264,8 @@ export class Connection implements Pipe {
     return before.queuedBytes > 0 && this.queuedBytes > 0 && drained > 0;
   }
 
-  /** A close frame would never arrive, and TCP would go on trying for minutes. */
-  #abandon(): void {
+  /** Ends a silent connection. A close frame would never arrive, and TCP would go on trying for minutes. */
+  abandon(): void {
     const silentMs = this.#limits.maxSilentPings * this.#limits.pingIntervalMs;
     this.#reason ??= new TransportError('unreachable', `${this.remote} has not responded for ${silentMs} ms`);
     this.#socket.terminate();

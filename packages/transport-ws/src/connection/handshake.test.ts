@@ -46,8 +46,8 @@ function shakeHands(a: DiallerHandshake, b: AcceptorHandshake) {
 describe('the handshake', () => {
   it('makes both sides sure of each other', () => {
     expect(shakeHands(dialler(), acceptor())).toEqual({
-      atA: { from: B, channel: 'messages', facts: { id: 'b' }, checksums: false },
-      atB: { from: A, channel: 'messages', facts: { id: 'a' }, checksums: false },
+      atA: { from: B, channel: 'messages', facts: { id: 'b' }, checksums: false, control: false },
+      atB: { from: A, channel: 'messages', facts: { id: 'a' }, checksums: false, control: false },
     });
   });
 
@@ -82,8 +82,8 @@ describe('the handshake', () => {
   it('lets a question be asked without knowing whom, and nothing else', () => {
     const a = new DiallerHandshake(identity(nodeId('x')), null, 'question', random, MAX_BYTES);
     expect(shakeHands(a, acceptor(identity(B), 'question'))).toEqual({
-      atA: { from: B, channel: 'question', facts: {}, checksums: false },
-      atB: { from: 'x', channel: 'question', facts: {}, checksums: false },
+      atA: { from: B, channel: 'question', facts: {}, checksums: false, control: false },
+      atB: { from: 'x', channel: 'question', facts: {}, checksums: false, control: false },
     });
     const messages = new DiallerHandshake(identity(A), null, 'messages', random, MAX_BYTES);
     expect(failure(() => acceptor().receive(messages.greeting()))).toBe('bad_frame');

@@ -28,6 +28,8 @@ export interface Identity {
   readonly facts: PeerFacts | (() => PeerFacts);
   /** Whether it can put a checksum behind each frame. Release 0fd5ceb cannot, and passes over that others can. */
   readonly checksums?: boolean;
+  /** Whether it knows the control frames `notice`, `keepalive` and `redial`. Releases up to 0.4.0 do not. */
+  readonly control?: boolean;
 }
 
 /** A proven introduction. */
@@ -37,6 +39,8 @@ export interface Introduction {
   readonly facts: PeerFacts;
   /** Whether both sides can put checksums behind their frames, and so do from here on. */
   readonly checksums: boolean;
+  /** Whether the other side knows control frames. */
+  readonly control: boolean;
 }
 
 interface Greeting {
@@ -47,6 +51,7 @@ interface Greeting {
   readonly channel: string;
   readonly facts: PeerFacts;
   readonly checksums: boolean;
+  readonly control: boolean;
 }
 
 const WHAT = 'greeting';
@@ -175,8 +180,12 @@ export class AcceptorHandshake {
   }
 }
 
-function introductionOf({ from, facts, checksums }: Greeting, channel: Channel, me: Identity): Introduction {
-  return { from, channel, facts, checksums: checksums && me.checksums === true };
+function introductionOf(
+  { from, facts, checksums, control }: Greeting,
+  channel: Channel,
+  me: Identity,
+): Introduction {
+  return { from, channel, facts, checksums: checksums && me.checksums === true, control };
 }
 
 type Role = 'dialler' | 'acceptor';
@@ -187,7 +196,7 @@ function buildGreeting(me: Identity, to: NodeId | null, channel: Channel, random
   const facts = channel === 'question' ? {} : factsOf(me);
   const about = { version: PROTOCOL_VERSION, cluster, from, to: to ?? undefined, channel, nonce, facts };
   const checksums = me.checksums === true ? CHECKSUMS : undefined;
-  return buildJsonFrame('greeting', { ...about, checksums });
+  return buildJsonFrame('greeting', { ...about, checksums, control: me.control });
 }
 
 function factsOf({ facts }: Identity): PeerFacts {
@@ -211,6 +220,7 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     channel: stringField(WHAT, fields, 'channel'),
     facts: readFacts(fields['facts']),
     checksums: fields['checksums'] === CHECKSUMS,
+    control: fields['control'] === true,
   };
 }
 

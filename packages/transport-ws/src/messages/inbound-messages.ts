@@ -7,10 +7,24 @@ import type { Pipe } from '../connection/pipe.ts';
 /** A frame that fills less than this part of the memory behind it is copied out of it. */
 const MIN_SHARE = 1 / 4;
 
+/** Takes the control frames of a peer. */
+export interface ControlHandler {
+  onNotice(body: Uint8Array): void;
+  onRedial(): void;
+}
+
 /** Hands every message that arrives on `pipe` to `handler`, as `from`'s. */
-export function receiveMessages(pipe: Pipe, from: NodeId, handler: TransportHandler): void {
+export function receiveMessages(
+  pipe: Pipe,
+  from: NodeId,
+  handler: TransportHandler,
+  control: ControlHandler,
+): void {
   pipe.onFrame = (frame) => {
     const { kind, body } = openFrame(detach(frame));
+    if (kind === 'keepalive') return;
+    if (kind === 'redial') return control.onRedial();
+    if (kind === 'notice') return control.onNotice(body);
     if (kind !== 'messages') throw badFrame(`expected a messages frame, got ${kind}`);
     for (const message of decodeMessages(body)) {
       // The handler may close the transport at any message.

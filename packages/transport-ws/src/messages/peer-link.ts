@@ -8,6 +8,7 @@ import type { Dialler } from '../connection/dialler.ts';
 import { concerning, TransportError, type TransportErrorCode } from '../errors.ts';
 import type { TransportLimits } from '../limits.ts';
 import type { TrafficObserver } from '../traffic-observer.ts';
+import type { LinkMonitor } from './link-monitor.ts';
 import type { SharedFrames } from './shared-frames.ts';
 import { UnreachableReport } from './unreachable-report.ts';
 import type { LinkStatus } from './link-status.ts';
@@ -21,6 +22,7 @@ export interface PeerLinkOptions {
   readonly random: Random;
   readonly limits: TransportLimits;
   readonly frames: SharedFrames;
+  readonly monitor: LinkMonitor;
   readonly observer: () => TrafficObserver | null;
   readonly onFacts: (facts: PeerFacts) => void;
   readonly onUnreachable: () => void;
@@ -46,6 +48,7 @@ export class PeerLink {
   #calledFrom: string | null = null;
   #state: LinkStatus['state'] = 'dialling';
   #connection: Connection | null = null;
+  #knowsControl = false;
   #closed: TransportError | null = null;
   #wake: () => void = () => undefined;
   #waiting: Message[] = [];
@@ -101,6 +104,15 @@ export class PeerLink {
     if (this.#waiting.length === 0) void Promise.resolve().then(() => this.#flush());
     this.#waiting.push(message);
     this.#waitingBytes += bytes;
+  }
+
+  /** Sends a notice, unless the peer would not understand it or it would have to wait. */
+  notify(frame: Uint8Array): boolean {
+    const connection = this.#state === 'open' && this.#knowsControl ? this.#connection : null;
+    if (connection?.open !== true || connection.queuedBytes > 0) return false;
+    if (frame.byteLength > this.#options.limits.maxFrameBytes) return false;
+    connection.send(frame);
+    return true;
   }
 
   /** The peer may be at these addresses from now on. Leaves the one in use for another that has become the likeliest. */
@@ -185,12 +197,14 @@ export class PeerLink {
 
   /** When the introduction succeeded, or null. */
   async #introduce(connection: Connection): Promise<number | null> {
-    const { dialler, peer, clock, onFacts } = this.#options;
+    const { dialler, peer, clock, monitor, onFacts } = this.#options;
     try {
-      const { facts } = await dialler.introduce(connection, peer, 'messages');
+      const { facts, control } = await dialler.introduce(connection, peer, 'messages');
       if (!connection.open) return null;
       this.#state = 'open';
       connection.observer = this.#options.observer();
+      this.#knowsControl = control;
+      if (control) monitor.add(peer, 'outbound', connection);
       onFacts(facts);
       return clock.monotonicNow();
     } catch {

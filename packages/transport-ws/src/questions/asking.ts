@@ -6,10 +6,14 @@ import { reasonOf, TransportError } from '../errors.ts';
 import type { TransportLimits } from '../limits.ts';
 
 /** The frame of a question. Fails with `invalid_argument` when it is no JSON value, and with `too_large`. */
-export function questionFrame(question: unknown, { maxQuestionBytes }: TransportLimits): Uint8Array {
+export function questionFrame(
+  question: unknown,
+  { maxQuestionBytes }: TransportLimits,
+  kind: 'question' | 'notice' = 'question',
+): Uint8Array {
   let frame: Uint8Array;
   try {
-    frame = buildValueFrame('question', question);
+    frame = buildValueFrame(kind, question);
   } catch (cause) {
     throw new TransportError('invalid_argument', `a question must be JSON: ${reasonOf(cause)}`, { cause });
   }

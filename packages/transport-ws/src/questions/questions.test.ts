@@ -319,6 +319,24 @@ describe('whoever is asked', () => {
   });
 });
 
+describe('a notice', () => {
+  it('travels on the link once that is open, which outlasts a refusal', async () => {
+    const heard: unknown[] = [];
+    const world = newWorld({ answer: (...notice) => (heard.push(notice), Promise.reject(new Error('no'))) });
+    const b = await world.start(B, DEAF);
+    const proxy = await opened(new SilentProxy(() => b.address().port));
+    const a = world.create(A, { peers: { [B]: proxy.address } });
+    await a.start(DEAF);
+    expect(a.notify(B, 0)).toBe(false);
+    for (const count of [1, 2]) {
+      await until('the link', () => a.notify(B, count));
+      await until('the notice', () => heard.length === count);
+    }
+    expect(heard).toEqual([1, 2].map((count) => [count, A]));
+    expect(proxy.accepted).toBe(1);
+  });
+});
+
 describe('whoever asks', () => {
   it('takes nothing but an answer', async () => {
     const world = newWorld();

@@ -15,7 +15,7 @@ import { parseAddress } from '../address.ts';
 import { concerning, TransportError, type TransportErrorCode } from '../errors.ts';
 import { resolveLimits, type TransportLimits } from '../limits.ts';
 import { UnreachableReport } from '../messages/unreachable-report.ts';
-import { answerOn } from '../connection/answering.ts';
+import { answerOn, takeNotice } from '../connection/answering.ts';
 import { askOn, questionFrame } from '../questions/asking.ts';
 import { IncomingSnapshot } from '../snapshot/incoming-snapshot.ts';
 import { OutgoingSnapshot } from '../snapshot/outgoing-snapshot.ts';
@@ -106,6 +106,7 @@ export class MemoryNetwork {
         peersChanged: (transport) => this.#peersChanged(transport),
         send: (from, to, message) => this.#send(from, to, message),
         sendSnapshot: (from, to, offer, read) => this.#sendSnapshot(from, to, offer, read),
+        notify: (from, to, question) => this.#notify(from, to, question),
         ask: (from, address, question, timeoutMs) => this.#ask(from, address, question, timeoutMs),
       },
       id,
@@ -289,6 +290,17 @@ export class MemoryNetwork {
       if (!link.isCut) this.#arrive(from, to, arriving);
       else if (link.cutFor(this.#detectAfterMs)) this.#lost(from, to);
     });
+  }
+
+  #notify(from: MemoryTransport, to: NodeId, question: unknown): boolean {
+    const body = questionFrame(question, this.#limits, 'notice').subarray(PER_FRAME_BYTES);
+    const link = this.#link(from.place, this.#endOf(from, to).place);
+    const isUp = (): boolean => !link.isCut && this.#handlerFor(from, to) !== null;
+    if (!isUp()) return false;
+    link.carryStream(() => {
+      if (isUp()) takeNotice(body, from.id, this.#find(from, to)?.answer ?? null, this.#limits);
+    });
+    return true;
   }
 
   #arrive(from: MemoryTransport, to: NodeId, frame: Uint8Array): void {

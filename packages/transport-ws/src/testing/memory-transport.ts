@@ -35,6 +35,7 @@ export interface MemoryNetworkPort {
   peersChanged(transport: MemoryTransport): void;
   send(from: MemoryTransport, to: NodeId, message: Message): void;
   sendSnapshot(from: MemoryTransport, to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void>;
+  notify(from: MemoryTransport, to: NodeId, question: unknown): boolean;
   ask(from: MemoryTransport, address: string, question: unknown, timeoutMs?: number): Promise<unknown>;
 }
 
@@ -194,6 +195,11 @@ export class MemoryTransport implements Transport {
   async ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown> {
     if (!this.#isOpen || this.#closed) throw this.#notOpen();
     return this.#network.ask(this, address, question, timeoutMs);
+  }
+
+  /** @internal Sends a question that needs no answer on the link to a peer, as the transport over sockets does. */
+  notify(to: NodeId, question: unknown): boolean {
+    return this.isStarted && this.knows(to) && this.#network.notify(this, to, question);
   }
 
   send(to: NodeId, message: Message): void {
