@@ -47,9 +47,9 @@ const RUNTIMES = {
 } as const;
 
 const serviceOf = ({ apply, options = '' }: Habit, port: number): string => `
-import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { startReplica } from '@seaworthy/replica';
+import { inspectStorage } from '@seaworthy/storage-fs';
 const end = process.argv[2];
 const isRestart = end === 'restart';
 let calls = 0;
@@ -65,7 +65,7 @@ const atStart = stateMachine.total;
 if (!isRestart) for (const amount of [1, 2, 3]) await replica.propose(amount, { timeoutMs: 60000 });
 if (end === 'kill') {
   // Only what the member has marked as committed is replayed before the start resolves.
-  while (!readFileSync('data/note', 'latin1').includes('"index":' + replica.status().commit + '}')) await setTimeout(50);
+  while (!(await inspectStorage('data')).note.text.includes('"index":' + replica.status().commit + '}')) await setTimeout(50);
   process.kill(process.pid, 'SIGKILL');
 }
 const total = await replica.read((machine) => machine.total, { timeoutMs: 60000 });

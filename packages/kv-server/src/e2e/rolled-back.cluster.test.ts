@@ -1,7 +1,5 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-
 import { decodeRecord } from '@seaworthy/replica/internal';
+import { NodeFileSystem, sampleStorage } from '@seaworthy/storage-fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
@@ -29,8 +27,8 @@ type Marks = NonNullable<ReturnType<typeof decodeRecord>['marks']>;
 
 async function untilMarks(machine: Machine, accept: (marks: Marks) => boolean): Promise<void> {
   const read = async (): Promise<boolean> => {
-    const [, record = ''] = (await readFile(join(machine.directory, 'note'), 'utf8')).split('\n');
-    const { marks } = decodeRecord(Buffer.from(record));
+    const sample = await sampleStorage(machine.directory, new NodeFileSystem());
+    const { marks } = decodeRecord(sample?.note as Uint8Array);
     return marks !== undefined && accept(marks);
   };
   await untilWhileRunning(`${machine.name} to store its marks`, read, machine);

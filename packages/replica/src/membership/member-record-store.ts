@@ -27,6 +27,8 @@ export interface Note {
   read(): Promise<Uint8Array | null>;
   /** Resolves when the bytes would survive a crash. */
   write(bytes: Uint8Array): Promise<void>;
+  /** @internal A cheaper `write`, for contents that may fall back to any since the last `write`. */
+  update?(bytes: Uint8Array): Promise<void>;
 }
 
 /** Keeps the {@link MemberRecord} of a data directory. */
@@ -37,6 +39,8 @@ export class MemberRecordStore {
   readonly #note: Note;
   #record: MemberRecord;
   #nextWrite: Promise<void> | null = null;
+  /** Whether the record has an unwritten change that must never be undone. */
+  #needsFullWrite = false;
   /** Whether a node was started on this directory before, but never took part in Raft. */
   readonly hasWaited: boolean;
 
@@ -72,15 +76,16 @@ export class MemberRecordStore {
   }
 
   async saveMarks(marks: CommitMarks): Promise<void> {
-    await this.#save({ marks });
+    await this.#update({ marks });
   }
 
   get applyBound(): ApplyBound | undefined {
     return this.#record.applyBound;
   }
 
-  async saveApplyBound(applyBound: ApplyBound | undefined): Promise<void> {
-    await this.#save({ applyBound });
+  /** `revokes`: an earlier bound is still valid, and would be a false promise if it came back. */
+  async saveApplyBound(applyBound: ApplyBound | undefined, revokes = true): Promise<void> {
+    await (revokes ? this.#save({ applyBound }) : this.#update({ applyBound }));
   }
 
   get digest(): AppliedDigest | undefined {
@@ -90,7 +95,7 @@ export class MemberRecordStore {
   /** Stores the digest if it has changed. Never rejects: an older one serves too. */
   async saveDigest(isLast: boolean): Promise<void> {
     const digest = this.captureDigest?.(this.digest, isLast);
-    if (digest !== this.digest) await this.#save({ digest }).catch(() => undefined);
+    if (digest !== this.digest) await this.#update({ digest }).catch(() => undefined);
   }
 
   /** Binds the directory to a cluster, permanently. */
@@ -146,15 +151,31 @@ export class MemberRecordStore {
     return true;
   }
 
-  /** Changes that are made together share one write. */
-  async #save(changes: Partial<MemberRecord>): Promise<void> {
+  #save(changes: Partial<MemberRecord>): Promise<void> {
+    this.#needsFullWrite = true;
+    return this.#update(changes);
+  }
+
+  /** For changes that leave the earlier values true. Changes that are made together share one write. */
+  async #update(changes: Partial<MemberRecord>): Promise<void> {
     this.#record = { ...this.#record, ...changes };
     this.#nextWrite ??= Promise.resolve().then(() => {
       this.#nextWrite = null;
       this.#record = { ...this.#record, digest: this.captureDigest?.(this.digest, false) };
-      return this.#note.write(encodeRecord(this.#record));
+      return this.#write(encodeRecord(this.#record));
     });
     await this.#nextWrite;
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    if (!this.#needsFullWrite && this.#note.update !== undefined) return await this.#note.update(bytes);
+    this.#needsFullWrite = false;
+    try {
+      await this.#note.write(bytes);
+    } catch (error) {
+      this.#needsFullWrite = true;
+      throw error;
+    }
   }
 }
 

@@ -79,6 +79,7 @@ export class Membership implements PeerHooks {
       endOfLog: () => this.#endOfLog(),
       send: (member, marks) => this.#sendMarks(member, marks),
       onPeriod: () => this.restartGuard.update(options.servesLocalReads === true),
+      isSettled: () => this.restartGuard.isSettled,
     });
     const hasRead = (): boolean => this.#reconciler?.hasRead === true;
     this.restartGuard = new RestartGuard({ ...options, record, hasRead });
@@ -342,12 +343,10 @@ export class Membership implements PeerHooks {
     // A member whose release has no marks sends none in its handshake.
     const takesMarks = factsFrom(this.#network?.peerFacts(member)).marks !== undefined;
     if (memberIdentity === null || address === null || !takesMarks) return;
-    await this.#send(address, {
-      ask: 'marks',
-      by: memberIdentity.id,
-      identity: memberIdentity.identity,
-      marks,
-    });
+    const { id: by, identity } = memberIdentity;
+    const request: PeerRequest = { ask: 'marks', by, identity, marks };
+    // A notice is lost only with its connection, and the next handshake has the marks.
+    if (this.#network?.notify?.(member, request) !== true) await this.#send(address, request);
   }
 
   async #send(

@@ -23,6 +23,8 @@ export interface PeerNetwork extends Transport {
   open(): Promise<void>;
   /** Sends a request to the node at `address`. */
   ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown>;
+  /** Sends a request that needs no answer on the link to a peer. False if the link cannot take it now. */
+  notify?(peer: NodeId, question: unknown): boolean;
   addressOf(peer: NodeId): string | null;
   /** Changes this node's id; only before `start`. */
   rename(id: NodeId): void;
@@ -40,7 +42,7 @@ export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: stri
   }
 }
 
-/** Whether a connection to the peer is open and answers pings. False if the network does not tell. */
+/** Whether a connection to the peer is open and has not fallen silent. False if the network does not tell. */
 export function isConnected(network: PeerNetwork, peer: NodeId): boolean {
   return network.links?.().some((link) => link.peer === peer && link.state === 'open') === true;
 }

@@ -22,11 +22,11 @@ async function setUp(commit: number, restart: Restart = {}) {
   const { added = [], stored = { housekeeping: 4 }, isDurable = true, isDamaged = false } = restart;
   const lastIndex = 5 + added.length;
   const view = { commit, durable: lastIndex, last: lastIndex, leader: 'n2' };
-  const saves: { bound: ApplyBound | undefined; end: () => void }[] = [];
+  const saves: { bound: ApplyBound | undefined; revokes: boolean; end: () => void }[] = [];
   const record = {
     applyBound: { commit: at(commit), last: at(5), ...stored } as ApplyBound | undefined,
-    saveApplyBound: (bound: ApplyBound | undefined) =>
-      new Promise<void>((end) => saves.push({ bound: (record.applyBound = bound), end })),
+    saveApplyBound: (bound: ApplyBound | undefined, revokes = true) =>
+      new Promise<void>((end) => saves.push({ bound: (record.applyBound = bound), revokes, end })),
   };
   const housekeeping = { includes: (command: Uint8Array) => command === TIME, noOp: TIME };
   const guard = new RestartGuard({ record, isDurable, housekeeping, hasRead: () => false });
@@ -50,6 +50,17 @@ it('holds back the entry after a bound until it is durable, and writes nothing f
   guard.recheck();
   await held;
   expect([guard.gate(entries(6, 7)), saves]).toEqual([2, []]);
+});
+
+it.each([
+  ['a write, which has made it void', WRITE, false],
+  ['housekeeping, which has not', TIME, true],
+])('tells the record whether it revokes the bound before %s', async (_, command, revokes) => {
+  const { guard, view, saves } = await setUp(5);
+  Object.assign(view, { commit: 6, last: 6, durable: 6 });
+  void guard.gate([entry(6, command)]);
+  guard.update(true);
+  expect([saves, guard.isSettled]).toMatchObject([[{ bound: { last: at(6) }, revokes }], false]);
 });
 
 it('removes a bound from the disk before it applies the entries that were uncommitted then', async () => {

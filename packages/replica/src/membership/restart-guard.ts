@@ -62,6 +62,11 @@ export class RestartGuard {
     return this.#isCurrent;
   }
 
+  /** Whether another {@link update} can make a difference only after the node has changed. */
+  get isSettled(): boolean {
+    return this.isCurrent && this.#saving === null && !this.#hasSaveFailed;
+  }
+
   /** Takes the state of the log at the start, which is undefined if the log was damaged. */
   async load(state: LogState | undefined, log?: Pick<LogStore, 'read'>): Promise<void> {
     const { record, isDurable } = this.#options;
@@ -158,6 +163,7 @@ export class RestartGuard {
   #save(bound: ApplyBound | undefined): void {
     const { record } = this.#options;
     if (!this.#hasSaveFailed && isDeepStrictEqual(bound, record.applyBound)) return;
+    const revokes = this.#inForce.length > 0;
     const next = bound === undefined ? [] : [bound];
     if (!this.#inForce.some((each) => isDeepStrictEqual(each, bound))) this.#inForce.push(...next);
     const end = (isSaved: boolean): void => {
@@ -168,7 +174,7 @@ export class RestartGuard {
       if (!isSaved && this.#resume !== null) this.#voidThroughLog();
       this.recheck();
     };
-    this.#saving = record.saveApplyBound(bound).then(
+    this.#saving = record.saveApplyBound(bound, revokes).then(
       () => end(true),
       () => end(false),
     );

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { Cancel, Clock, LogPosition, NodeId, NodeInspection, RaftNode } from '@seaworthy/core';
 
-import { every } from '../util/every.ts';
 import type { Remedies } from '../util/remedies.ts';
 import { advance, isBefore, markOf, replacedAt, type CommitMarks } from './commit-marks.ts';
 import { MembershipError } from './errors.ts';
@@ -19,12 +18,14 @@ export interface RollbackGuardOptions {
   readonly send: (member: NodeId, marks: CommitMarks) => Promise<unknown>;
   /** Called in each period, so that other changes of the record can share the write of the marks. */
   readonly onPeriod?: () => void;
+  /** False while `onPeriod` has work left, even if the node does not change. */
+  readonly isSettled?: () => boolean;
 }
 
-/** Marks that have changed are stored this often. */
+/** A change of the marks is stored and sent within this time. */
 const PERIOD_MS = 1_000;
-/** The leader sends its marks less often, because each request opens a connection. */
-const PERIODS_PER_SENDING = 2;
+/** A node reports its progress up to this long after the change. */
+const PROGRESS_DELAY_MS = 200;
 
 /**
  * Rollback detection that outlives restarts and elections. Every member stores its {@link CommitMarks}, sends them in
@@ -35,11 +36,13 @@ const PERIODS_PER_SENDING = 2;
 export class RollbackGuard {
   readonly #options: RollbackGuardOptions;
   #node: Pick<RaftNode<unknown>, 'inspect'> | null = null;
-  #cancel: Cancel = () => undefined;
+  /** Null before the start and after the stop. */
+  #unsubscribe: Cancel | null = null;
+  /** Null while nothing is left to store or to send. */
+  #cancel: Cancel | null = null;
   #marks: CommitMarks;
   #saved: CommitMarks;
   #isSaving = false;
-  #periods = 0;
   /** The marks that each member has got from this leader, or is being sent. */
   readonly #sent = new Map<NodeId, CommitMarks | 'sending'>();
   /** The last committed entry that each peer has reported. */
@@ -66,14 +69,30 @@ export class RollbackGuard {
     return new Map(found);
   }
 
-  start(node: Pick<RaftNode<unknown>, 'inspect'>): void {
+  start(node: Pick<RaftNode<unknown>, 'inspect' | 'subscribe'>): void {
     this.#node = node;
-    this.#cancel = every(this.#options.clock, PERIOD_MS, () => {
-      this.#options.onPeriod?.();
-      // The digest follows what is applied, so it may change after the marks.
-      if (!this.#isSaving) void Promise.all([this.save(), this.#options.record.saveDigest(false)]);
-      if (++this.#periods % PERIODS_PER_SENDING === 0) this.#distribute(node.inspect());
-    });
+    this.#unsubscribe = node.subscribe(() => this.#schedule(PERIOD_MS - PROGRESS_DELAY_MS));
+    this.#schedule();
+  }
+
+  /** Begins a period, unless one is running. */
+  #schedule(delayMs: number = PERIOD_MS): void {
+    const node = this.#node;
+    if (node === null || this.#unsubscribe === null) return;
+    this.#cancel ??= this.#options.clock.schedule(delayMs, () => this.#endPeriod(node.inspect()));
+  }
+
+  #endPeriod(node: NodeInspection): void {
+    const { record, onPeriod, isSettled } = this.#options;
+    this.#cancel = null;
+    onPeriod?.();
+    // The digest follows what is applied, so it may change after the marks.
+    if (!this.#isSaving) void Promise.all([this.save(), record.saveDigest(false)]);
+    this.#distribute(node);
+    // No event tells that a write has ended, or has failed.
+    const { durable, last, commit } = node.view;
+    if (this.#isSaving || durable < last || node.applied < commit || isSettled?.() === false)
+      this.#schedule();
   }
 
   /** Call before the log is compacted: only the log shows where a term began. */
@@ -82,7 +101,9 @@ export class RollbackGuard {
   }
 
   stop(): void {
-    this.#cancel();
+    this.#unsubscribe?.();
+    this.#unsubscribe = null;
+    this.#cancel?.();
     void this.save();
   }
 
@@ -95,6 +116,7 @@ export class RollbackGuard {
       return outdated(peer, remedies);
     this.#committedOn.set(peer, theirs.committed);
     const { committed } = this.#advance(theirs.stored);
+    if (this.#marks !== this.#saved) this.#schedule();
     return replacedAt(committed, theirs.terms) === undefined ? null : historyConflict(peer, remedies);
   }
 
@@ -127,10 +149,15 @@ export class RollbackGuard {
       const sent = this.#sent.get(id);
       if (!recentlyActive || sent === marks || sent === 'sending') continue;
       this.#sent.set(id, 'sending');
-      this.#options.send(id, marks).then(
-        () => this.#sent.set(id, marks),
-        () => this.#sent.delete(id),
-      );
+      void this.#options
+        .send(id, marks)
+        .then(
+          () => this.#sent.set(id, marks),
+          () => this.#sent.delete(id),
+        )
+        .then(() => {
+          if (this.#sent.get(id) !== this.#marks) this.#schedule();
+        });
     }
   }
 }

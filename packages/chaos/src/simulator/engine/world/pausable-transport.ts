@@ -109,6 +109,9 @@ export class PausableTransport {
     return await response;
   }
 
+  readonly notify: MemoryTransport['notify'] = (to, question) =>
+    !this.#loop.isClosed && this.#transport.notify(to, question);
+
   readonly send: MemoryTransport['send'] = (to, message) => {
     const moment = MOMENT_OF[message.type];
     if (moment !== undefined && !this.#loop.isClosed) this.#onMoment(moment);
