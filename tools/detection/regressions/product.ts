@@ -270,7 +270,10 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
   {
     id: 'lagging-member-denies-password-change',
     what: 'a member that does not know a new password yet forbids its user to change it',
-    edits: [{ file: `${SERVICE}/auth/accounts.ts`, find: 'await this.#privileges.catchUp();', replace: '' }],
+    edits: [
+      { file: `${SERVICE}/auth/accounts.ts`, find: 'await this.#privileges.catchUp();', replace: '' },
+      { file: `${SERVICE}/auth/accounts.ts`, find: "'set-user', true)", replace: "'set-user')" },
+    ],
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
     test: 'learns only by catching up',
     failure: "expected 'permission_denied'",

@@ -183,7 +183,7 @@ class EtcdAuth {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
     if ((await privileges.userOf(call.caller)) !== name)
-      await privileges.requireRoot(call.caller, 'show-user');
+      await privileges.requireRoot(call.caller, 'show-user', true);
     return this.#user(name).roles;
   }
 
@@ -239,7 +239,7 @@ class EtcdAuth {
     await privileges.catchUp();
     const user = await privileges.userOf(caller);
     const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
-    if (!isOwn) await privileges.requireRoot(caller, 'show-role');
+    if (!isOwn) await privileges.requireRoot(caller, 'show-role', true);
     const permissions = this.#role(name);
     return (name === ROOT ? [EVERYTHING] : permissions)
       .map(permissionOf)

@@ -82,9 +82,9 @@ export class Accounts {
     const password = isHashed ? given.bcrypt : given;
     // A member that lags may not know the caller's password yet, and would ask for the role root.
     await this.#privileges.catchUp();
-    // An early check that saves the hashing. The change is authorised again when it is made.
+    // An early check, in the state just reached, that saves the hashing. The change is authorised again when it is made.
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
-      await this.#privileges.requireRoot(caller, 'set-user');
+      await this.#privileges.requireRoot(caller, 'set-user', true);
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);

@@ -7,6 +7,7 @@ import {
   type Request,
   type IdempotencyKey,
 } from '@seaworthy/client/wire';
+import { nodeId, term } from '@seaworthy/core';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it, vi } from 'vitest';
@@ -283,6 +284,20 @@ describe('a leader that does not know yet that it was deposed', () => {
 });
 
 describe('a member that lags', () => {
+  it('judges the change of one’s own password in one state, if access control is turned on meanwhile', async () => {
+    const { node, service, accounts, outcomeOf, change } = await setUp();
+    const password = await new Passwords().hash('second password', new Uint8Array(16));
+    await change({ do: 'set-user', name: 'ann', password }, { do: 'disable' });
+    node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+    const userOf = service.privileges.userOf.bind(service.privileges);
+    vi.spyOn(service.privileges, 'userOf').mockImplementation((caller) => {
+      void service.privileges.change(STRANGER, { do: 'enable' });
+      return userOf(caller);
+    });
+    const own = { name: 'ann', password: 'third password' };
+    expect(await outcomeOf(accounts.setUser(withPassword('ann', 'second password'), own))).toBe('ok');
+  });
+
   it('lets a user change a password that it learns only by catching up', async () => {
     const { clock, node, service, accounts, outcomeOf } = await setUp();
     const password = await new Passwords().hash('second password', new Uint8Array(16));
