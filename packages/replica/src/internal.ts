@@ -51,6 +51,7 @@ export { tryForClients, tryForPeers } from './tls/test-handshake.ts';
 export { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from './util/address.ts';
 export { MAX_TIMER_MS, within } from './util/deadline.ts';
 export { alignedDelay, every } from './util/every.ts';
+export { Poll } from './util/poll.ts';
 export { BLIND_MARGIN, floorAbove, floorAt, SHORT_LIMIT } from './util/floor.ts';
 export { pause } from './util/pause.ts';
 export { SERVER_REMEDIES } from './util/remedies.ts';

@@ -67,6 +67,11 @@ export class DigestExchange {
     for (const id of others) if (this.#peerOf(id).given < index) void this.send(id);
   }
 
+  /** Whether a member has not been given the digest at `index`. */
+  isLacking(index: number): boolean {
+    return [...this.#peers.values()].some(({ given }) => given < index);
+  }
+
   /** Exchanges reports with a member, unless a request is under way or has failed lately. */
   async send(id: NodeId): Promise<void> {
     const { clock, network, ownReport } = this.#options;

@@ -1,6 +1,6 @@
-import { nodeId, type NodeStatus } from '@seaworthy/core';
+import { nodeId, type NodeEvent, type NodeStatus } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { DigestMonitor, type DigestEvent } from './digest-monitor.ts';
 import type { CapturedDigest } from './types.ts';
@@ -19,6 +19,7 @@ class Member {
   identity = 'cluster';
   capture = (): CapturedDigest => ({ version: '1', value: String(this.count) });
   readonly events: DigestEvent[] = [];
+  onEvent: (event: NodeEvent) => void = () => undefined;
   monitor!: DigestMonitor;
 }
 
@@ -81,7 +82,12 @@ class Cluster {
       });
     };
     member.monitor.attach({
-      node: { id: nodeId(name), status, propose: (_, settle) => (log.push(CHECKPOINT), settle({} as never)) },
+      node: {
+        id: nodeId(name),
+        status,
+        subscribe: (listener) => ((member.onEvent = listener), () => undefined),
+        propose: (_, settle) => (log.push(CHECKPOINT), settle({} as never)),
+      },
       network: { ask, addressOf: (peer) => peer },
       identity: member.identity,
     });
@@ -97,6 +103,7 @@ class Cluster {
           const entry = this.log[member.applied++] as number | typeof CHECKPOINT;
           if (entry === CHECKPOINT) member.monitor.onCheckpoint(member.applied);
           else member.count += entry;
+          member.onEvent({ type: 'progress' } as NodeEvent);
         }
       this.clock.advance(250);
       for (let turn = 0; turn < 10; turn++) await Promise.resolve();
@@ -233,4 +240,12 @@ it('wraps only a digest that follows a slow one or a restart', async () => {
   await cluster.write(1);
   expect([a.wrapped, b.wrapped, c.wrapped]).toEqual([0, b.captures - 1, 1]);
   expect(Math.min(b.captures, c.captures)).toBeGreaterThan(1);
+});
+
+it('sets no timer once all members have been compared', async () => {
+  const cluster = new Cluster();
+  await cluster.write(1);
+  const schedule = vi.spyOn(cluster.clock, 'schedule');
+  await cluster.run(5_000);
+  expect(schedule).not.toHaveBeenCalled();
 });

@@ -1,8 +1,8 @@
-import type { Cancel, Clock, NodeId, ProposalOutcome, RaftNode } from '@seaworthy/core';
+import type { Clock, NodeId, ProposalOutcome, RaftNode } from '@seaworthy/core';
 
 import { membersOf } from '../membership/member-reconciler.ts';
 import type { PeerHooks } from '../membership/peers.ts';
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import { DigestExchange, isDigestRequest, type DigestNetwork, type DigestReport } from './digest-exchange.ts';
 import { DigestTable, KEPT_DIGESTS, type Divergence } from './digest-table.ts';
 import { runInSlices, type SliceScheduler } from '../util/run-in-slices.ts';
@@ -44,7 +44,7 @@ export interface DigestMonitorOptions {
 }
 
 export interface DigestMember {
-  readonly node: Pick<RaftNode<unknown>, 'id' | 'status'> & {
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'subscribe'> & {
     propose(command: Uint8Array, settle: (outcome: ProposalOutcome<unknown>) => void): void;
   };
   readonly network: DigestNetwork;
@@ -67,7 +67,7 @@ export class DigestMonitor {
   readonly #options: DigestMonitorOptions;
   readonly #tickMs: number;
   #running: Running | null = null;
-  #cancel: Cancel = () => undefined;
+  #poll: Poll | null = null;
   /** The newest checkpoint that was not skipped, and when it was applied. */
   #covered = 0;
   #coveredAt = 0;
@@ -124,12 +124,12 @@ export class DigestMonitor {
     const running = { ...member, table, exchange, replayed: node.status().last };
     this.#running = running;
     this.#coveredAt = clock.monotonicNow();
-    this.#cancel = every(clock, this.#tickMs, () => this.#tick(running));
+    this.#poll = new Poll(clock, this.#tickMs, () => this.#tick(running)).follow(node, { progress: true });
   }
 
   stop(): void {
     this.#running = null;
-    this.#cancel();
+    this.#poll?.stop();
   }
 
   /** Call within `apply`, at a checkpoint entry. It does not throw. */
@@ -189,6 +189,7 @@ export class DigestMonitor {
     this.#costs = [this.#costs[1], captureMs + done.costMs];
     this.#finished = [...this.#finished, { index, at: clock.monotonicNow() }].slice(-KEPT_DIGESTS);
     running.table.add(running.node.id, [{ index, version, value: done.value }]);
+    this.#poll?.wake();
     this.#spread(running);
     this.#judge(running);
   }
@@ -208,25 +209,30 @@ export class DigestMonitor {
     this.#peerCosts.set(member, costMs);
     this.#requested = Math.max(this.#requested, uncovered);
     running.table.add(member, digests);
+    this.#poll?.wake();
     this.#judge(running);
   }
 
-  #tick(running: Running): void {
+  /** Returns whether a checkpoint, an exchange or a verdict is still to come. */
+  #tick(running: Running): boolean {
     const { role, leader, applied } = running.node.status();
     const others = othersOf(running);
     for (const id of this.#peerCosts.keys()) if (!others.includes(id as NodeId)) this.#peerCosts.delete(id);
     const isUncovered = this.#uncovered(applied) > 0;
     const isIdle = applied === this.#appliedAtTick;
     this.#appliedAtTick = applied;
+    const isWanted = isUncovered || (this.#requested > 0 && this.#requested >= this.#covered);
+    const restarts = role === 'leader' && this.#needsRestart(running);
     if (this.#isDue()) {
-      const isWanted = isUncovered || (this.#requested > 0 && this.#requested >= this.#covered);
-      const restarts = role === 'leader' && this.#needsRestart(running);
       if (role === 'leader' && (isWanted || restarts) && others.length > 0) this.#propose(running, restarts);
       // After a restart or a snapshot in an idle cluster, only this member knows that a checkpoint is needed.
       if (role !== 'leader' && leader !== null && isUncovered && isIdle) void running.exchange.send(leader);
     }
     this.#spread(running);
+    const newest = this.#finished.at(-1)?.index ?? 0;
+    const isInGrace = this.#overdue < newest;
     this.#judge(running);
+    return isInGrace || running.exchange.isLacking(newest) || ((isWanted || restarts) && others.length > 0);
   }
 
   #uncovered(applied: number): number {
@@ -270,11 +276,16 @@ export class DigestMonitor {
     running.exchange.spread(othersOf(running), this.#finished.at(-1)?.index ?? 0);
   }
 
-  #judge(running: Running): void {
-    const { clock, onEvent } = this.#options;
+  /** The newest index whose verdict no longer waits for missing digests. */
+  get #overdue(): number {
+    const { clock } = this.#options;
     const before = clock.monotonicNow() - GRACE_TICKS * this.#tickMs - GRACE_PER_COST * this.#highestCostMs;
-    const overdue = this.#finished.findLast(({ at }) => at <= before)?.index ?? 0;
-    for (const event of running.table.judge([running.node.id, ...othersOf(running)], overdue)) onEvent(event);
+    return this.#finished.findLast(({ at }) => at <= before)?.index ?? 0;
+  }
+
+  #judge(running: Running): void {
+    const members = [running.node.id, ...othersOf(running)];
+    for (const event of running.table.judge(members, this.#overdue)) this.#options.onEvent(event);
   }
 }
 

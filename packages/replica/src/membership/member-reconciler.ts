@@ -1,14 +1,6 @@
-import type {
-  Cancel,
-  Clock,
-  Configuration,
-  MembershipChange,
-  NodeId,
-  RaftNode,
-  RaftView,
-} from '@seaworthy/core';
+import type { Clock, Configuration, MembershipChange, NodeId, RaftNode, RaftView } from '@seaworthy/core';
 
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberList } from './member-list.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
@@ -54,7 +46,7 @@ const PROGRESS = 4;
  */
 export class MemberReconciler {
   readonly #options: MemberReconcilerOptions;
-  readonly #cancel: Cancel;
+  readonly #poll: Poll;
   #stopped = false;
   #changing = false;
   #periodsWithoutLeader = 0;
@@ -66,7 +58,10 @@ export class MemberReconciler {
   constructor(options: MemberReconcilerOptions) {
     this.#options = options;
     this.#catchUp();
-    this.#cancel = every(options.clock, PERIOD_MS, () => this.#check());
+    this.#poll = new Poll(options.clock, PERIOD_MS, () => {
+      this.#check();
+      return this.#hasWork;
+    }).follow(options.node);
     if (isSoleVoter(options.node.id, options.node.status().configuration)) options.node.campaign();
     else this.#campaignEarly(EARLY_CAMPAIGN_TRIES);
   }
@@ -93,7 +88,7 @@ export class MemberReconciler {
 
   stop(): void {
     this.#stopped = true;
-    this.#cancel();
+    this.#poll.stop();
   }
 
   /**
@@ -131,6 +126,14 @@ export class MemberReconciler {
     const unsubscribe = node.subscribe((event) => {
       if (event.type === 'role' && event.leader !== null) retry();
     });
+  }
+
+  /** A leader always has: no event tells it that a member has connected from a new address. */
+  get #hasWork(): boolean {
+    const { memberIdentity } = this.#options.record;
+    const { role, leader, configuration, configurationIndex, commit } = this.#options.node.inspect().view;
+    if (role === 'leader' || leader === null || memberIdentity === null || !this.#isCaughtUp) return true;
+    return configurationIndex > commit || this.#needsPromotion(configuration, memberIdentity);
   }
 
   #check(): void {

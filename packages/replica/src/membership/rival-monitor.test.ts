@@ -1,4 +1,4 @@
-import { nodeId, type Configuration } from '@seaworthy/core';
+import { nodeId, type Configuration, type NodeEvent } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it, vi } from 'vitest';
 
@@ -85,4 +85,17 @@ it.each([
   await monitor.start();
   expect(await reaction()).toBe('warns');
   expect(monitor.problem).toContain('a at a:1');
+});
+
+it('looks for a rival again once a listed member has been removed', async () => {
+  const voters = ['a', 'b', 'c'];
+  const { monitor, appear, reaction } = setUp(voters);
+  let emit = (_: NodeEvent): void => undefined;
+  await monitor.start();
+  monitor.attach({ subscribe: (listener) => ((emit = listener), () => undefined) });
+  appear('c', ['c']);
+  expect(await reaction()).toBe('goes on');
+  voters.pop();
+  emit({ type: 'configuration' } as NodeEvent);
+  expect(await reaction()).toBe('warns');
 });

@@ -1,6 +1,6 @@
-import type { Cancel, Configuration } from '@seaworthy/core';
+import type { Configuration, RaftNode } from '@seaworthy/core';
 
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf, roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
@@ -27,7 +27,7 @@ const PERIOD_MS = 2_000;
  */
 export class RivalMonitor {
   readonly #options: RivalMonitorOptions;
-  #cancel: Cancel = () => undefined;
+  #poll: Poll | null = null;
   #isChecking = false;
   #isStopped = false;
   #problem: string | null = null;
@@ -46,14 +46,21 @@ export class RivalMonitor {
     const { clock, onRefused } = this.#options;
     if (this.#mayStop) await this.#check();
     if (this.#isStopped) return;
-    this.#cancel = every(clock, PERIOD_MS, () => {
-      if (!this.#isChecking) this.#check().catch((error: unknown) => onRefused(error as MembershipError));
+    this.#poll = new Poll(clock, PERIOD_MS, () => {
+      const wasChecking = this.#isChecking;
+      if (!wasChecking) this.#check().catch((error: unknown) => onRefused(error as MembershipError));
+      return this.#outsiders.length > 0 || this.#problem !== null || wasChecking;
     });
+  }
+
+  /** Call once Raft runs, from when on the members can change. */
+  attach(node: Pick<RaftNode<unknown>, 'subscribe'>): void {
+    this.#poll?.follow(node).wake();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#cancel();
+    this.#poll?.stop();
   }
 
   get #members(): readonly string[] {
@@ -61,6 +68,13 @@ export class RivalMonitor {
     return started(
       configuration === null ? Object.keys(this.#options.identity.founders) : membersOf(configuration),
     );
+  }
+
+  /** The addresses of the listed nodes that are not members. */
+  get #outsiders(): readonly string[] {
+    const { listed, identity } = this.#options;
+    const members = [identity.id, ...this.#members].map(nameOf);
+    return [...listed].filter(([name]) => !members.includes(name)).map(([, address]) => address);
   }
 
   get #mayStop(): boolean {
@@ -91,12 +105,9 @@ export class RivalMonitor {
 
   /** A node without a leader accepts no writes: it may be a leftover of the cluster that this one replaces. */
   async #findRivals(): Promise<readonly PeerInfo[]> {
-    const { listed, identity, send } = this.#options;
-    const members = [identity.id, ...this.#members].map(nameOf);
+    const { identity, send } = this.#options;
     const found = await Promise.all(
-      [...listed]
-        .filter(([name]) => !members.includes(name))
-        .map(([, address]) => requestInfo(send, address).catch(() => null)),
+      this.#outsiders.map((address) => requestInfo(send, address).catch(() => null)),
     );
     return found.filter(
       (who): who is PeerInfo =>

@@ -19,7 +19,7 @@ describe('a leader', () => {
       { id: nodeId('c'), recentlyActive: true },
     ];
     const claims = new SplitBrainGuard({
-      node: { id: A, status: () => ({ role, peers }) as never },
+      node: { id: A, status: () => ({ role, peers }) as never, subscribe: () => () => undefined },
       identity: () => 'x',
       clock,
       send: async (address, request) => void received.push([address, parsePeerRequest(request)]),

@@ -1,6 +1,6 @@
-import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
+import type { Clock, NodeId, RaftNode } from '@seaworthy/core';
 
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf } from './member-id.ts';
@@ -8,7 +8,7 @@ import type { MemberIdentity } from './member-record.ts';
 import type { PeerRequest } from './peer-requests.ts';
 
 export interface SplitBrainGuardOptions {
-  readonly node: Pick<RaftNode<unknown>, 'id' | 'status'>;
+  readonly node: Pick<RaftNode<unknown>, 'id' | 'status' | 'subscribe'>;
   readonly identity: () => string;
   readonly clock: Clock;
   readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
@@ -24,28 +24,31 @@ const PERIOD_MS = 2000;
  */
 export class SplitBrainGuard {
   readonly #options: SplitBrainGuardOptions;
-  readonly #cancel: Cancel;
+  readonly #poll: Poll;
 
   constructor(options: SplitBrainGuardOptions) {
     this.#options = options;
-    this.#cancel = every(options.clock, PERIOD_MS, () => this.#claimSilent());
+    this.#poll = new Poll(options.clock, PERIOD_MS, () => this.#claimSilent()).follow(options.node, {
+      progress: true,
+    });
   }
 
   stop(): void {
-    this.#cancel();
+    this.#poll.stop();
   }
 
   /** Only a leader sends claims, because it has a majority behind it. */
-  #claimSilent(): void {
+  #claimSilent(): boolean {
     const { node, identity, send, addressOf } = this.#options;
     const { role, peers } = node.status();
-    if (role !== 'leader') return;
+    if (role !== 'leader') return false;
     for (const { id, recentlyActive } of peers) {
       const address = recentlyActive ? null : addressOf(id);
       // Errors are ignored: the node may be down, or may reject the claim.
       if (address !== null)
         send(address, { ask: 'claim', id, by: node.id, identity: identity() }).catch(() => undefined);
     }
+    return peers.some((peer) => !peer.recentlyActive);
   }
 }
 

@@ -1,11 +1,11 @@
-import type { Cancel, Clock, Configuration, NodeId, RaftNode } from '@seaworthy/core';
+import type { Clock, Configuration, NodeId, RaftNode } from '@seaworthy/core';
 
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import { roleOfUnstarted } from './member-id.ts';
 import { parsePeerInfo, unlessRefused, type Change, type PeerRequest } from './peer-requests.ts';
 
 export interface UnstartedMemberMonitorOptions {
-  readonly node: Pick<RaftNode<unknown>, 'status'>;
+  readonly node: Pick<RaftNode<unknown>, 'status' | 'subscribe'>;
   readonly identity: () => string;
   readonly clock: Clock;
   readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
@@ -20,30 +20,32 @@ const PERIOD_MS = 1000;
  */
 export class UnstartedMemberMonitor {
   readonly #options: UnstartedMemberMonitorOptions;
-  readonly #cancel: Cancel;
+  readonly #poll: Poll;
   /** Members with a poll or an admission in progress. */
   readonly #busy = new Set<NodeId>();
 
   constructor(options: UnstartedMemberMonitorOptions) {
     this.#options = options;
-    this.#cancel = every(options.clock, PERIOD_MS, () => this.#check());
+    this.#poll = new Poll(options.clock, PERIOD_MS, () => this.#check()).follow(options.node);
   }
 
   stop(): void {
-    this.#cancel();
+    this.#poll.stop();
   }
 
-  #check(): void {
+  #check(): boolean {
     const { role, configuration } = this.#options.node.status();
-    if (role !== 'leader') return;
-    for (const id of configuration.learners) {
-      if (roleOfUnstarted(id) === null || this.#busy.has(id)) continue;
+    if (role !== 'leader') return false;
+    const unstarted = configuration.learners.filter((id) => roleOfUnstarted(id) !== null);
+    for (const id of unstarted) {
+      if (this.#busy.has(id)) continue;
       this.#busy.add(id);
       this.#adopt(id, configuration)
         // The node is not up yet, or another change is in progress.
         .catch(() => undefined)
         .finally(() => this.#busy.delete(id));
     }
+    return unstarted.length > 0;
   }
 
   async #adopt(id: NodeId, { addresses }: Configuration): Promise<void> {

@@ -22,6 +22,7 @@ function lead(others: Readonly<Record<string, unknown>>) {
   const status = (): NodeStatus => ({ ...fake, peers, voters: ['n1', 'n2', 'n3'].map(nodeId) });
   const node = {
     status,
+    subscribe: () => () => undefined,
     transferLeadership: async (to: NodeId) => transferees.push(to) > 0,
   };
   let disk = FINE;

@@ -1,8 +1,8 @@
-import type { Cancel, Clock, LogStore, NodeId, RaftNode } from '@seaworthy/core';
+import type { Clock, LogStore, NodeId, RaftNode } from '@seaworthy/core';
 import { z } from 'zod';
 
 import type { PeerHooks, PeerNetwork } from '../membership/peers.ts';
-import { every } from '../util/every.ts';
+import { Poll } from '../util/poll.ts';
 import type { Warning } from '../util/warning.ts';
 
 /** A node's report on its disk. */
@@ -47,7 +47,7 @@ export function withDiskReport(
 
 export interface DiskMonitorOptions {
   readonly clock: Clock;
-  readonly node: Pick<RaftNode<unknown>, 'status' | 'transferLeadership'>;
+  readonly node: Pick<RaftNode<unknown>, 'status' | 'subscribe' | 'transferLeadership'>;
   readonly network: Pick<PeerNetwork, 'ask' | 'addressOf'>;
   readonly readDisk: () => Disk;
   readonly onWarning: (warning: Warning) => void;
@@ -59,28 +59,34 @@ export interface DiskMonitorOptions {
  */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
-  readonly #cancel: Cancel;
+  readonly #poll: Poll;
   #slowChecks = 0;
   #pause = 0;
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
-    this.#cancel = every(options.clock, CHECK_MS, () => this.#check());
+    this.#poll = new Poll(options.clock, CHECK_MS, () => this.#check()).follow(options.node, {
+      progress: true,
+    });
   }
 
   stop(): void {
-    this.#cancel();
+    this.#poll.stop();
   }
 
-  #check(): void {
+  #check(): boolean {
     const { node, readDisk } = this.#options;
     if (this.#pause > 0) this.#pause--;
     const own = readDisk();
     this.#slowChecks = own.syncMs >= SLOW_MS ? this.#slowChecks + 1 : 0;
     const isPoor = own.isFull || this.#slowChecks >= SLOW_CHECKS;
-    if (!isPoor || this.#pause > 0 || node.status().role !== 'leader') return;
-    this.#pause = PAUSE_CHECKS.withoutTransferee;
-    void this.#handOver(own);
+    const isLeader = node.status().role === 'leader';
+    if (isPoor && isLeader && this.#pause === 0) {
+      this.#pause = PAUSE_CHECKS.withoutTransferee;
+      void this.#handOver(own);
+    }
+    // No event tells a leader that its disk is full.
+    return isLeader || this.#slowChecks > 0 || this.#pause > 0;
   }
 
   async #handOver(own: Disk): Promise<void> {

@@ -377,6 +377,7 @@ export class Member<Result> {
     if (this.#isClosed) return await node.stop();
     this.#node = node;
     this.#membership?.attachNode(node);
+    this.#rivalMonitor?.attach(node);
     this.#program.onNode(node);
     this.#scrubber = startScrubber(this.#options, node, storage, () => this.#membership?.renewRecord());
     if (isPeerNetwork(transport))

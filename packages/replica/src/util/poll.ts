@@ -1,0 +1,58 @@
+import type { Cancel, Clock, RaftNode } from '@seaworthy/core';
+
+import { alignedDelay } from './every.ts';
+
+/**
+ * A periodic check that has no timer while there is nothing to look for. It first runs after one period, again for as
+ * long as it returns true, and within one period of each `wake`.
+ */
+export class Poll {
+  readonly #clock: Clock;
+  readonly #periodMs: number;
+  readonly #check: () => boolean;
+  #cancel: Cancel | null = null;
+  #unsubscribe: Cancel | null = null;
+  #isStopped = false;
+
+  constructor(clock: Clock, periodMs: number, check: () => boolean) {
+    this.#clock = clock;
+    this.#periodMs = periodMs;
+    this.#check = check;
+    this.#schedule(periodMs);
+  }
+
+  /** Wakes at the events of `node`. Those of type `progress` follow every write, so they count only on request. */
+  follow(node: Pick<RaftNode<unknown>, 'subscribe'>, { progress }: { progress?: boolean } = {}): this {
+    this.#unsubscribe = node.subscribe(({ type }) => {
+      if (progress === true || type !== 'progress') this.wake();
+    });
+    return this;
+  }
+
+  /** Call when something has changed that the check reads. */
+  wake(): void {
+    if (this.#cancel !== null) return;
+    this.#schedule(this.#periodMs - (Math.floor(this.#clock.monotonicNow()) % this.#periodMs));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+    this.#unsubscribe?.();
+  }
+
+  #schedule(delayMs: number): void {
+    if (!this.#isStopped) this.#cancel ??= this.#clock.schedule(delayMs, () => this.#poll());
+  }
+
+  #poll(): void {
+    this.#cancel = null;
+    // A check that throws has not finished its work.
+    let isNeeded = true;
+    try {
+      isNeeded = this.#check();
+    } finally {
+      if (isNeeded) this.#schedule(alignedDelay(this.#clock, this.#periodMs));
+    }
+  }
+}
