@@ -1,6 +1,6 @@
 import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode, notLeader } from '../testing/fake-node.ts';
@@ -49,4 +49,17 @@ it('does not serve while reads are refused, and serves as soon as a leader answe
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n3') });
   clock.runDeferred();
   expect(monitor.isServing).toBe(true);
+});
+
+it('reads every three seconds while reads succeed at once, and not after its stop', () => {
+  clock.runDeferred();
+  const read = vi.spyOn(node, 'read');
+  servingWith(1, 30);
+  expect(read).toHaveBeenCalledTimes(10);
+  node.held = true;
+  clock.advance(3000);
+  monitor.stop();
+  node.release();
+  servingWith(1, 30);
+  expect(read).toHaveBeenCalledTimes(11);
 });
