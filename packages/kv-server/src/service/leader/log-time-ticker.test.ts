@@ -1,5 +1,5 @@
 import { VirtualClock } from '@seaworthy/core/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -53,4 +53,27 @@ it.each([
   }).start();
   clock.advance(INITIAL_SETTINGS.sessionTtlMs);
   expect(hasWritten).toBe(expected);
+});
+
+it.each([0, 1])('with %i users, only an entry that brings an earlier deadline sets a timer', (size) => {
+  const clock = new VirtualClock();
+  const machine = {
+    access: { users: { size } },
+    leases: 0,
+    dueAt: Infinity,
+    logTime: 0,
+    settings: INITIAL_SETTINGS,
+  };
+  const stateMachine = machine as KvStateMachine;
+  const now = (): number => clock.monotonicNow();
+  const written: number[] = [];
+  new LogTimeTicker({ clock, stateMachine, now, writeTime: () => written.push(now()) }).start();
+  clock.advance(1_000);
+  const schedule = vi.spyOn(clock, 'schedule');
+  stateMachine.onApplied();
+  expect(schedule).not.toHaveBeenCalled();
+  Object.assign(machine, { leases: 1, dueAt: 1_300, logTime: 1_000 });
+  stateMachine.onApplied();
+  clock.advance(1_000);
+  expect(written).toEqual([1_300]);
 });

@@ -41,13 +41,16 @@ export class LogTimeTicker {
   #seen = 0;
   /** Whether an entry of the lease check is in flight. */
   #isWriting = false;
-  /** Whether the next lease check is far off. An entry may bring an earlier deadline then. */
-  #isAsleep = false;
+  /** The monotonic time of the next lease check if that is far off, so that an entry may bring an earlier deadline. */
+  #wakeAt: number | null = null;
 
   constructor(options: LogTimeTickerOptions) {
     this.#options = options;
     options.stateMachine.onApplied = () => {
-      if (this.#isAsleep) this.#checkLeases();
+      if (this.#wakeAt === null) return;
+      const sleepMs = this.#wakeAt - options.clock.monotonicNow();
+      // The two clocks are read at different moments.
+      if (this.#writeAt - options.now() < sleepMs - 1) this.#checkLeases();
     };
   }
 
@@ -60,7 +63,7 @@ export class LogTimeTicker {
   }
 
   stop(): void {
-    this.#isAsleep = false;
+    this.#wakeAt = null;
     this.#cancelCheck();
     this.#cancelLeaseCheck();
   }
@@ -86,7 +89,7 @@ export class LogTimeTicker {
   #checkLeases(delayMs: number = LEASE_CHECK_MS): void {
     const { clock, now, writeTime } = this.#options;
     this.#cancelLeaseCheck();
-    this.#isAsleep = delayMs > LEASE_CHECK_MS;
+    this.#wakeAt = delayMs > LEASE_CHECK_MS ? clock.monotonicNow() + delayMs : null;
     this.#cancelLeaseCheck = clock.schedule(delayMs, () => {
       const leftMs = this.#writeAt - now();
       this.#checkLeases(Math.min(MAX_CHECK_MS, Math.max(LEASE_CHECK_MS, leftMs)));
