@@ -1,5 +1,3 @@
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
-
 import {
   add,
   addCounter,
@@ -11,30 +9,27 @@ import {
 
 import { usedBytes } from '../util/used-bytes.ts';
 import { observeAsEtcd, type EtcdMetricSources } from './etcd-metrics.ts';
+import type { LoopDelay } from './loop-delay.ts';
 
 /** The sources that the metrics are read from at each scrape. */
 export interface MetricSources extends EtcdMetricSources, Pick<MemberMetricSources, 'certificates'> {
+  readonly loopDelay: LoopDelay;
   readonly native: { readonly connections: number };
   readonly apis: () => { readonly connections?: number; readonly turnedAway?: number } | null;
 }
 
-const EVENT_LOOP_RESOLUTION_MS = 20;
 const MS_PER_SECOND = 1000;
-const NS_PER_MS = 1e6;
 
 /** Metrics that are read when they are scraped; docs/reference/metrics.md lists them. */
 export class Metrics {
   readonly #registry = new MetricRegistry();
-  readonly #loop: IntervalHistogram;
-  #isClosed = false;
 
   constructor(sources: MetricSources) {
-    this.#loop = monitorEventLoopDelay({ resolution: EVENT_LOOP_RESOLUTION_MS });
     observeMember(this.#registry, sources);
     observeConditions(this.#registry, sources);
     observeService(this.#registry, sources);
     observeAsEtcd(this.#registry, sources);
-    this.#observeProcess();
+    this.#observeProcess(sources);
   }
 
   /** All metrics in the text format of Prometheus, or in that of OpenMetrics. */
@@ -42,19 +37,11 @@ export class Metrics {
     return this.#registry.toText(isOpenMetrics);
   }
 
-  close(): void {
-    this.#isClosed = true;
-    this.#loop.disable();
-  }
-
-  #observeProcess(): void {
+  #observeProcess({ loopDelay }: MetricSources): void {
     const delay = 'seaworthy_event_loop_delay_seconds';
     add(this.#registry, 'summary', delay, 'Event loop delay since the last scrape', (observe) => {
-      // Sampling wakes an idle process fifty times a second, so it begins with the first scrape, which has no values.
-      if (this.#isClosed || this.#loop.enable()) return;
-      for (const quantile of [0.5, 0.99, 1])
-        observe(this.#lateness(quantile), { quantile: String(quantile) });
-      this.#loop.reset();
+      for (const [quantile, ms] of loopDelay.take([0.5, 0.99, 1]))
+        observe(ms / MS_PER_SECOND, { quantile: String(quantile) });
     });
     const gauge = (name: string, help: string, read: () => number): void =>
       addGauge(this.#registry, name, help, read);
@@ -63,12 +50,6 @@ export class Metrics {
       process.memoryUsage.rss(),
     );
     gauge('seaworthy_uptime_seconds', 'Time since the process started', () => process.uptime());
-  }
-
-  /** The histogram holds how long a timer of {@link EVENT_LOOP_RESOLUTION_MS} took. */
-  #lateness(quantile: number): number {
-    const tookMs = this.#loop.percentile(quantile * 100) / NS_PER_MS;
-    return Math.max(0, tookMs - EVENT_LOOP_RESOLUTION_MS) / MS_PER_SECOND;
   }
 }
 

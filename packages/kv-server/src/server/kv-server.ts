@@ -23,6 +23,7 @@ import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
 import { isLevelDue } from '../health/is-level-due.ts';
+import { LoopDelay } from '../health/loop-delay.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
@@ -70,6 +71,7 @@ export class KvServer {
   readonly #digests: DigestMonitor;
   /** Created at the first scrape. */
   #metrics: Metrics | null = null;
+  readonly #loopDelay: LoopDelay;
   readonly #backups: Backups;
   #trimmer: DiskTrimmer | null = null;
   readonly #rootCreator: RootCreator | null;
@@ -84,7 +86,9 @@ export class KvServer {
   readonly #onceLed: (() => void)[] = [];
 
   /** @internal */
-  constructor(options: CompleteOptions) {
+  constructor(complete: CompleteOptions) {
+    this.#loopDelay = new LoopDelay(complete.clock, complete.heartbeatMs);
+    const options = { ...complete, clock: this.#loopDelay.clock };
     const { clock, random, clusterId, id, limits, settings, authorise, maxRequestMemoryBytes } = options;
     const { stateMemory, tracing } = options;
     this.#options = options;
@@ -324,6 +328,7 @@ export class KvServer {
           this.#options.clock,
           this.#service.bulkThrottle,
           this.#stateMachine,
+          node,
         );
         this.#wakeReady();
         this.#rootCreator?.start();
@@ -379,6 +384,7 @@ export class KvServer {
       apis: () => this.#listener,
       certificates: () => this.#certificates,
       memberIdOf,
+      loopDelay: this.#loopDelay,
       stateMachine: this.#stateMachine,
     });
     return Promise.resolve(this.#metrics.toText(isOpenMetrics));
@@ -437,7 +443,6 @@ export class KvServer {
     const apis = Promise.all([this.#native.close(), listener?.close()]);
     if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
     await within(clock, CLOSE_MS, Promise.allSettled([this.#member.close(), this.#tracer?.close()]));
-    this.#metrics?.close();
   }
 }
 

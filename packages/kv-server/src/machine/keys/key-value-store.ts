@@ -501,6 +501,11 @@ export class KeyValueStore {
     this.#records.release(location);
   }
 
+  /** Whether {@link reclaim} has work, now or later. */
+  get hasWaste(): boolean {
+    return this.#journal.start < this.#journal.horizon || this.#records.isWasteful;
+  }
+
   /**
    * Frees some memory of compacted history, in proportion to the number of `changes` in a revision. Returns whether another
    * call may free more. Not for use within a transaction.

@@ -1,0 +1,84 @@
+import { createHistogram, performance, type RecordableHistogram } from 'node:perf_hooks';
+
+import type { Cancel, Clock } from '@seaworthy/core';
+
+const DEFAULT_HEARTBEAT_MS = 100;
+const MICROS_PER_MS = 1000;
+
+/**
+ * Measures the delay of the event loop at the timers that a node has anyway, since a timer for sampling would wake an idle
+ * process. A sample is how late a timer fires. A follower's timers rarely fire, but each heartbeat sets one. So a loop
+ * that works for longer than a heartbeat while no timer is set or fires is late too, by the excess.
+ */
+export class LoopDelay {
+  /** The given clock, with its timers observed. */
+  readonly clock: Clock;
+  readonly #heartbeatMs: number;
+  readonly #activeMs: () => number;
+  /** Null until the first `take`. */
+  #micros: RecordableHistogram | null = null;
+  #lastActiveMs = 0;
+
+  /** `activeMs` is the total time in which the loop has not waited for events. Tests replace it. */
+  constructor(
+    clock: Clock,
+    heartbeatMs: number = DEFAULT_HEARTBEAT_MS,
+    activeMs: () => number = () => performance.eventLoopUtilization().active,
+  ) {
+    this.#heartbeatMs = heartbeatMs;
+    this.#activeMs = activeMs;
+    this.clock = {
+      monotonicNow: () => clock.monotonicNow(),
+      wallNow: () => clock.wallNow(),
+      defer: (run) => clock.defer(run),
+      schedule: (delayMs, run) =>
+        this.#micros === null ? clock.schedule(delayMs, run) : this.#observe(clock, delayMs, run),
+    };
+  }
+
+  /** The delay at each of `quantiles` since the last call, in milliseconds. The first call starts the measurement, and has none. */
+  take(quantiles: readonly number[]): ReadonlyMap<number, number> {
+    this.#sampleWork();
+    const micros = this.#micros;
+    this.#micros ??= createHistogram();
+    if (micros === null) return new Map();
+    const delays = new Map(quantiles.map((at) => [at, micros.percentile(at * 100) / MICROS_PER_MS]));
+    micros.reset();
+    return delays;
+  }
+
+  #observe(clock: Clock, delayMs: number, run: () => void): Cancel {
+    this.#sampleWork();
+    let dueAt = clock.monotonicNow() + Math.max(0, delayMs);
+    const end = (hasFired: boolean): void => {
+      const lateMs = clock.monotonicNow() - dueAt;
+      dueAt = Infinity;
+      // After a stall, a message may cancel an overdue timer before it fires.
+      if (hasFired || lateMs > 0) this.#record(Math.max(lateMs, this.#takeExcessMs()));
+    };
+    const cancel = clock.schedule(delayMs, () => {
+      end(true);
+      run();
+    });
+    return () => {
+      end(false);
+      cancel();
+    };
+  }
+
+  #sampleWork(): void {
+    const excessMs = this.#takeExcessMs();
+    if (excessMs > 0) this.#record(excessMs);
+  }
+
+  #takeExcessMs(): number {
+    const before = this.#lastActiveMs;
+    this.#lastActiveMs = this.#activeMs();
+    return this.#lastActiveMs - before - this.#heartbeatMs;
+  }
+
+  /** The histogram takes only positive integers. */
+  #record(ms: number): void {
+    this.#micros?.record(Math.max(1, Math.round(ms * MICROS_PER_MS)));
+  }
+}
