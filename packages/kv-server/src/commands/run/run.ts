@@ -43,7 +43,6 @@ import {
 } from './heap.ts';
 import { LimitMonitor } from './limit-monitor.ts';
 import { createLogger, logEvent } from './logger.ts';
-import { optimizeEarly } from './optimize-early.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
 import { startOrRestore } from './start-or-restore.ts';
 import { StatefulSet } from './stateful-set.ts';
@@ -99,7 +98,6 @@ class Daemon {
   readonly #headroom: Headroom;
   readonly #limitMonitor: LimitMonitor;
   readonly #pressureChecks: PressureChecks;
-  #optimizeEarly: ReturnType<typeof optimizeEarly> | null = null;
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
   #stopping = false;
@@ -162,7 +160,6 @@ class Daemon {
     // The launcher of the bundle saves its compile cache at this event.
     (process as EventEmitter).emit('seaworthy:loaded');
     tuneHeap();
-    this.#optimizeEarly = optimizeEarly();
   }
 
   async #start(): Promise<void> {
@@ -202,7 +199,6 @@ class Daemon {
       headroom: this.#headroom,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
-        this.#optimizeEarly?.(event);
         if (event.type === 'progress') this.#pressureChecks.onWork();
       },
       onWarning: (warning) => this.#warn(warning),
