@@ -26,3 +26,12 @@ it('samples the sooner the less memory is left', () => {
   };
   expect([184, 400].map(noticedAfterMs)).toEqual([100, 10]);
 });
+
+it('asks for the limit when it is used, at most twice a second, and applies it at once', () => {
+  const clock = new VirtualClock();
+  const { headroom } = fakeMemory(clock);
+  const limits = [8192, 210];
+  headroom.refreshLimit = () => (headroom.limitBytes = (limits.shift() ?? 0) * 2 ** 20);
+  const levels = [0, 499, 1].map((ms) => (clock.advance(ms), headroom.sample.level.from));
+  expect(levels).toEqual([0, 0, 0.9]);
+});

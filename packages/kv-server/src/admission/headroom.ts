@@ -35,14 +35,18 @@ const UNCOUNTED_BYTES = 64 * 1_048_576;
 export const MAX_GROWTH_BYTES_PER_MS: number = 2 * 1_048_576;
 const MIN_SAMPLE_MS = 10;
 const MAX_SAMPLE_MS = 1_000;
+const LIMIT_MS = 500;
 
 /** The one sampler of a node's memory. Every decision that depends on memory reads its level. */
 export class Headroom {
+  /** May set `limitBytes`. Called when `sample` is read, at most twice a second, so a limit that can change needs no timer. */
+  refreshLimit: () => void = () => undefined;
   readonly #clock: Pick<Clock, 'monotonicNow'>;
   readonly #gauges: MemoryGauges;
   #limitBytes: number;
   #latest: MemorySample = { level: LEVELS.normal, chargedBytes: 0, socketBytes: 0, leftBytes: Infinity };
   #expiresAt = -Infinity;
+  #limitExpiresAt = -Infinity;
 
   /** Without a limit, the level is always normal. */
   constructor(clock: Pick<Clock, 'monotonicNow'>, limitBytes = Infinity, gauges = PROCESS_GAUGES) {
@@ -66,8 +70,14 @@ export class Headroom {
   }
 
   get sample(): MemorySample {
+    if (this.#limitBytes === Infinity) return this.#latest;
+    const now = this.#clock.monotonicNow();
+    if (now >= this.#limitExpiresAt) {
+      this.#limitExpiresAt = now + LIMIT_MS;
+      this.refreshLimit();
+    }
+    if (now < this.#expiresAt) return this.#latest;
     const limit = this.#limitBytes;
-    if (limit === Infinity || this.#clock.monotonicNow() < this.#expiresAt) return this.#latest;
     const { residentBytes, limitBytes, freeBytes, socketBytes, heapShare } = this.#gauges.read();
     // An operator may have named more memory than the cgroups allow.
     const chargedBytes = Math.max(residentBytes, limit - freeBytes * Math.max(1, limit / limitBytes));

@@ -1,8 +1,15 @@
 import { VirtualClock } from '@seaworthy/core/testing';
+import { every } from '@seaworthy/replica/internal';
 import { until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-import { collectUnderPressure, giveMemoryBack, shrinkYoungGeneration, type HeapSizes } from './heap.ts';
+import {
+  CHECK_MS,
+  collectUnderPressure,
+  giveMemoryBack,
+  shrinkYoungGeneration,
+  type HeapSizes,
+} from './heap.ts';
 
 const MIB = 1_048_576;
 
@@ -10,13 +17,16 @@ it('collects garbage once it is quiet after a rush, and not again', () => {
   const clock = new VirtualClock();
   const collected: number[] = [];
   let used = 50 * MIB;
-  const stop = giveMemoryBack(
+  const stop = every(
     clock,
-    () => used,
-    () => {
-      collected.push(used);
-      used = 60 * MIB;
-    },
+    CHECK_MS,
+    giveMemoryBack(
+      () => used,
+      () => {
+        collected.push(used);
+        used = 60 * MIB;
+      },
+    ),
   );
   const pass = (then: number): void => {
     used = then * MIB;
@@ -43,7 +53,11 @@ it('shrinks a large young generation once it is idle, unless the pause would be 
       youngUsed: (((clock.monotonicNow() / 2_000) * mibPerCheck) % 16) * MIB,
       objects: objects * MIB,
     });
-    shrinkYoungGeneration(clock, sizes, () => count++);
+    every(
+      clock,
+      CHECK_MS,
+      shrinkYoungGeneration(sizes, () => count++),
+    );
     clock.advance(60_000);
     return count;
   };
@@ -140,7 +154,7 @@ it('looks at its memory the more rarely the further it is from pressure', () => 
 
 it('frees buffers that are unreachable', async () => {
   const clock = new VirtualClock();
-  const stop = giveMemoryBack(clock);
+  const stop = every(clock, CHECK_MS, giveMemoryBack());
   let rush: Buffer[] = [];
   for (let count = 0; count < 64; count++) rush.push(Buffer.alloc(MIB));
   const during = process.memoryUsage().arrayBuffers;

@@ -2,7 +2,7 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
-import { alignedDelay, every } from '@seaworthy/replica/internal';
+import { alignedDelay } from '@seaworthy/replica/internal';
 
 import { LEVELS, MAX_GROWTH_BYTES_PER_MS, type Headroom } from '../../admission/headroom.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
@@ -24,7 +24,8 @@ export function tuneHeap(): void {
 }
 
 const MIB = 1_048_576;
-const CHECK_MS = 2_000;
+/** The interval at which to call the checks that {@link giveMemoryBack} and {@link shrinkYoungGeneration} return. */
+export const CHECK_MS = 2_000;
 /** A collection pauses the process for about 30 ms, so it must free at least this much. */
 const WORTHWHILE_BYTES = 32 * MIB;
 /** The process counts as idle if its memory use changes by less than this between two checks. */
@@ -35,9 +36,9 @@ const QUIET_BYTES = 4 * MIB;
  * of finished requests would otherwise stay in memory. `used` should leave out what is known to be needed, so that
  * it rises when a store shrinks. Tests replace `collect`.
  */
-export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collectGarbage): Cancel {
+export function giveMemoryBack(used = usedBytes, collect = collectGarbage): () => void {
   let [kept, before] = [used(), Infinity];
-  return every(clock, CHECK_MS, () => {
+  return () => {
     const now = used();
     const isQuiet = Math.abs(now - before) < QUIET_BYTES;
     before = now;
@@ -46,7 +47,7 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
     if (!isQuiet || now < kept + WORTHWHILE_BYTES) return;
     collect();
     kept = before = used();
-  });
+  };
 }
 
 /** V8 shrinks its young generation only in a collection that follows five seconds of less than 1 MB a second. */
@@ -67,15 +68,15 @@ export interface HeapSizes {
  * Collects garbage once in each idle period if a burst has enlarged V8's young generation, which would otherwise stay
  * resident. Tests replace `sizes` and `collect`.
  */
-export function shrinkYoungGeneration(clock: Clock, sizes = heapSizes, collect = releaseMemory): Cancel {
+export function shrinkYoungGeneration(sizes = heapSizes, collect = releaseMemory): () => void {
   let [before, idleChecks] = [0, 0];
-  return every(clock, CHECK_MS, () => {
+  return () => {
     const { young, youngUsed, objects } = sizes();
     idleChecks = Math.abs(youngUsed - before) < IDLE_ALLOCATION_BYTES ? idleChecks + 1 : 0;
     before = youngUsed;
     if (idleChecks !== IDLE_CHECKS || young < WORTHWHILE_YOUNG_BYTES || objects > MAX_OBJECT_BYTES) return;
     collect();
-  });
+  };
 }
 
 function heapSizes(): HeapSizes {
@@ -133,8 +134,8 @@ export function collectUnderPressure(
   let [kept, before, activeAt, released] = [0, 0, 0, 0];
   let isIdle = false;
   const check = (): void => {
-    const { limitBytes } = memory;
     const resident = heap.resident();
+    const { limitBytes } = memory;
     if (resident > before + MIB) activeAt = clock.monotonicNow();
     before = resident;
     released = Math.min(released, resident);

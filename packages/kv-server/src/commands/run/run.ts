@@ -34,6 +34,7 @@ import { cancelRecovery, recoverIfRequested } from '../recover/deferred-recovery
 import { AuditFile } from './audit-file.ts';
 import { findNodes } from './find-nodes.ts';
 import {
+  CHECK_MS,
   collectUnderPressure,
   giveMemoryBack,
   heapOf,
@@ -49,7 +50,6 @@ import { StatefulSet } from './stateful-set.ts';
 
 /** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
-const CHECK_MS = 500;
 const MAX_UNTUNED_MS = 2000;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
 const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
@@ -107,8 +107,6 @@ class Daemon {
     this.#configuration = configuration;
     this.#logger = createLogger(configuration, systemClock);
     for (const warning of warnings) this.#logger.warn(warning);
-    giveMemoryBack(systemClock, () => usedBytes() - (this.#server?.storeBytes ?? 0));
-    shrinkYoungGeneration(systemClock);
     const headroom = new Headroom(systemClock, configuration.memoryBytes);
     this.#headroom = headroom;
     const heapLimitBytes = getHeapStatistics().heap_size_limit;
@@ -131,6 +129,7 @@ class Daemon {
     process.on('SIGHUP', () => this.#onHangUp());
     // The IPC channel closed: the parent that would have stopped this process is gone.
     process.on('disconnect', () => void this.#stop('the parent process has exited'));
+    this.#startChecks();
     const started = this.#start();
     void this.#tuneAfter(started);
     try {
@@ -142,12 +141,23 @@ class Daemon {
       );
       return exitCodeOf(error);
     }
-    const cancel = every(systemClock, CHECK_MS, () => {
-      this.#dropNeedlessRecovery();
+    // The pressure checks sample the memory of an idle process too.
+    this.#headroom.refreshLimit = () => {
       this.#limitMonitor.see(availableMemory());
       this.#server?.reportMemory();
+    };
+    return await ended;
+  }
+
+  /** No event tells of garbage, or of a file that `recover` has written. */
+  #startChecks(): void {
+    const checkGarbage = giveMemoryBack(() => usedBytes() - (this.#server?.storeBytes ?? 0));
+    const checkYoungGeneration = shrinkYoungGeneration();
+    every(systemClock, CHECK_MS, () => {
+      checkGarbage();
+      checkYoungGeneration();
+      this.#dropNeedlessRecovery();
     });
-    return await ended.finally(cancel);
   }
 
   /**
@@ -200,6 +210,7 @@ class Daemon {
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
         if (event.type === 'progress') this.#pressureChecks.onWork();
+        if (event.type === 'role') this.#dropNeedlessRecovery();
       },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {
