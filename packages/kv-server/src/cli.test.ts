@@ -286,6 +286,22 @@ describe('a daemon', () => {
     expect(await program.stop()).toBe(0);
   });
 
+  it('sends whole and streamed bodies, with the responses that only the command uses', async () => {
+    const url = await clientUrl(node());
+    for (const value of ['é', 'v'.repeat(200_000)]) {
+      await put(url, 'key', value);
+      expect(await get(url, 'key')).toBe(value);
+      const raw = await fetch(`${url}/v1/kv/key`, { headers: { accept: 'application/octet-stream' } });
+      expect(raw.headers.get('content-length')).toBe(String(Buffer.byteLength(value)));
+      expect(await raw.text()).toBe(value);
+    }
+    const warned = await fetch(`${url}/v1/kv/key?ttl=1`, { method: 'DELETE' });
+    expect(await warned.json()).toMatchObject({
+      warning: warned.headers.get('seaworthy-warning'),
+      succeeded: true,
+    });
+  });
+
   it('answers about its health', async () => {
     const program = node();
     const url = await clientUrl(program);

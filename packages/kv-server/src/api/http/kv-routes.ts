@@ -185,6 +185,7 @@ function getHandler(service: KvService): Handler {
         headers: {
           ...headers,
           'content-type': RAW,
+          'content-length': String(current.value.length),
           'seaworthy-revision': String(revision),
           'seaworthy-create-revision': String(current.createRevision),
           'seaworthy-mod-revision': String(current.modRevision),

@@ -16,6 +16,14 @@ export function isHealthCheck({ method, url = '' }: IncomingMessage): boolean {
   return HEALTH_PATHS.test(url) || (method === 'OPTIONS' && url === '/');
 }
 
+/**
+ * Replaces the global `Request` and `Response` with those of `@hono/node-server`, which write a body without making a
+ * stream of it. Only for a process of our own. The package offers them only as this side effect.
+ */
+export function useLightResponses(): void {
+  getRequestListener(() => undefined, { overrideGlobalObjects: true });
+}
+
 /** Lets `fetch` answer the requests of a server of `node:http`. */
 export function requestListener(fetch: Fetch): (request: IncomingMessage, response: ServerResponse) => void {
   const listen = getRequestListener((request, bindings) => fetch(request, bindings as Bindings), {

@@ -17,6 +17,7 @@ import {
 } from '@seaworthy/replica/internal';
 import type { Logger } from 'pino';
 
+import { useLightResponses } from '../../api/listener/request-listener.ts';
 import { configurationHelp } from '../../config/configuration-help.ts';
 import {
   readConfiguration,
@@ -83,6 +84,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
+  useLightResponses();
   return await new Daemon(result).run();
 }
 
