@@ -64,7 +64,7 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
       secret: Buffer.from(secret ?? ''),
       facts: checkFacts(facts, limits),
       checksums: true,
-      control: true,
+      control: `${limits.pingIntervalMs}/${limits.maxSilentPings}`,
     },
     listen,
     peers: resolvePeers(id, options.peers),

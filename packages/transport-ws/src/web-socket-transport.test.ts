@@ -128,6 +128,24 @@ describe('connections', () => {
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
+  it('gives up a dead connection by its own limits if the peer is more patient', async () => {
+    const world = newWorld({ limits: QUICK });
+    const a = await world.start(A, handler());
+    const b = world.create(B, { limits: { ...QUICK, maxSilentPings: 1_000_000 } });
+    await world.join(B, b, handler());
+    const proxy = await newProxy(() => b.address().port);
+    let signs = 0;
+    const count = (): void => void signs++;
+    a.observeTraffic(() => ({ onSent: count, onRoundTrip: count, onReceived: () => undefined }));
+    a.setPeer(B, proxy.address);
+    await until('a settled link', () => signs > 5 && isOpen(a, B) && isOpen(b, A));
+    const dials = proxy.accepted;
+    proxy.silence();
+    proxy.heal();
+    await until('a fresh connection', () => proxy.accepted > dials && isOpen(a, B));
+    expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
+  });
+
   it('stays open without messages', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());

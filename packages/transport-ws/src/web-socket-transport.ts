@@ -142,7 +142,7 @@ export class WebSocketTransport implements Transport {
 
   /**
    * @internal Sends a question that needs no answer on the link to a peer. It arrives unless that connection ends. False if the
-   * link is down, has a backlog, or leads to a release without notices.
+   * link is down, has a backlog, or uses no control frames.
    */
   notify(peer: NodeId, question: unknown): boolean {
     return this.#links.get(peer)?.notify(questionFrame(question, this.#resolved.limits, 'notice')) ?? false;

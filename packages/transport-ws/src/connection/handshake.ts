@@ -28,8 +28,8 @@ export interface Identity {
   readonly facts: PeerFacts | (() => PeerFacts);
   /** Whether it can put a checksum behind each frame. Release 0fd5ceb cannot, and passes over that others can. */
   readonly checksums?: boolean;
-  /** Whether it knows the control frames `notice`, `keepalive` and `redial`. Releases up to 0.4.0 do not. */
-  readonly control?: boolean;
+  /** Its limits for silence, if it knows the control frames `notice`, `keepalive` and `redial`. Releases up to 0.4.0 do not. */
+  readonly control?: string;
 }
 
 /** A proven introduction. */
@@ -39,7 +39,7 @@ export interface Introduction {
   readonly facts: PeerFacts;
   /** Whether both sides can put checksums behind their frames, and so do from here on. */
   readonly checksums: boolean;
-  /** Whether the other side knows control frames. */
+  /** Whether control frames are used. Each side then watches the other's connection, so their limits must be equal. */
   readonly control: boolean;
 }
 
@@ -51,7 +51,7 @@ interface Greeting {
   readonly channel: string;
   readonly facts: PeerFacts;
   readonly checksums: boolean;
-  readonly control: boolean;
+  readonly control: unknown;
 }
 
 const WHAT = 'greeting';
@@ -185,7 +185,13 @@ function introductionOf(
   channel: Channel,
   me: Identity,
 ): Introduction {
-  return { from, channel, facts, checksums: checksums && me.checksums === true, control };
+  return {
+    from,
+    channel,
+    facts,
+    checksums: checksums && me.checksums === true,
+    control: control !== undefined && control === me.control,
+  };
 }
 
 type Role = 'dialler' | 'acceptor';
@@ -220,7 +226,7 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     channel: stringField(WHAT, fields, 'channel'),
     facts: readFacts(fields['facts']),
     checksums: fields['checksums'] === CHECKSUMS,
-    control: fields['control'] === true,
+    control: fields['control'],
   };
 }
 

@@ -48,7 +48,7 @@ export class PeerLink {
   #calledFrom: string | null = null;
   #state: LinkStatus['state'] = 'dialling';
   #connection: Connection | null = null;
-  #knowsControl = false;
+  #usesControl = false;
   #closed: TransportError | null = null;
   #wake: () => void = () => undefined;
   #waiting: Message[] = [];
@@ -108,7 +108,7 @@ export class PeerLink {
 
   /** Sends a notice, unless the peer would not understand it or it would have to wait. */
   notify(frame: Uint8Array): boolean {
-    const connection = this.#state === 'open' && this.#knowsControl ? this.#connection : null;
+    const connection = this.#state === 'open' && this.#usesControl ? this.#connection : null;
     if (connection?.open !== true || connection.queuedBytes > 0) return false;
     if (frame.byteLength > this.#options.limits.maxFrameBytes) return false;
     connection.send(frame);
@@ -203,7 +203,7 @@ export class PeerLink {
       if (!connection.open) return null;
       this.#state = 'open';
       connection.observer = this.#options.observer();
-      this.#knowsControl = control;
+      this.#usesControl = control;
       if (control) monitor.add(peer, 'outbound', connection);
       onFacts(facts);
       return clock.monotonicNow();
