@@ -20,10 +20,13 @@ function setUp(hasTraffic: boolean, limits = DEFAULT_TRANSPORT_LIMITS) {
   const clock = new VirtualClock();
   const [a, b] = [new LinkMonitor(clock, limits), new LinkMonitor(clock, limits)];
   const connect = (from: LinkMonitor, to: LinkMonitor) => {
-    const wire = { isDead: false, extraFrames: 0 };
+    const wire = { isDead: false, extraFrames: 0, delayMs: 0, stalledUntil: 0 };
     const carry = (end: EventEmitter, event: string, frame?: Uint8Array): void => {
       if (frame !== HEARTBEAT) wire.extraFrames++;
-      if (!wire.isDead) end.emit(event, frame, true);
+      if (wire.isDead) return;
+      const delayMs = Math.max(wire.delayMs, wire.stalledUntil - clock.monotonicNow());
+      if (delayMs === 0) end.emit(event, frame, true);
+      else clock.schedule(delayMs, () => end.emit(event, frame, true));
     };
     const wrap = (near: EventEmitter, far: EventEmitter): Connection => {
       const socket = Object.assign(
@@ -64,15 +67,15 @@ describe.each([
   ['with traffic', true],
   ['without traffic', false],
 ])('a link %s', (_, hasTraffic) => {
-  const STARTS = [3_000, 3_100, 3_400, 3_700, 3_800, 3_900];
+  const STARTS = [3_000, 3_100, 3_400, 3_600, 3_700, 3_800, 3_900];
 
-  it('costs a timer a second on each node, a rare ping, and keepalives only while it is unused', async () => {
+  it('costs two timers a second on each node, a rare ping, and keepalives only while it is unused', async () => {
     const { clock, there, pass } = setUp(hasTraffic);
     await pass(2_000);
     const schedule = vi.spyOn(clock, 'schedule');
     there.extraFrames = 0;
     await pass(30_000);
-    expect([schedule.mock.calls.length, there.extraFrames]).toEqual([60, hasTraffic ? 2 : 32]);
+    expect([schedule.mock.calls.length, there.extraFrames]).toEqual([120, hasTraffic ? 2 : 62]);
   });
 
   it.each(STARTS)('is given up within 2.5 s if it dies at %i ms, in one direction or both', async (atMs) => {
@@ -80,9 +83,9 @@ describe.each([
       const { there, back, pass } = setUp(hasTraffic);
       await pass(atMs);
       [there.isDead, back.isDead] = [true, isBoth];
-      await pass(hasTraffic ? 2_400 : 1_500);
+      await pass(hasTraffic ? 2_400 : 2_000);
       expect(there.dialled.open).toBe(true);
-      await pass(hasTraffic ? 100 : 1_000);
+      await pass(hasTraffic ? 100 : 500);
       expect([there.dialled.open, there.accepted.open]).toEqual([false, false]);
       await pass(isBoth ? 0 : 10_000);
       expect([back.dialled.open, back.accepted.open]).toEqual([!isBoth, !isBoth]);
@@ -96,6 +99,23 @@ describe.each([
     there.accepted.abandon();
     await pass(2_500);
     expect(there.dialled.open).toBe(false);
+  });
+
+  it.each(STARTS)('outlasts a stall of 1.9 s that begins at %i ms', async (atMs) => {
+    const { clock, there, back, pass } = setUp(hasTraffic);
+    await pass(atMs);
+    there.stalledUntil = back.stalledUntil = clock.monotonicNow() + 1_900;
+    await pass(5_000);
+    expect([there.dialled.open, back.dialled.open]).toEqual([true, true]);
+  });
+
+  it.each(STARTS)('to a distant peer keeps one direction if the other dies at %i ms', async (atMs) => {
+    const { there, back, pass } = setUp(hasTraffic);
+    there.delayMs = back.delayMs = 200;
+    await pass(atMs);
+    there.isDead = true;
+    await pass(5_000);
+    expect([there.dialled.open, back.dialled.open]).toEqual([false, true]);
   });
 
   it('is given up sooner if the limits say so', async () => {

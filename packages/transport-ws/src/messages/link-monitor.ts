@@ -5,12 +5,15 @@ import type { Connection } from '../connection/connection.ts';
 import { MAX_TIMER_MS, type TransportLimits } from '../limits.ts';
 
 // These times are multiples of `pingIntervalMs`.
-const CHECK_INTERVALS = 2;
+/** With rarer checks, the wait for a keepalive would use up the time for which a stall is tolerated. */
+const CHECK_INTERVALS = 1;
 /** A peer sends something for each of its checks, so a longer silence calls for pings. */
-const SILENT_INTERVALS = 2.5;
+const SILENT_INTERVALS = 1.5;
+/** A connection that has responded within this time ignores a request to redial. */
+const RESPONSIVE_INTERVALS = 2;
 
 /** Round trips are measured at every so many checks. */
-const CHECKS_PER_MEASUREMENT = 30;
+const CHECKS_PER_MEASUREMENT = 60;
 const EMPTY = new Uint8Array(0);
 
 /** The newest connections for messages between this node and a peer, open or not. */
@@ -50,7 +53,7 @@ export class LinkMonitor {
   /** The peer hears nothing of this node. If the outbound connection has just responded, the peer meant an earlier one. */
   onRedial(peer: NodeId): void {
     const outbound = this.#pairs.get(peer)?.outbound;
-    if (outbound?.open === true && outbound.silentMs >= CHECK_INTERVALS * this.#limits.pingIntervalMs)
+    if (outbound?.open === true && outbound.silentMs >= RESPONSIVE_INTERVALS * this.#limits.pingIntervalMs)
       outbound.abandon();
   }
 
@@ -80,13 +83,13 @@ export class LinkMonitor {
   #check({ inbound, outbound }: Pair, pausedMs: number): void {
     const { pingIntervalMs, maxSilentPings } = this.#limits;
     const silentMs = inbound === undefined ? Infinity : Math.max(0, inbound.silentMs - pausedMs);
-    // With little patience, the next check would come after a dead connection has to be closed.
-    const canWait = maxSilentPings + 1 > SILENT_INTERVALS + CHECK_INTERVALS;
+    // When pings resume, half of the tolerated silence must be left for their round trip.
+    const canWait = maxSilentPings + 1 >= 2 * (SILENT_INTERVALS + CHECK_INTERVALS);
     const isHeard = inbound?.open === true && silentMs < SILENT_INTERVALS * pingIntervalMs;
     if (canWait && isHeard && outbound?.open === true) {
       inbound.suspendPings();
       outbound.suspendPings();
-      if (outbound.unusedMs >= pingIntervalMs) outbound.send(buildFrame('keepalive', EMPTY));
+      if (outbound.unusedMs >= pingIntervalMs / 2) outbound.send(buildFrame('keepalive', EMPTY));
       return;
     }
     inbound?.resumePings(silentMs);
