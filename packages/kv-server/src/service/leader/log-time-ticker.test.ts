@@ -37,6 +37,26 @@ it.each([
   expect(written).toEqual(expected);
 });
 
+it('follows a session TTL that is applied after the election, until it stops', () => {
+  const clock = new VirtualClock();
+  const machine = { access: { users: { size: 0 } }, sessions: 1, logTime: 0, settings: INITIAL_SETTINGS };
+  const stateMachine = machine as KvStateMachine;
+  const now = (): number => clock.monotonicNow();
+  const written: number[] = [];
+  const ticker = new LogTimeTicker({ clock, stateMachine, now, writeTime: () => written.push(now()) });
+  const applyTtl = (sessionTtlMs: number): void => {
+    machine.settings = { ...INITIAL_SETTINGS, sessionTtlMs };
+    stateMachine.onApplied();
+  };
+  ticker.start();
+  applyTtl(8_000);
+  clock.advance(5_000);
+  ticker.stop();
+  applyTtl(4_000);
+  clock.advance(INITIAL_SETTINGS.sessionTtlMs);
+  expect(written).toEqual([2_000, 4_000]);
+});
+
 it.each([
   [400, true],
   [1, false],

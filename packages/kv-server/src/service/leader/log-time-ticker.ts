@@ -39,6 +39,8 @@ export class LogTimeTicker {
   #cancelCheck: Cancel = () => undefined;
   #cancelLeaseCheck: Cancel = () => undefined;
   #seen = 0;
+  /** The TTL by which the next session check was timed; null while stopped. A leader's settings apply only after its election. */
+  #sessionTtlMs: number | null = null;
   /** Whether an entry of the lease check is in flight. */
   #isWriting = false;
   /** The monotonic time of the next lease check if that is far off, so that an entry may bring an earlier deadline. */
@@ -47,6 +49,8 @@ export class LogTimeTicker {
   constructor(options: LogTimeTickerOptions) {
     this.#options = options;
     options.stateMachine.onApplied = () => {
+      const { sessionTtlMs } = options.stateMachine.settings;
+      if (this.#sessionTtlMs !== null && sessionTtlMs < this.#sessionTtlMs) this.#checkSessions();
       if (this.#wakeAt === null) return;
       const sleepMs = this.#wakeAt - options.clock.monotonicNow();
       // The two clocks are read at different moments.
@@ -63,6 +67,7 @@ export class LogTimeTicker {
   }
 
   stop(): void {
+    this.#sessionTtlMs = null;
     this.#wakeAt = null;
     this.#cancelCheck();
     this.#cancelLeaseCheck();
@@ -71,7 +76,9 @@ export class LogTimeTicker {
   #checkSessions(): void {
     const { clock, stateMachine, writeTime } = this.#options;
     this.#seen = stateMachine.logTime;
-    const checkMs = stateMachine.settings.sessionTtlMs / CHECKS_PER_SESSION;
+    this.#sessionTtlMs = stateMachine.settings.sessionTtlMs;
+    const checkMs = this.#sessionTtlMs / CHECKS_PER_SESSION;
+    this.#cancelCheck();
     this.#cancelCheck = clock.schedule(Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, checkMs)), () => {
       const mayExpire = stateMachine.sessions > 0 || stateMachine.store.historyBytes > LARGE_HISTORY_BYTES;
       if (mayExpire && stateMachine.logTime === this.#seen) writeTime(() => undefined);
