@@ -2,12 +2,13 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { ClusterPlan } from '../../simulator/engine/plan.ts';
 import type { KeysLoad, Limits, Load, Plan } from './plan.ts';
+import { chooseQuietWork } from './quiet/choose-quiet-work.ts';
 
-/** The store's part of a plan: tight limits, slow disk reads, clients that pipeline and cancel calls, and ordered keys. */
+/** The store's part of a plan: tight limits, slow disk reads, clients that pipeline and cancel calls, ordered keys and the quiet phase. */
 export function chooseLoads(
   random: SeededRandom,
   plan: ClusterPlan,
-): Pick<Plan, 'limits' | 'load' | 'keysLoad' | 'diskReadMs'> {
+): Pick<Plan, 'limits' | 'load' | 'keysLoad' | 'diskReadMs' | 'quietWork'> {
   const keys = new SeededRandom(plan.seed ^ 0x6b65);
   const keysLoad = chooseKeysLoad(keys);
   const history = chooseHistory(keys, keysLoad);
@@ -17,7 +18,8 @@ export function chooseLoads(
   const answers = extras.pick([{}, {}, { maxSessionAnswerBytes: 64 }]);
   const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history, ...answers } : null;
   const load = random.chance(0.5) ? chooseLoad(random, plan.link.reordering > 0) : null;
-  return { ...(limits && { limits }), ...(load && { load }), keysLoad, ...reads };
+  const quietWork = chooseQuietWork(plan.seed, limits);
+  return { ...(limits && { limits }), ...(load && { load }), keysLoad, ...reads, quietWork };
 }
 
 function chooseLimits(random: SeededRandom): Limits {

@@ -113,6 +113,17 @@ const accessLoad = z.strictObject({
   events: z.array(accessEvent).max(100_000),
 });
 
+const quietRequest = { afterMs: ms, node: z.enum(['leader', 'follower']) };
+const quietWork = z.discriminatedUnion(
+  'type',
+  [
+    z.strictObject({ type: z.enum(['put', 'get', 'get-during-pause', 'session']), ...quietRequest }),
+    // The lease must last until its key is written.
+    z.strictObject({ type: z.literal('lease'), ...quietRequest, ttlMs: z.int().min(50).max(3_600_000) }),
+  ],
+  { error: 'expected a request with a known "type"' },
+);
+
 const plan = clusterPlan
   .extend({
     limits: limits.exactOptional(),
@@ -121,6 +132,7 @@ const plan = clusterPlan
     load: load.exactOptional(),
     lostAnswers: periods.exactOptional(),
     hasAudits: z.boolean().exactOptional(),
+    quietWork: z.array(quietWork).max(100_000).exactOptional(),
     keysLoad: keysLoad.exactOptional(),
     transactionLoad: transactionLoad.exactOptional(),
     features: features.exactOptional(),

@@ -129,6 +129,20 @@ export interface AccessLoad {
   )[];
 }
 
+/**
+ * A request of the quiet phase. A `lease` or `session` is left to expire. `get-during-pause` reads on the leader while a
+ * follower is paused.
+ */
+export type QuietWork = {
+  /** The idle time since the previous request has ended. */
+  readonly afterMs: number;
+  /** Writes go to a follower only with `forwardProposals`. */
+  readonly node: 'leader' | 'follower';
+} & (
+  | { readonly type: 'put' | 'get' | 'get-during-pause' | 'session' }
+  | { readonly type: 'lease'; readonly ttlMs: number }
+);
+
 /** A {@link ClusterPlan} with the store's limits and clients. */
 export interface Plan extends ClusterPlan {
   /** Default: the server's defaults, with segments of 32 KiB. */
@@ -149,6 +163,11 @@ export interface Plan extends ClusterPlan {
    * effect with `hasConnections`. Default false.
    */
   readonly hasAudits?: boolean;
+  /**
+   * Single requests to the healed and idle cluster, which must meet their stated times. Without effect with `features`,
+   * `slowClients` or `accessLoad`. Default: none.
+   */
+  readonly quietWork?: readonly QuietWork[];
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
   /** Default: no such transactions. */

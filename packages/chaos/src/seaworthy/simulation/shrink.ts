@@ -71,6 +71,9 @@ async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {
     await search.stillFails({
       lostAnswers: (search.plan.lostAnswers ?? []).filter((other) => other !== period),
     });
+  if (search.plan.quietWork !== undefined) await search.stillFails({ quietWork: [] });
+  for (const work of search.plan.quietWork ?? [])
+    await search.stillFails({ quietWork: (search.plan.quietWork ?? []).filter((other) => other !== work) });
   const { keysLoad } = search.plan;
   for (const clients of [1, 2, 4])
     if (keysLoad !== undefined && clients < keysLoad.clients)

@@ -18,6 +18,7 @@ import { NodeWatchers } from './clients/node-watchers.ts';
 import { FeatureRun } from './features/feature-run.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
 import type { Plan, RunResult } from './plan.ts';
+import { playQuietPhase } from './quiet/quiet-phase.ts';
 import { SlowClientsRun } from './slow-clients/slow-clients-run.ts';
 import { StoreWorld } from './store-world.ts';
 
@@ -77,6 +78,7 @@ function playClients(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
     },
     finish: async (faults) => {
       await finish(world, faults, clients, finalSteps(clients));
+      await playQuietPhase(world);
       await world.audits?.finish();
     },
     judge: () => {

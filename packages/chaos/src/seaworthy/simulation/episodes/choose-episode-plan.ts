@@ -2,6 +2,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault } from '../../../simulator/engine/plan.ts';
 import type { Limits, Plan } from '../plan.ts';
+import { chooseQuietWork } from '../quiet/choose-quiet-work.ts';
 import { EPISODES, type EpisodeKind, type Roles } from './episodes.ts';
 
 const EVERY_SEEDS = 3;
@@ -98,6 +99,7 @@ export function chooseEpisodePlan(seed: number): Plan {
     keysLoad: { clients: 3, operationsPerSecond: 6, keys: 3, bulk: 0, compaction: 0 },
     lostAnswers,
     hasAudits: true,
+    quietWork: chooseQuietWork(seed, limits),
     faults,
   };
 }

@@ -1,5 +1,6 @@
 import type { FaultInjector } from './fault-injector.ts';
 import { membersOf } from './members.ts';
+import type { SimulatedProcess } from './program.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 
@@ -76,7 +77,7 @@ export async function within(world: World, ms: number, condition: () => boolean)
 }
 
 /** Members of the leader's configuration, save those whose disks are beyond repair. */
-function members(world: World): SimulatedNode[] {
+export function members<Process extends SimulatedProcess>(world: World<Process>): SimulatedNode<Process>[] {
   const configuration = world.leader?.process?.node?.status().configuration;
   if (configuration === undefined) return [];
   const ids: readonly string[] = membersOf(configuration);

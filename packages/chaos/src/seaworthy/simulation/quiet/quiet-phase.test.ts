@@ -1,0 +1,59 @@
+import { describe, expect, it } from 'vitest';
+
+import type { Violation } from '../../../simulator/engine/plan.ts';
+import type { QuietWork } from '../plan.ts';
+import { ScriptedRun } from '../scripted-run.test.support.ts';
+import type { StoreNode } from '../store-program.ts';
+import { chooseQuietWork } from './choose-quiet-work.ts';
+import { playQuietPhase } from './quiet-phase.ts';
+
+const PUT: QuietWork = { type: 'put', node: 'leader', afterMs: 100 };
+const LEASE: QuietWork = { type: 'lease', node: 'leader', afterMs: 100, ttlMs: 500 };
+
+/** `impair` gets the leader and a follower when the phase has begun. */
+async function violationOf(
+  quietWork: readonly QuietWork[],
+  impair: (leader: StoreNode, follower: StoreNode) => void = () => undefined,
+): Promise<Violation | null> {
+  const { world } = await ScriptedRun.start({ size: 3, forwardProposals: true, quietWork });
+  world.scheduler.schedule(world.plan.electionTimeoutMs + 50, () =>
+    impair(world.leader as StoreNode, world.find('follower') as StoreNode),
+  );
+  await playQuietPhase(world);
+  return world.violation;
+}
+
+describe('the quiet phase', () => {
+  it('accepts a healthy cluster', async () => {
+    expect(await violationOf(chooseQuietWork(1, null))).toBeNull();
+  });
+
+  it('reports a late answer', async () => {
+    const violation = await violationOf([{ ...PUT, type: 'get' }], (leader) => leader.pause());
+    expect(violation?.property).toBe('timeliness');
+    expect(violation?.message).toMatch(/the answer of \S+ to a get/);
+  });
+
+  it('reports an event that one follower lacks', async () => {
+    const violation = await violationOf([PUT], (_, follower) => follower.pause());
+    expect(violation?.message).toContain('the event for the put');
+  });
+
+  it('reports a late expiry', async () => {
+    const violation = await violationOf([LEASE], ({ computer }) => (computer.rate = 0.7));
+    expect(violation?.message).toContain('the event for the expiry');
+  });
+
+  it('demands nothing of a cluster whose upgrade is incomplete', async () => {
+    const run = await ScriptedRun.start({ size: 3, isOld: true, quietWork: [PUT, LEASE] });
+    await run.isolate(3);
+    await run.inject({ type: 'upgrade', nodes: [1, 2, 3] });
+    await run.pass(5_000);
+    await playQuietPhase(run.world);
+    expect(run.world.violation).toBeNull();
+  });
+
+  it('demands nothing once a process has ended', async () => {
+    expect(await violationOf([PUT], (leader) => leader.crash(null))).toBeNull();
+  });
+});

@@ -1,0 +1,216 @@
+import {
+  decodeOutcomes,
+  encodeCommand,
+  encodeTransaction,
+  encodeWatch,
+  toRange,
+  toTransaction,
+  type Answer,
+  type Reply,
+  type Request,
+} from '@seaworthy/client/wire';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+
+import type { KeysAction } from '../../../runner/history/transaction.ts';
+import { members } from '../../../simulator/engine/world/finish.ts';
+import { TEXT } from '../../system/result-mapping.ts';
+import { changesOf } from '../../system/wire-calls.ts';
+import type { QuietWork } from '../plan.ts';
+import type { StoreNode } from '../store-program.ts';
+import type { StoreWorld } from '../store-world.ts';
+import { ANSWER_MS, answerDuringPauseMs, eventMs, leaseMs, sessionMs } from './time-limits.ts';
+
+const PREFIX = 'quiet/';
+/** Long, so that no progress notification wakes a node. */
+const WATCH_WAIT_MS = 30_000;
+
+/**
+ * Checks `timeliness`: sends the plan's `quietWork` to a cluster that has healed and caught up, and demands each answer,
+ * event and expiry within its stated time. Under load the next request wakes a node that missed one, which hides the bug.
+ */
+export async function playQuietPhase(world: StoreWorld): Promise<void> {
+  const { quietWork = [], faults, durationMs } = world.plan;
+  if (world.violation !== null || quietWork.length === 0) return;
+  // Healing does not cancel the faults that a plan has after its end.
+  if (faults.some(({ atMs }) => atMs >= durationMs)) return;
+  await new QuietPhase(world).play(quietWork);
+}
+
+class QuietPhase {
+  readonly #world: StoreWorld;
+  readonly #members: readonly StoreNode[];
+  readonly #cluster: string;
+  /** What the watches have reported, as `eventName` puts it. */
+  readonly #events = new Set<string>();
+  #openDemands = 0;
+  /** A cluster has no watches and leases while a member runs an old release, or was lost before its upgrade. */
+  #isUpgraded = true;
+
+  constructor(world: StoreWorld) {
+    this.#world = world;
+    this.#members = members(world);
+    this.#cluster = describeCluster(world);
+  }
+
+  async play(work: readonly QuietWork[]): Promise<void> {
+    const world = this.#world;
+    world.note('the quiet phase begins');
+    // A leadership transfer or a message from before the healing may still be under way.
+    await this.#pass(world.plan.electionTimeoutMs);
+    for (const node of this.#members) this.#watch(node);
+    for (const [position, piece] of work.entries()) {
+      await this.#pass(piece.afterMs);
+      if (world.violation !== null || this.#isDisturbed) break;
+      await this.#perform(piece, `${PREFIX}${position}`);
+    }
+    await this.#passDeadlines();
+    world.note(`the quiet phase ${this.#isDisturbed ? 'was disturbed' : 'is over'}`);
+  }
+
+  /** Some faults act after the healing, such as a sync that was set to fail, or an operator's remedy. */
+  get #isDisturbed(): boolean {
+    return !this.#isUpgraded || describeCluster(this.#world) !== this.#cluster;
+  }
+
+  async #perform(work: QuietWork, key: string): Promise<void> {
+    const { leader, plan, random } = this.#world;
+    if (leader === undefined) return this.#violate('there is no leader');
+    const followers = this.#members.filter((node) => node !== leader);
+    const mayAskFollower = followers.length > 0 && (work.type === 'get' || plan.forwardProposals);
+    const node = work.node === 'follower' && mayAskFollower ? random.pick(followers) : leader;
+    this.#world.note(`quiet work ${JSON.stringify(work)} at ${node.id}`);
+    switch (work.type) {
+      case 'get':
+        await this.#call(node, getOf(key));
+        return;
+      case 'get-during-pause':
+        return this.#readDuringPause(leader, key);
+      case 'put':
+        this.#demandEvents('put', key, 0);
+        await this.#call(node, { op: 'put', key: Buffer.from(key), value: Buffer.from(key) });
+        return;
+      case 'lease':
+        return this.#expireLease(node, key, work.ttlMs);
+      case 'session':
+        return this.#expireSession(node, leader);
+    }
+  }
+
+  /** The only request for which Raft needs a timer, so it alone shows whether a leader's tick is brought forward. */
+  async #readDuringPause(leader: StoreNode, key: string): Promise<void> {
+    const world = this.#world;
+    // The pause would delay the events that are still due.
+    await this.#passDeadlines();
+    const voters = leader.configuration?.configuration.voters ?? [];
+    const running = this.#members.filter(({ id }) => voters.includes(id));
+    if (running.length - 1 <= voters.length / 2) return;
+    const follower = world.random.pick(running.filter((node) => node !== leader));
+    world.note(`${follower.id} is paused for a read on ${leader.id}`);
+    follower.pause();
+    await this.#call(leader, getOf(key), answerDuringPauseMs(world.plan));
+    follower.resume();
+  }
+
+  async #expireLease(node: StoreNode, key: string, ttlMs: number): Promise<void> {
+    const answer = await this.#call(node, transactionOf({ grant: ttlMs }));
+    const [granted] = answer?.result === undefined ? [] : decodeOutcomes(answer.result);
+    if (granted?.did !== 'lease') return this.#violate(`${node.id} granted no lease`);
+    this.#demandEvents('expiry', key, leaseMs(ttlMs, node !== this.#world.leader));
+    await this.#call(node, transactionOf({ put: key, value: key, lease: granted.lease }));
+    // A further write would carry the time, and so end the lease in place of the leader's timer.
+    await this.#passDeadlines();
+  }
+
+  /** The other clients have stopped, so this session is the last to expire. */
+  async #expireSession(node: StoreNode, leader: StoreNode): Promise<void> {
+    const { sessionTtlMs } = this.#world.plan.limits ?? INITIAL_SETTINGS;
+    await this.#call(node, { op: 'open-session' });
+    const hasExpired = (): boolean => leader.process?.status(false)?.sessions === 0;
+    this.#demand(`the expiry of a session on ${leader.id}`, sessionMs(sessionTtlMs) + ANSWER_MS, hasExpired);
+    await this.#passDeadlines();
+  }
+
+  async #call(node: StoreNode, request: Request, withinMs: number = ANSWER_MS): Promise<Answer | null> {
+    const world = this.#world;
+    const replies: (Reply | null)[] = [];
+    world.senderTo(node)(encodeCommand(request), (reply) => replies.push(reply));
+    this.#demand(`the answer of ${node.id} to a ${request.op}`, withinMs, () => replies.length > 0);
+    await world.run(Infinity, () => replies.length > 0 || this.#openDemands === 0);
+    const [reply] = replies;
+    if (reply?.ok === false) this.#violate(`${node.id} refused a ${request.op}: ${reply.refusal.message}`);
+    return reply?.ok === true ? reply.answer : null;
+  }
+
+  #watch(node: StoreNode): void {
+    const range = toRange({ prefix: PREFIX }, TEXT);
+    const body = encodeWatch({
+      range,
+      since: 0,
+      waitMs: WATCH_WAIT_MS,
+      previous: false,
+      only: 'all',
+      stays: true,
+    });
+    const onReply = (reply: Reply): void => {
+      if (!reply.ok && reply.refusal.code === 'upgrade_incomplete') this.#isUpgraded = false;
+      if (!reply.ok) return this.#world.note(`the quiet watch of ${node.id} ends: ${reply.refusal.message}`);
+      for (const { key, version } of changesOf(reply.answer).told.flatMap(({ changes }) => changes))
+        this.#events.add(eventName(version === 0 ? 'expiry' : 'put', key, node));
+    };
+    node.loop.schedule('witness', 0, () =>
+      node.process?.service.openWatch(encodeCommand({ op: 'watch', body }), onReply, { caller: 'trusted' }),
+    );
+  }
+
+  /** Every member must commit, apply and report a change that is written within `writtenMs`. */
+  #demandEvents(change: 'put' | 'expiry', key: string, writtenMs: number): void {
+    const { plan, leader } = this.#world;
+    for (const node of this.#members) {
+      const name = eventName(change, key, node);
+      this.#demand(name, writtenMs + eventMs(plan, node === leader), () => this.#events.has(name));
+    }
+  }
+
+  #demand(what: string, withinMs: number, hasCome: () => boolean): void {
+    this.#openDemands++;
+    this.#world.scheduler.schedule(withinMs, () => {
+      this.#openDemands--;
+      if (!hasCome()) this.#violate(`${what} did not come within ${withinMs.toFixed(1)} ms`);
+    });
+  }
+
+  async #passDeadlines(): Promise<void> {
+    await this.#world.run(Infinity, () => this.#openDemands === 0);
+  }
+
+  #violate(message: string): void {
+    if (!this.#isDisturbed) this.#world.violate('timeliness', `in a quiet, healthy cluster, ${message}`);
+  }
+
+  /** Has an event of its own, since `World.run` would stop at the last event before, when a node has just woken. */
+  async #pass(ms: number): Promise<void> {
+    let hasPassed = false;
+    this.#world.scheduler.schedule(ms, () => (hasPassed = true));
+    await this.#world.run(Infinity, () => hasPassed);
+  }
+}
+
+/** Changes when a process starts or ends, or the members change. */
+function describeCluster({ nodes, exercised }: StoreWorld): string {
+  return [
+    exercised.configurations,
+    ...nodes.map(({ state, incarnation }) => `${state} ${incarnation}`),
+  ].join();
+}
+
+function eventName(change: 'put' | 'expiry', key: string, { host }: StoreNode): string {
+  return `the event for the ${change} of ${key} on ${host}`;
+}
+
+function getOf(key: string): Request {
+  return { op: 'get', key: Buffer.from(key), serializable: false };
+}
+
+function transactionOf(action: KeysAction): Request {
+  return { op: 'txn', body: encodeTransaction(toTransaction({ then: [action] }, TEXT)) };
+}
