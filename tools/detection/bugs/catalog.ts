@@ -14,6 +14,7 @@ import { SERVICE_BUGS } from './service.ts';
 import { SLOW_CLIENT_BUGS } from './slow-clients.ts';
 import { SNAPSHOT_BUGS } from './snapshots.ts';
 import { STORAGE_BUGS } from './storage.ts';
+import { TIMER_BUGS } from './timers.ts';
 
 /** Every bug that can be planted. */
 export const PLANTED_BUGS: readonly PlantedBug[] = [
@@ -32,4 +33,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...SLOW_CLIENT_BUGS,
   ...EPISODE_BUGS,
   ...ACCESS_BUGS,
+  ...TIMER_BUGS,
 ];

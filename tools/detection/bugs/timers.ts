@@ -1,0 +1,80 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const LOG_TIME_TICKER = 'kv-server/src/service/leader/log-time-ticker.ts';
+const TICKER = 'core/src/node/ticker.ts';
+const STATED_TIMES = 'the times in docs/concepts/guarantees.md';
+/** What comes before the quiet phase only costs time here. */
+const SHORT: PlantedBug['overrides'] = { durationMs: 4_000, isOld: false };
+
+/** Bugs that only delay something, and mostly only in a quiet cluster. */
+export const TIMER_BUGS: readonly PlantedBug[] = [
+  {
+    id: 'leader-sleeps-through-lease',
+    what: 'an idle leader does not bring its lease check forward when a lease is granted',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [{ file: LOG_TIME_TICKER, find: ') this.#checkLeases();', replace: ') return;' }],
+  },
+  {
+    id: 'session-check-not-repeated',
+    what: 'a leader checks only once whether idle sessions must expire',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [{ file: LOG_TIME_TICKER, find: '      this.#checkSessions();\n    });', replace: '    });' }],
+  },
+  {
+    id: 'tick-not-brought-forward',
+    what: 'a node that sleeps through ticks does not wake earlier for work that arrives',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [
+      { file: TICKER, find: 'if (span === this.#span) return;', replace: 'if (span <= this.#span) return;' },
+    ],
+  },
+  {
+    id: 'input-postpones-heartbeat',
+    what: 'the ticks that a node has slept through are lost when an input arrives',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [{ file: TICKER, find: '    this.#host.tick(passed, now);\n', replace: '' }],
+  },
+  {
+    id: 'heartbeat-interval-doubled',
+    what: 'followers hear of a commit up to two heartbeat intervals late',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [
+      {
+        file: 'core/src/raft/heartbeats.ts',
+        find: 'oldest + config.heartbeatTicks',
+        replace: 'oldest + 2 * config.heartbeatTicks',
+      },
+    ],
+  },
+  {
+    id: 'forwarder-waits-for-heartbeat',
+    what: 'a follower that has forwarded a write hears of its commit only with the next heartbeat',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [
+      {
+        file: 'core/src/raft/forwarding.ts',
+        find: 'progress.awaitedThrough = first + commands.length - 1;',
+        replace: 'progress.awaitedThrough = 0;',
+      },
+    ],
+  },
+  {
+    id: 'reader-waits-for-heartbeat',
+    what: 'a follower hears of the commit that its read waits for only with the next heartbeat',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [
+      {
+        file: 'core/src/raft/read-index.ts',
+        find: '  progress.awaitedThrough = Math.max(progress.awaitedThrough, state.commit);\n',
+        replace: '',
+      },
+    ],
+  },
+];
