@@ -8,8 +8,8 @@ export const MUTANTS = {
     edits: [
       {
         file: 'core/src/raft/read-index.ts',
-        find: '  else registerReads(state, leadership, [reader]);',
-        replace: '  else answer(state, reader, state.commit);',
+        find: '  else registerReads(state, leadership, [reader]);\n}',
+        replace: '  else answer(state, reader, state.commit);\n}',
       },
     ],
   },
