@@ -1,6 +1,6 @@
 import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { beforeEach, expect, it, vi } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode, notLeader } from '../testing/fake-node.ts';
@@ -51,15 +51,9 @@ it('does not serve while reads are refused, and serves as soon as a leader answe
   expect(monitor.isServing).toBe(true);
 });
 
-it('reads every three seconds while reads succeed at once, and not after its stop', () => {
+it.each([1, 2, 3])('serves through a pause of reads below five seconds that begins after %i s', (seconds) => {
   clock.runDeferred();
-  const read = vi.spyOn(node, 'read');
-  servingWith(1, 30);
-  expect(read).toHaveBeenCalledTimes(10);
-  node.held = true;
-  clock.advance(3000);
-  monitor.stop();
-  node.release();
-  servingWith(1, 30);
-  expect(read).toHaveBeenCalledTimes(11);
+  servingWith(1, seconds);
+  expect(servingWith(Infinity, 5)).toEqual(new Set([true]));
+  expect(servingWith(Infinity, 1)).toEqual(new Set([false]));
 });
