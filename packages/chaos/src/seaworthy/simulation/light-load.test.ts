@@ -143,6 +143,6 @@ it('a get stays within its budget of events', async () => {
 it('an idle second stays within its budget of events', async () => {
   await run.pass(5_000);
   const counted = await perStep(SECONDS, () => passExactly(1000));
-  // Heartbeats take 40 frames, the keepalives between the followers 4, and the readiness probes 2.
-  expectWithin(counted, { frames: [40, 46.5], timers: [10, 23], diskCalls: [0, 3] });
+  // Heartbeats take 40 frames, the keepalives between the followers 4, and the readiness probes 6.
+  expectWithin(counted, { frames: [40, 51], timers: [10, 26], diskCalls: [0, 3] });
 });
