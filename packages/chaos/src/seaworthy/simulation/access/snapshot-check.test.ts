@@ -1,7 +1,7 @@
 import { encodeCommand } from '@seaworthy/client/wire';
 import { logIndex, term, type Entry } from '@seaworthy/core';
 import { KvStateMachine } from '@seaworthy/kv-server';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
 import { findSnapshotLoss } from './snapshot-check.ts';
 
@@ -18,9 +18,12 @@ it('finds nothing where snapshots hold the whole state', async () => {
 });
 
 it('names the first entry that a restored machine answers otherwise', async () => {
-  const restore = vi.spyOn(KvStateMachine.prototype, 'restore').mockResolvedValue();
-  onTestFinished(() => restore.mockRestore());
-  expect(await findSnapshotLoss(LOG, CAPACITIES)).toBe(
+  class RestoresNothing extends KvStateMachine {
+    override restore(): Promise<void> {
+      return Promise.resolve();
+    }
+  }
+  expect(await findSnapshotLoss(LOG, CAPACITIES, RestoresNothing)).toBe(
     'after a restore, entry 4 is answered with success at revision 1, instead of success at revision 4',
   );
 });

@@ -13,8 +13,9 @@ const RESTORE_EVERY_ENTRIES = 4;
 export async function findSnapshotLoss(
   log: readonly Entry[],
   capacities: AccessLoad['capacities'],
+  Machine: new () => KvStateMachine = KvStateMachine,
 ): Promise<string | null> {
-  const create = (): KvStateMachine => Object.assign(new KvStateMachine(), { capacities });
+  const create = (): KvStateMachine => Object.assign(new Machine(), { capacities });
   const whole = create();
   let restored = create();
   for (const entry of log.filter(({ kind }) => kind === 'command')) {
