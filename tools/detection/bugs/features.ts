@@ -70,8 +70,8 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'kv-server/src/machine/keys/compaction.ts',
-        find: 'if (level >= SUCCESSION_LEVEL)',
-        replace: 'if (false)',
+        find: 'store.compact(revision);',
+        replace: 'store.forgetBefore(revision);',
       },
     ],
   },
